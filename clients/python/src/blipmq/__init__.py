@@ -2,13 +2,17 @@
 
 from ._client import Client
 from ._errors import BlipError, JobFailed, Refused, Reject, Unavailable
+from ._events import Follower
+from ._handle import JobHandle, Status
+from ._job import Job
 from ._payload import Message
-from ._queue import JobHandle, Queue, Status, Topic, run
-from ._worker import Job, Worker
+from ._queue import Queue, Topic, run
+from ._worker import Worker
 
 __all__ = [
     "BlipError",
     "Client",
+    "Follower",
     "Job",
     "JobFailed",
     "JobHandle",

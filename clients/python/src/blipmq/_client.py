@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
+import functools
 import http.client
 import json
 import os
+import re
 import ssl
 import threading
 import time
 import uuid
-from collections import deque
-from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
-from ._errors import BlipError, Refused, Unavailable
-from ._payload import GENERATED_ID_PREFIX, Json
+from ._background import PerProcess
+from ._errors import BlipError, Refused, Unavailable, WrongAnswer
+from ._link import Link, link_for
+from ._payload import GENERATED_ID_PREFIX, Duration, Json, millis
+
+T = TypeVar("T")
 
 DEFAULT_PORT = 7878
 
@@ -23,7 +28,6 @@ DEFAULT_PORT = 7878
 ANSWER_SECONDS = 10.0
 
 MAX_PAUSE_SECONDS = 1.0
-MAX_IDLE_CONNECTIONS = 16
 MAX_BATCH_LINES = 1_000
 MAX_BATCH_BYTES = 4 << 20
 
@@ -52,6 +56,14 @@ class Node(NamedTuple):
             raise ValueError(f"{address!r} is not a broker's address; use host:port or https://host:port")
         return cls(tls or url.scheme in ("https", "blips"), url.hostname, port, url.path.rstrip("/"))
 
+    @property
+    def authority(self) -> str:
+        return f"[{self.host}]:{self.port}" if ":" in self.host else str(self)
+
+    @property
+    def url(self) -> str:
+        return f"{'https' if self.tls else 'http'}://{self.authority}{self.prefix}"
+
     def __str__(self) -> str:
         return f"{self.host}:{self.port}"
 
@@ -63,6 +75,24 @@ def path(*parts: str, **query: object) -> str:
     return "/" + "/".join(names) + ("?" + parameters if parameters else "")
 
 
+def is_temporary(error: BlipError) -> bool:
+    return isinstance(error, Unavailable) or (isinstance(error, Refused) and error.code in TEMPORARY_CODES)
+
+
+def member(answer: Json, name: str) -> Any:  # noqa: ANN401 - JSON can hold any value
+    """Returns a member that every answer of the broker has, and a proxy's own answer lacks."""
+    if not isinstance(answer, dict) or name not in answer:
+        raise WrongAnswer("the server does not answer like a BlipMQ broker; check the address")
+    return answer[name]
+
+
+class Sent(NamedTuple):
+    """A request whose response has not been read."""
+
+    node: Node
+    connection: http.client.HTTPConnection
+
+
 class Client:
     """The connections to a broker. It is safe to share between threads, and across a fork.
 
@@ -70,6 +100,9 @@ class Client:
     `address` and `api_key` come from BLIPMQ_ADDR and BLIPMQ_API_KEY. `tls` is True for the system's
     certificates, or an SSLContext. Requests are repeated for up to `timeout` seconds; keep that
     below the broker's deduplication window of two minutes.
+
+    `cert` names the files of a client certificate and its key. With `keeper=False`, workers start
+    no process that extends their leases while a handler holds the GIL.
     """
 
     def __init__(
@@ -79,110 +112,140 @@ class Client:
         api_key: str | None = None,
         tls: bool | ssl.SSLContext = False,
         timeout: float = 30.0,
+        cert: tuple[str, str | None] | None = None,
+        keeper: bool = True,
     ) -> None:
         address = address or os.environ.get("BLIPMQ_ADDR") or f"127.0.0.1:{DEFAULT_PORT}"
         addresses = address.split(",") if isinstance(address, str) else address
-        secure = bool(tls) or addresses[0].strip().startswith("blips://")
+        secure = bool(tls or cert) or addresses[0].strip().startswith("blips://")
         self._nodes = [Node.parse(each.strip(), secure) for each in addresses]
-        self._current = self._nodes[0]
         self._context = tls if isinstance(tls, ssl.SSLContext) else None
         key = (api_key or os.environ.get("BLIPMQ_API_KEY", "")).strip()
         self._headers = {"Authorization": f"Bearer {key}".encode()} if key else {}
-        self._idle: deque[tuple[Node, int, http.client.HTTPConnection]] = deque()
+        self._cert = cert and (os.path.abspath(cert[0]), cert[1] and os.path.abspath(cert[1]))
+        if cert:
+            self._tls_context().load_cert_chain(*cert)
+        self._own_context = isinstance(tls, ssl.SSLContext)
+        self._keeper = keeper
+        self._identity = (tuple(self._nodes), key, self._context)
+        self._links = PerProcess(functools.partial(link_for, self._identity))
+        self._answer_seconds = ANSWER_SECONDS
         self.timeout = timeout
+
+    @property
+    def _current(self) -> Node:
+        return self._link.current or self._nodes[0]
 
     def close(self) -> None:
         """Closes the idle connections. The client opens new ones if it is used again."""
-        while (idle := self._pop_idle()) is not None:
-            idle[2].close()
+        self._link.close_idle()
+
+    def token(self, topics: str | Sequence[str], *, ttl: Duration = 3600) -> str:
+        """Returns a token with which a browser can read these topics or patterns for `ttl` seconds."""
+        body = {"topics": [topics] if isinstance(topics, str) else list(topics), "ttl_ms": millis(ttl)}
+        try:
+            return str(member(self.request("POST", "/tokens", body), "token"))
+        except Refused as refusal:
+            if refusal.code == 404:
+                raise Refused(404, f"{refusal}; tokens require a broker newer than 1.0.0") from None
+            raise
+
+    async def atoken(self, topics: str | Sequence[str], *, ttl: Duration = 3600) -> str:
+        """Like `token`, for async code."""
+        return await self._in_thread(lambda: self.token(topics, ttl=ttl))
 
     def request(
         self, method: str, target: str, body: Json | bytes | None = None, *, timeout: float | None = None
     ) -> Json:
         """Sends a request that is safe to repeat, and returns the JSON response. Bytes are a batch."""
-        headers: dict[str, str | bytes] = dict(self._headers)
-        if isinstance(body, bytes):
-            headers["Content-Type"] = "application/x-ndjson"
-            headers["Blipmq-Deadline-Ms"] = str(int(ANSWER_SECONDS * 500))
-        data = json.dumps(body).encode() if isinstance(body, dict) else body
         failure: BlipError | None = None
         for _ in self._attempts(self.timeout if timeout is None else timeout):
-            node = self._current
             try:
-                return self._exchange(node, method, target, data, headers)
-            except Refused as refusal:
-                if refusal.code not in TEMPORARY_CODES:
+                return self._read(self._send(method, target, body))
+            except BlipError as error:
+                if not is_temporary(error):
                     raise
-                failure = refusal if refusal.code == 429 else Unavailable(f"{node}: {refusal}")
-                if refusal.code != 429:
-                    self._fail_over(node)
-            except NETWORK_ERRORS as error:
-                failure = self._unavailable(node, error)
+                failure = error
         assert failure is not None
         raise failure
 
-    def publish(self, topic: str, lines: Sequence[Json]) -> list[str]:
+    def publish(self, topic: str, lines: Sequence[Json], *, timeout: float | None = None) -> list[str]:
         """Publishes batch lines and returns their ids. A repeated request stores no duplicates."""
-        ids: list[str] = []
-        batch: list[bytes] = []
-        size = 0
+        texts = []
         for line in lines:
             line["headers"].setdefault("blip-dedup-id", GENERATED_ID_PREFIX + uuid.uuid4().hex)
-            text = json.dumps(line, separators=(",", ":")).encode()
-            if batch and (len(batch) == MAX_BATCH_LINES or size + len(text) > MAX_BATCH_BYTES):
-                ids += self._publish_batch(topic, batch)
-                batch, size = [], 0
-            batch.append(text)
-            size += len(text)
-        return ids + self._publish_batch(topic, batch) if batch else ids
+            texts.append(json.dumps(line, separators=(",", ":")).encode())
+        ids: list[str | None] = [None] * len(texts)
+        try:
+            for batch in _batches(texts):
+                self._publish_batch(topic, texts, batch, ids, self.timeout if timeout is None else timeout)
+        except BlipError as error:
+            error._ids = ids
+            if len(ids) > 1:
+                text = f"{error} ({len(ids) - ids.count(None)} of {len(ids)} items are confirmed as stored)"
+                error.args = (*error.args[:-1], text)
+                if isinstance(error, Refused):
+                    error.detail = text
+            raise
+        return [each for each in ids if each is not None]
 
-    def _publish_batch(self, topic: str, batch: list[bytes]) -> list[str]:
+    def _publish_batch(
+        self, topic: str, texts: list[bytes], batch: list[int], ids: list[str | None], timeout: float
+    ) -> None:
+        """Publishes the texts whose indexes are in `batch`, and fills in their ids."""
         target = path("topics", topic, "messages", ids="true")
         problem: Json = {}
-        for _ in self._attempts(self.timeout):
-            runs = self.request("POST", target, b"\n".join(batch))["results"]
-            problem = next((run["problem"] for run in runs if "problem" in run), {})
-            if not problem:
-                return [each for run in runs for each in run["ids"]]
+        for _ in self._attempts(timeout):
+            try:
+                answer = self.request("POST", target, b"\n".join(texts[index] for index in batch), timeout=timeout)
+            except Refused as refusal:
+                # The broker counts the lines of one request, from 1.
+                line = re.search(r"\bline (\d+)", refusal.detail)
+                if line and len(texts) > 1 and int(line[1]) <= len(batch):
+                    refusal.detail = refusal.detail.replace(line[0], f"the item at index {batch[int(line[1]) - 1]}", 1)
+                raise
+            runs = member(answer, "results")
+            confirmed = [each for run in runs for each in ([None] * run["count"] if "problem" in run else run["ids"])]
+            for index, each in zip(batch, confirmed, strict=True):
+                ids[index] = each
+            batch = [index for index in batch if ids[index] is None]
+            if not batch:
+                return
+            problem = next(run["problem"] for run in runs if "problem" in run)
             if problem["code"] not in TEMPORARY_CODES:
                 break
-        raise Refused(problem["code"], f"{problem['detail']} (other messages of the batch were stored)")
+        raise Refused(problem["code"], f"the item at index {batch[0]}: {problem['detail']}")
 
     def events(self, target: str, cancelled: threading.Event | None = None) -> Iterator[Json]:
         """Yields server-sent events. Reconnects for as long as it takes, and resumes by event id.
 
         Once `cancelled` is set, it ends with the broker's next event or heartbeat.
         """
-        cancelled = cancelled or threading.Event()
-        headers: dict[str, str | bytes] = {**self._headers, "Accept": "text/event-stream"}
-        while not cancelled.is_set():
-            node = self._current
-            connection = self._connect(node, 6 * ANSWER_SECONDS)
-            try:
-                connection.request("GET", node.prefix + "/api/v1" + target, headers=headers)
-                response = connection.getresponse()
-                if response.status != 200:
-                    raise self._refusal(node, response, response.read())
-                event_id = b""
-                for line in response:
-                    name, _, value = line.rstrip(b"\r\n").partition(b": ")
-                    if not line.endswith(b"\n") or cancelled.is_set():
-                        break
-                    if name == b"id":
-                        event_id = value
-                    elif event_id:
-                        headers["Last-Event-ID"] = event_id
-                    if name == b"data":
-                        yield json.loads(value)
-            except Refused as refusal:
-                if refusal.code not in TEMPORARY_CODES:
-                    raise
-                self._fail_over(node)
-            except NETWORK_ERRORS as error:
-                self._unavailable(node, error)
-            finally:
-                connection.close()
-            cancelled.wait(MAX_PAUSE_SECONDS / 2)
+        from ._events import EventStream
+
+        return EventStream(self, target, cancelled).read()
+
+    @property
+    def _link(self) -> Link:
+        return self._links.get()
+
+    async def _in_thread(self, call: Callable[[], T]) -> T:
+        """Runs a blocking call outside the event loop, and outside the application's own thread pool."""
+        # The keeper process imports this module, and is much smaller without asyncio.
+        import asyncio
+
+        future = self._link.calling.call(call)
+        answer = asyncio.wrap_future(future)
+        try:
+            # In an outage, calls would otherwise queue up and each use the whole timeout in turn.
+            await asyncio.wait([answer], timeout=max(self.timeout, ANSWER_SECONDS))
+            while not answer.done():
+                if self._link.is_failing and future.cancel():
+                    raise Unavailable(f"no answer from the broker at {self._current}; start it, or set BLIPMQ_ADDR")
+                await asyncio.wait([answer], timeout=MAX_PAUSE_SECONDS)
+            return answer.result()
+        finally:
+            answer.cancel()
 
     def _attempts(self, timeout: float) -> Iterator[None]:
         """Yields at once for each node and a stale connection, and then with growing pauses."""
@@ -195,42 +258,75 @@ class Client:
             pause = min(2 * pause, MAX_PAUSE_SECONDS)
             yield
 
-    def _exchange(
-        self, node: Node, method: str, target: str, data: bytes | None, headers: Mapping[str, str | bytes]
-    ) -> Json:
-        connection = self._take(node)
+    def _send(self, method: str, target: str, body: Json | bytes | None = None, seconds: float = 0) -> Sent:
+        """Sends a request once, to the current node. `seconds` replaces the usual time for an answer."""
+        headers: dict[str, str | bytes] = dict(self._headers)
+        if isinstance(body, bytes):
+            headers["Content-Type"] = "application/x-ndjson"
+            headers["Blipmq-Deadline-Ms"] = str(int(self._answer_seconds * 500))
+        data = json.dumps(body).encode() if isinstance(body, dict) else body
+        node, link, seconds = self._current, self._link, seconds or self._answer_seconds
+        idle = link.take(node)
+        connection = idle or self._connect(node, seconds)
         try:
+            if idle is None:
+                connection.connect()
+                if node.tls and (certificate := connection.sock.getpeercert(True)):
+                    link.certificates |= {certificate}
+            elif connection.sock.gettimeout() != seconds:
+                connection.sock.settimeout(seconds)
             connection.request(method, node.prefix + "/api/v1" + target, data, headers)
+        except BaseException as error:
+            connection.close()
+            if isinstance(error, NETWORK_ERRORS):
+                raise self._unavailable(node, error) from None
+            raise
+        return Sent(node, connection)
+
+    def _read(self, sent: Sent) -> Json:
+        """Reads a response. Raises Unavailable after moving on to the next node."""
+        node, connection = sent
+        try:
             response = connection.getresponse()
             text = response.read()
-        except BaseException:
+        except BaseException as error:
             connection.close()
+            if isinstance(error, NETWORK_ERRORS):
+                raise self._unavailable(node, error) from None
             raise
-        if response.will_close or len(self._idle) >= MAX_IDLE_CONNECTIONS:
+        link = self._link
+        if response.will_close:
             connection.close()
         else:
-            self._idle.append((node, os.getpid(), connection))
+            link.put_back(node, connection)
         if response.status >= 300:
-            raise self._refusal(node, response, text)
+            raise self._failure(node, response.status, response.headers, text)
+        link.is_failing = False
         try:
             answer: Json = json.loads(text) if text else {}
         except ValueError:
-            raise BlipError(f"{node} does not answer like a BlipMQ broker; check the address") from None
+            raise WrongAnswer(f"{node} does not answer like a BlipMQ broker; check the address") from None
         return answer
 
-    def _refusal(self, node: Node, response: http.client.HTTPResponse, text: bytes) -> Refused:
-        if response.status == 307:
-            leader = Node.parse(response.getheader("Location", "").partition("/api/v1")[0], node.tls)
-            self._current = leader
-            return Refused(503, f"the leader is {leader}")
+    def _failure(self, node: Node, status: int, headers: http.client.HTTPMessage, text: bytes) -> BlipError:
+        """Returns the error for a response, and moves on if another node may answer better."""
+        if status == 307:
+            try:
+                self._link.current = Node.parse(headers.get("Location", "").partition("/api/v1")[0], node.tls)
+            except ValueError:
+                return WrongAnswer(f"{node} redirects to something other than a broker; check the address")
+            return Unavailable(f"{node}: the leader is {self._current}")
         try:
             detail = str(json.loads(text)["detail"])
         except (ValueError, KeyError, TypeError):
-            detail = f"HTTP status {response.status} from {node}"
-        if response.status == 401:
+            detail = f"HTTP status {status} from {node}"
+        if status in TEMPORARY_CODES and status != 429:
+            self._fail_over(node)
+            return Unavailable(f"{node}: {detail}")
+        if status == 401:
             detail += "; set BLIPMQ_API_KEY, or pass api_key"
-        refusal = Refused(response.status, detail)
-        refusal._from_proxy = "problem+json" not in response.getheader("Content-Type", "")
+        refusal = Refused(status, detail)
+        refusal._from_proxy = "problem+json" not in headers.get("Content-Type", "")
         return refusal
 
     def _unavailable(self, node: Node, error: Exception) -> Unavailable:
@@ -245,26 +341,30 @@ class Client:
 
     def _fail_over(self, node: Node) -> None:
         self.close()
+        self._link.is_failing = True
         if self._current == node:
             place = self._nodes.index(node) if node in self._nodes else -1
-            self._current = self._nodes[(place + 1) % len(self._nodes)]
-
-    def _take(self, node: Node) -> http.client.HTTPConnection:
-        while (idle := self._pop_idle()) is not None:
-            # A forked process must not use its parent's sockets.
-            if idle[:2] == (node, os.getpid()):
-                return idle[2]
-            idle[2].close()
-        return self._connect(node, ANSWER_SECONDS)
-
-    def _pop_idle(self) -> tuple[Node, int, http.client.HTTPConnection] | None:
-        try:
-            return self._idle.pop()
-        except IndexError:
-            return None
+            self._link.current = self._nodes[(place + 1) % len(self._nodes)]
 
     def _connect(self, node: Node, timeout: float) -> http.client.HTTPConnection:
         if not node.tls:
             return http.client.HTTPConnection(node.host, node.port, timeout=timeout)
+        return http.client.HTTPSConnection(node.host, node.port, timeout=timeout, context=self._tls_context())
+
+    def _tls_context(self) -> ssl.SSLContext:
         self._context = self._context or ssl.create_default_context()
-        return http.client.HTTPSConnection(node.host, node.port, timeout=timeout, context=self._context)
+        return self._context
+
+
+def _batches(texts: list[bytes]) -> Iterator[list[int]]:
+    """Yields the indexes of the lines for each request."""
+    batch: list[int] = []
+    size = 0
+    for index, text in enumerate(texts):
+        if batch and (len(batch) == MAX_BATCH_LINES or size + len(text) > MAX_BATCH_BYTES):
+            yield batch
+            batch, size = [], 0
+        batch.append(index)
+        size += len(text)
+    if batch:
+        yield batch

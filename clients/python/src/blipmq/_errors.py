@@ -1,8 +1,20 @@
 """The exceptions of this package."""
 
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from ._handle import JobHandle
+
 
 class BlipError(Exception):
     """The base of all errors that this package raises."""
+
+    #: After `enqueue_many`: for each item, its handle, or None if the broker has not confirmed it.
+    jobs: Sequence[JobHandle | None] = ()
+    _ids: Sequence[str | None] = ()
 
 
 class Refused(BlipError):
@@ -21,6 +33,14 @@ class Refused(BlipError):
 
 class Unavailable(BlipError, ConnectionError):
     """No broker answered in time. A message that was being published may have been stored."""
+
+
+class NoAnswerInTime(Unavailable, TimeoutError):
+    """The wait for a job has ended while no broker answered."""
+
+
+class WrongAnswer(BlipError):
+    """A successful response was not the broker's."""
 
 
 class JobFailed(BlipError):

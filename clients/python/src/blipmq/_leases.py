@@ -2,45 +2,34 @@
 
 from __future__ import annotations
 
-import logging
+import os
 import threading
 import time
 import uuid
-from collections import defaultdict
 from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from contextlib import suppress
 
-from ._client import Client, path
-from ._errors import BlipError, Refused, Unavailable
+from ._background import log, reactor
+from ._client import ANSWER_SECONDS, Client, Sent, member, path
+from ._errors import BlipError, Refused, Unavailable, WrongAnswer
+from ._extender import MAX_RECEIPTS, Extender
+from ._keeper import KeptGroup
 from ._payload import Json
+from ._settlements import MAX_REASON_LENGTH, Outcome, Reply, Settlements
 
-log = logging.getLogger("blipmq")
+__all__ = ["Leases", "log"]
 
-# The broker keeps this much of a failure's text.
-MAX_REASON_LENGTH = 512
+TICK_SECONDS = 0.25
 
-MAX_RECEIPTS = 1_000
-SETTINGS_SECONDS = 30.0
-PROXY_PAUSE_SECONDS = 0.25
-
-
-class Outcome(NamedTuple):
-    receipt: str
-    # The members of a nack, or None to acknowledge.
-    nack: Json | None = None
-    # A topic and a message to publish first.
-    reply: tuple[str, Json] | None = None
-
-
-def _is_proxy_failure(error: BlipError) -> bool:
-    return isinstance(error, Refused) and error._from_proxy and (error.code == 404 or error.code >= 500)
+# The leases in an answer that is overdue by this much may have ended.
+OVERDUE_SECONDS = 1.0
 
 
 class Leases:
-    """Receives a group's messages, extends their deadlines, and settles them in batches.
+    """Receives a group's messages, extends their deadlines, and settles them. Thread-safe.
 
-    One thread sends settlements and another extends, so that neither waits for a handler or for the
-    other. Both keep trying while the broker is down. All methods are thread-safe.
+    While this process is blocked, the keeper extends the deadlines, for up to `limit` seconds from
+    a delivery. In a forked child, settling and closing do nothing.
     """
 
     def __init__(
@@ -50,54 +39,59 @@ class Leases:
         group: str,
         priority: Sequence[str] = (),
         on_lost: Callable[[str], None] = lambda receipt: None,
+        *,
+        limit: float | None = None,
+        on_settled: Callable[[], None] = lambda: None,
     ) -> None:
         self._client = client
         self._pattern = pattern
-        self._group = group
-        self._priority = ",".join(topic.replace(",", "\\,") for topic in priority) or None
+        order = ",".join(topic.replace(",", "\\,") for topic in priority) or None
+        self._target = path(
+            "topics", pattern, "receive", group=group, preset="jobs", worker=uuid.uuid4().hex, priority=order
+        )
         self._on_lost = on_lost
-        self._worker = uuid.uuid4().hex
+        self._on_settled = on_settled
+        self._pid = os.getpid()
+        self.extender = Extender(client, pattern, group)
+        self.keeper = KeptGroup(client, pattern, group, limit)
+        self._settlements = Settlements(self.extender, self._settled)
         self._changed = threading.Condition()
         self._held: set[str] = set()
-        self._outcomes: list[Outcome] = []
-        self._closed = threading.Event()
-        self._extend_seconds = 10.0
-        self._settings_read = -SETTINGS_SECONDS
+        #: How many outcomes the broker has not confirmed yet.
+        self.unsettled = 0
+        # When the deadlines last started; None while no timer is running.
+        self._extended: float | None = None
         self._has_received = False
-        self._batch_deadline = 0.0
-        self._threads = [
-            threading.Thread(target=loop, name="blipmq-leases", daemon=True)
-            for loop in (self._settle_loop, self._extend_loop)
-        ]
-        for thread in self._threads:
-            thread.start()
 
     def receive(self, count: int, wait_seconds: float) -> list[Json]:
         """Leases up to `count` messages. Tries each node once, and then raises Unavailable."""
-        target = path(
-            "topics",
-            self._pattern,
-            "receive",
-            group=self._group,
-            preset="jobs",
-            worker=self._worker,
-            priority=self._priority,
-            max=min(count, MAX_RECEIPTS),
-            wait=f"{int(wait_seconds * 1000)}ms",
-        )
-        try:
-            messages: list[Json] = self._client.request("POST", target, timeout=0)["messages"]
-        except Refused as refusal:
-            # At first, 404 means a wrong address or name. Later, a topic or a proxy's route can return.
-            if refusal.code == 404 and self._has_received:
-                raise Unavailable(str(refusal)) from refusal
-            raise
-        self._has_received = True
-        with self._changed:
-            self._held.update(message["receipt"] for message in messages if "receipt" in message)
-        return messages
+        return self._receive(count, wait_seconds, time.monotonic(), None)
 
-    def ack(self, receipt: str, reply: tuple[str, Json] | None = None) -> None:
+    def receive_later(self, count: int, wait_seconds: float, then: Callable[[list[Json] | Exception], None]) -> None:
+        """Like `receive`, but takes no thread while the broker holds the request."""
+        pool = self._client._link.fetching
+
+        def send() -> None:
+            began = time.monotonic()
+            try:
+                sent = self._client._send("POST", self._receiving(count, wait_seconds))
+            except Exception:  # noqa: BLE001 - the next attempt reports it
+                finish(began, None)
+            else:
+                sock = sent.connection.sock
+                reactor.get().when_readable(sock, ANSWER_SECONDS, lambda: pool.submit(lambda: finish(began, sent)))
+
+        def finish(began: float, sent: Sent | None) -> None:
+            try:
+                messages = self._receive(count, 0, began + wait_seconds, sent)
+            except Exception as error:  # noqa: BLE001 - the caller decides
+                then(error)
+            else:
+                then(messages)
+
+        pool.submit(send)
+
+    def ack(self, receipt: str, reply: Reply | None = None) -> None:
         self._add(Outcome(receipt, None, reply))
 
     def fail(self, receipt: str, reason: str, *, final: bool = False) -> None:
@@ -109,96 +103,99 @@ class Leases:
         """Returns a message that has not been started. That uses up no attempt."""
         self._add(Outcome(receipt, {"release": True}))
 
-    def close(self) -> None:
-        """Sends the remaining settlements, for as long as the client's timeout."""
+    def close(self, timeout: float | None = None) -> None:
+        """Sends the remaining settlements, by default for as long as the client's timeout."""
+        if os.getpid() != self._pid:
+            return
         with self._changed:
-            self._closed.set()
-            self._changed.notify_all()
-        self._threads[0].join(self._client.timeout)
-        if self._threads[0].is_alive():
-            log.error("the broker is unavailable, so finished jobs of %s will run again", self._pattern)
+            if not self._changed.wait_for(lambda: not self.unsettled, self.patience if timeout is None else timeout):
+                log.error("the broker is unavailable, so finished jobs of %s may run again", self._pattern)
+            self._held.clear()
+        self.keeper.close()
+
+    @property
+    def patience(self) -> float:
+        return max(self._client.timeout, OVERDUE_SECONDS)
+
+    def _receiving(self, count: int, wait_seconds: float) -> str:
+        return f"{self._target}&max={min(count, MAX_RECEIPTS)}&wait={int(wait_seconds * 1000)}ms"
+
+    def _receive(self, count: int, wait_seconds: float, began: float, sent: Sent | None) -> list[Json]:
+        try:
+            answer = None
+            if sent is not None:
+                with suppress(Unavailable):
+                    answer = self._client._read(sent)
+            if answer is None:
+                answer = self._client.request("POST", self._receiving(count, wait_seconds), timeout=0)
+            messages: list[Json] = member(answer, "messages")
+            self._has_received = True
+            if time.monotonic() - began > wait_seconds + OVERDUE_SECONDS:
+                messages = self._still_leased(messages)
+        except (Refused, WrongAnswer) as error:
+            # At first, these mean a wrong address or name. Later, a topic or a proxy's route can return.
+            may_pass = isinstance(error, WrongAnswer) or error.code == 404 or (error._from_proxy and error.code <= 400)
+            if may_pass and self._has_received:
+                raise Unavailable(str(error)) from error
+            raise
+        if receipts := _receipts(messages):
+            self.keeper.keep(receipts)
+            with self._changed:
+                self._held.update(receipts)
+                if self._extended is None:
+                    self._extended = time.monotonic()
+                    self._extend_later()
+        return messages
+
+    def _still_leased(self, messages: list[Json]) -> list[Json]:
+        unknown, late = self.extender.extend(_receipts(messages))
+        if not (unknown or late):
+            return messages
+        # Starting only some of them could break the order of a key.
+        for receipt in _receipts(messages):
+            self.release(receipt)
+        return [message for message in messages if "receipt" not in message]
 
     def _add(self, outcome: Outcome) -> None:
+        if os.getpid() == self._pid:
+            with self._changed:
+                self.unsettled += 1
+            self._settlements.add(outcome)
+
+    def _settled(self, receipts: list[str]) -> None:
+        self.keeper.drop(receipts)
         with self._changed:
-            # A message at QoS 0 has no receipt.
-            if outcome.receipt or outcome.reply:
-                self._outcomes.append(outcome)
-                self._changed.notify()
+            self._held.difference_update(receipts)
+            self.unsettled -= len(receipts)
+            self._changed.notify_all()
+        self._on_settled()
 
-    def _settle_loop(self) -> None:
-        while True:
-            with self._changed:
-                self._changed.wait_for(lambda: self._outcomes or self._closed.is_set())
-                batch = self._outcomes[:MAX_RECEIPTS]
-                del self._outcomes[:MAX_RECEIPTS]
-            if not batch:
-                return
-            self._settle(batch)
-            with self._changed:
-                self._held.difference_update(outcome.receipt for outcome in batch)
-
-    def _settle(self, batch: list[Outcome]) -> None:
-        self._batch_deadline = time.monotonic() + self._client.timeout
-        replies = defaultdict(list)
-        receipts = defaultdict(list)
-        for receipt, nack, reply in batch:
-            if reply:
-                replies[reply[0]].append(reply[1])
-            if receipt:
-                receipts[None if nack is None else tuple(nack.items())].append(receipt)
-        for topic, lines in replies.items():
-            # One refused reply must not take the others with it; their ids prevent duplicates.
-            if not self._insist("store results", self._client.publish, topic, lines) and len(lines) > 1:
-                for line in lines:
-                    self._insist("store a result", self._client.publish, topic, [line])
-        # Acknowledgements go first: a nack also takes back later messages with the same key.
-        for members, some in sorted(receipts.items(), key=lambda entry: entry[0] is not None):
-            target = path("topics", self._pattern, "ack" if members is None else "nack")
-            self._insist("settle jobs", self._client.request, "POST", target, dict(members or (), receipts=some))
-
-    def _insist(self, what: str, call: Callable[..., object], *arguments: object) -> bool:
-        """Repeats a call until the broker answers, and returns whether it has accepted."""
-        while True:
-            try:
-                call(*arguments)
-                return True
-            except Unavailable as error:
-                log.warning("cannot %s yet: %s", what, error)
-            except BlipError as error:
-                # A proxy may never accept this request, so later batches wait only for a limited time.
-                if _is_proxy_failure(error) and time.monotonic() < self._batch_deadline:
-                    time.sleep(PROXY_PAUSE_SECONDS)
-                    continue
-                log.error("cannot %s of %s: %s", what, self._pattern, error)
-                return False
-
-    def _extend_loop(self) -> None:
-        extended = time.monotonic()
-        while not self._closed.wait(min(0.25, self._extend_seconds)):
-            now = time.monotonic()
-            try:
-                if not self._held:
-                    extended = now
-                    continue
-                if now - self._settings_read >= SETTINGS_SECONDS:
-                    settings = self._client.request(
-                        "GET", path("topics", self._pattern, "groups", self._group), timeout=0
-                    )
-                    self._extend_seconds = min(10.0, settings["ack_deadline_ms"] / 3000)
-                    self._settings_read = now
-                if now - extended >= self._extend_seconds:
-                    self._extend()
-                    extended = now
-            except BlipError as error:
-                log.debug("cannot extend the deadlines of %s: %s", self._pattern, error)
+    def _extend_later(self) -> None:
+        self._client._link.extending.later(min(TICK_SECONDS, self.extender.interval), self._extend)
 
     def _extend(self) -> None:
         with self._changed:
+            if not self._held or self._extended is None:
+                self._extended = None
+                return
             held = list(self._held)
-        for start in range(0, len(held), MAX_RECEIPTS):
-            body = {"receipts": held[start : start + MAX_RECEIPTS]}
-            answer = self._client.request("POST", path("topics", self._pattern, "extend"), body, timeout=0)
-            for receipt in answer["unknown"]:
+        try:
+            with suppress(Refused, WrongAnswer):
+                self.extender.read_settings()
+            now = time.monotonic()
+            if now - self._extended >= self.extender.interval:
+                lost, _ = self.extender.extend(held)
+                self._extended = now
+                self.keeper.drop(lost)
                 with self._changed:
-                    self._held.discard(receipt)
-                self._on_lost(receipt)
+                    self._held.difference_update(lost)
+                for receipt in lost:
+                    self._on_lost(receipt)
+        except BlipError as error:
+            log.debug("cannot extend the deadlines of %s: %s", self._pattern, error)
+        finally:
+            self._extend_later()
+
+
+def _receipts(messages: list[Json]) -> list[str]:
+    return [message["receipt"] for message in messages if "receipt" in message]

@@ -2,23 +2,22 @@
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import nullcontext
+import asyncio
+from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
+from contextlib import aclosing, nullcontext
 from datetime import datetime, timedelta
-from typing import Any, Literal, TypeVar, overload
+from typing import TypeVar, overload
 
 from ._client import NO_GROUP, Client, path
-from ._errors import JobFailed, Refused
+from ._errors import BlipError, Refused
+from ._events import EventStream, Follower
+from ._handle import JobHandle
+from ._job import Handler
 from ._payload import Duration, Json, Message, encode, set_times
-from ._worker import Handler, Worker, run_until_signal, sharing_loop
+from ._process import run_until_signal, sharing_loop
+from ._worker import OnStuck, Worker
 
-Status = Literal["scheduled", "waiting", "running", "retrying", "done", "dead", "dropped", "unknown"]
 H = TypeVar("H", bound=Handler)
-
-ENDED = ("done", "dead", "dropped", "unknown")
-MAX_POLL_SECONDS = 0.5
-NO_RESULT = "it lacked keep_result=True, the result has expired or was evicted, or the worker could not publish it"
 
 # The workers that the decorator has declared.
 declared: list[Worker] = []
@@ -36,50 +35,29 @@ def run(*, shared_loop: bool = False, child_sigterm: bool = False) -> None:
         run_until_signal(declared, child_sigterm)
 
 
-class JobHandle:
-    """A published job. Store its `id` to ask for it later with `Queue.job`."""
+def _line(
+    data: object,
+    key: str | None,
+    delay: Duration | datetime | None,
+    ttl: Duration | None,
+    headers: Mapping[str, str] | None,
+    dedup_id: str | None = None,
+) -> Json:
+    line = encode(data, headers, key)
+    set_times(line, delay, ttl)
+    if dedup_id is not None:
+        line["headers"]["blip-dedup-id"] = dedup_id
+    return line
 
-    def __init__(self, client: Client, topic: str, group: str, job_id: str) -> None:
-        self._client = client
-        self._target = path("topics", topic, "messages", job_id, group=group)
-        self.topic = topic
-        self.id = job_id
 
-    def __repr__(self) -> str:
-        return f"JobHandle({self.id!r} in {self.topic!r})"
-
-    def status(self) -> Status:
-        status: Status = self._client.request("GET", self._target)["status"]
-        return status
-
-    def wait(self, timeout: float | None = None) -> None:
-        """Waits until the job is done. Raises JobFailed with the worker's error, or TimeoutError."""
-        self._await_done(timeout)
-
-    def result(self, timeout: float | None = None) -> Any:  # noqa: ANN401 - JSON can hold any value
-        """Like `wait`, and returns the handler's value. The job must have `keep_result=True`."""
-        report = self._await_done(timeout)
-        if "result" not in report:
-            why = report.get("detail", NO_RESULT)
-            raise JobFailed(f"job {self.id} is done, but has no result: {why}")
-        return Message(report["result"]).data
-
-    def _report(self, deadline: float) -> Json:
-        """Waits for a broker that is down for as long as the caller waits for the job."""
-        return self._client.request("GET", self._target, timeout=max(self._client.timeout, deadline - time.monotonic()))
-
-    def _await_done(self, timeout: float | None) -> Json:
-        deadline = float("inf") if timeout is None else time.monotonic() + timeout
-        pause = 0.002
-        while (report := self._report(deadline))["status"] not in ENDED:
-            left = deadline - time.monotonic()
-            if left <= 0:
-                raise TimeoutError(f"job {self.id} in {self.topic} is still {report['status']} after {timeout} s")
-            time.sleep(min(pause, left))
-            pause = min(1.5 * pause, MAX_POLL_SECONDS)
-        if report["status"] != "done":
-            raise JobFailed(f"job {self.id} is {report['status']}: {report.get('detail', 'no reason is known')}")
-        return report
+def _lines(items: Iterable[object]) -> list[Json]:
+    lines = []
+    for index, data in enumerate(items):
+        try:
+            lines.append(encode(data))
+        except TypeError as error:
+            raise TypeError(f"the item at index {index}: {error} (no item was stored)") from None
+    return lines
 
 
 class Queue:
@@ -115,21 +93,47 @@ class Queue:
         Jobs with the same `key` run one at a time, in order. Times are in seconds; `delay` can also
         be the time to run at. A `dedup_id` that was used in the last two minutes adds no second job.
         """
-        line = encode(data, headers, key)
-        set_times(line, delay, ttl)
-        if dedup_id is not None:
-            line["headers"]["blip-dedup-id"] = dedup_id
-        return self._publish([line], keep_result, priority)[0]
+        return self._publish([_line(data, key, delay, ttl, headers, dedup_id)], keep_result, priority)[0]
+
+    async def aenqueue(
+        self,
+        data: object,
+        *,
+        key: str | None = None,
+        delay: Duration | datetime | None = None,
+        ttl: Duration | None = None,
+        keep_result: bool = False,
+        priority: str | None = None,
+        dedup_id: str | None = None,
+        headers: Mapping[str, str] | None = None,
+    ) -> JobHandle:
+        """Like `enqueue`, for async code. A call that is cancelled may still store its job."""
+        line = _line(data, key, delay, ttl, headers, dedup_id)
+        return await self.client._in_thread(lambda: self._publish([line], keep_result, priority)[0])
 
     def enqueue_many(
         self, items: Iterable[object], *, keep_result: bool = False, priority: str | None = None
     ) -> list[JobHandle]:
-        """Publishes a job for each item, with few requests."""
-        return self._publish([encode(data) for data in items], keep_result, priority)
+        """Publishes a job for each item, with few requests. After a BlipError, its `jobs` has the stored ones."""
+        return self._publish(_lines(items), keep_result, priority)
+
+    async def aenqueue_many(
+        self, items: Iterable[object], *, keep_result: bool = False, priority: str | None = None
+    ) -> list[JobHandle]:
+        """Like `enqueue_many`, for async code."""
+        lines = _lines(items)
+        try:
+            return await self.client._in_thread(lambda: self._publish(lines, keep_result, priority))
+        except BlipError as error:
+            error.jobs = error.jobs or [None] * len(lines)
+            raise
 
     def job(self, job_id: str, *, priority: str | None = None) -> JobHandle:
         """Returns the handle of a job that was published earlier, in any language."""
-        return JobHandle(self.client, self._topic(priority), self.group, job_id)
+        handle = JobHandle(self.client, self._topic(priority), self.group, job_id)
+        if priority is None:
+            handle._candidates = list(reversed(self._topics.values()))
+        return handle
 
     def schedule(
         self, name: str, cron: str, data: object = None, *, zone: str = "UTC", priority: str | None = None
@@ -143,30 +147,52 @@ class Queue:
     def worker(self, handler: H, /) -> H: ...
 
     @overload
-    def worker(self, /, *, concurrency: int = 1, timeout: Duration | None = 3600) -> Callable[[H], H]: ...
+    def worker(
+        self, /, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck = "wait"
+    ) -> Callable[[H], H]: ...
 
     def worker(
-        self, handler: H | None = None, /, *, concurrency: int = 1, timeout: Duration | None = 3600
+        self,
+        handler: H | None = None,
+        /,
+        *,
+        concurrency: int = 1,
+        timeout: Duration | None = 3600,
+        on_stuck: OnStuck = "wait",
     ) -> H | Callable[[H], H]:
         """Declares a function as this queue's handler, for `python -m blipmq worker` or `run`.
 
         Returning finishes the job, and raising retries it. An attempt fails after `timeout` seconds.
+        If the handler still does not return, `on_stuck` decides: "wait" for it, "replace" its slot,
+        or "exit" the process once the other jobs have finished.
         """
 
         def declare(function: H) -> H:
-            declared.append(self._worker(function, concurrency, timeout))
+            declared.append(self._worker(function, concurrency, timeout, on_stuck))
             return function
 
         return declare if handler is None else declare(handler)
 
-    def work(self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600) -> Worker:
+    def work(
+        self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck = "wait"
+    ) -> Worker:
         """Starts a worker in the background, for programs that do other things as well."""
-        return self._worker(handler, concurrency, timeout).start()
+        return self._worker(handler, concurrency, timeout, on_stuck).start()
 
-    def _worker(self, handler: Handler, concurrency: int, timeout: Duration | None) -> Worker:
+    def awork(
+        self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck = "wait"
+    ) -> Worker:
+        """Like `work`, but an async handler runs on the caller's event loop. Use it with `async with`."""
+        worker = self._worker(handler, concurrency, timeout, on_stuck)
+        worker._shared_loop = asyncio.get_running_loop()
+        return worker.start()
+
+    def _worker(
+        self, handler: Handler, concurrency: int, timeout: Duration | None, on_stuck: OnStuck = "wait"
+    ) -> Worker:
         seconds = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
         priority = list(self._topics.values())
-        return Worker(self.client, self._pattern, self.group, priority, handler, concurrency, seconds)
+        return Worker(self.client, self._pattern, self.group, priority, handler, concurrency, seconds, on_stuck)
 
     def _topic(self, priority: str | None) -> str:
         if priority is None:
@@ -177,11 +203,16 @@ class Queue:
 
     def _publish(self, lines: list[Json], keep_result: bool, priority: str | None) -> list[JobHandle]:
         topic = self._topic(priority)
-        self._create_group()
         if keep_result:
             for line in lines:
                 line["headers"]["blip-keep-result"] = "true"
-        return [JobHandle(self.client, topic, self.group, each) for each in self.client.publish(topic, lines)]
+        try:
+            self._create_group()
+            return [JobHandle(self.client, topic, self.group, each) for each in self.client.publish(topic, lines)]
+        except BlipError as error:
+            ids = error._ids or [None] * len(lines)
+            error.jobs = [None if each is None else JobHandle(self.client, topic, self.group, each) for each in ids]
+            raise
 
     def _create_group(self) -> None:
         if not self._has_group:
@@ -222,14 +253,34 @@ class Topic:
         headers: Mapping[str, str] | None = None,
     ) -> None:
         """Publishes bytes or a JSON value, and returns once the broker has stored it."""
-        line = encode(data, headers, key)
-        set_times(line, delay, ttl)
-        self.client.publish(self.name, [line])
+        self.client.publish(self.name, [_line(data, key, delay, ttl, headers)])
 
-    def follow(self, start: str = "latest") -> Iterator[Message]:
+    async def apublish(
+        self,
+        data: object,
+        *,
+        key: str | None = None,
+        delay: Duration | datetime | None = None,
+        ttl: Duration | None = None,
+        headers: Mapping[str, str] | None = None,
+    ) -> None:
+        """Like `publish`, for async code."""
+        line = _line(data, key, delay, ttl, headers)
+        await self.client._in_thread(lambda: self.client.publish(self.name, [line]))
+
+    def follow(self, start: str = "latest") -> Follower:
         """Yields messages from `latest`, `earliest`, `offset:N` or `time:T` on, and acknowledges nothing.
 
         After a reconnect, a topic with one partition resumes without a gap; anything else begins at
-        `start` again.
+        `start` again. Any thread can end the iteration with `close`.
         """
-        return map(Message, self.client.events(path("topics", self.name, "messages", **{"from": start})))
+        return Follower(self._stream(start))
+
+    async def afollow(self, start: str = "latest") -> AsyncGenerator[Message, None]:
+        """Like `follow`, for `async for`. It uses no thread, and cancelling the task closes its connection."""
+        async with aclosing(self._stream(start).aread()) as events:
+            async for fields in events:
+                yield Message(fields)
+
+    def _stream(self, start: str) -> EventStream:
+        return EventStream(self.client, path("topics", self.name, "messages", **{"from": start}))

@@ -1,4 +1,8 @@
-"""Runs a handler for the jobs of a queue."""
+"""Runs a handler for the jobs of a queue, by the rules in docs/workers.md.
+
+A worker has no thread of its own. Each event (an answer, a handler's return, a confirmed settlement
+or a tick) takes the worker's lock, notes what has happened, and calls `_advance`.
+"""
 
 from __future__ import annotations
 
@@ -6,21 +10,23 @@ import asyncio
 import functools
 import inspect
 import os
-import signal
+import sys
 import threading
 import time
-import traceback
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Hashable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import contextmanager, nullcontext
-from types import TracebackType
+from contextlib import suppress
+from typing import Literal, NoReturn, get_args
 
-from ._client import Client
+from ._background import PerProcess, Pool, log, reactor
+from ._client import Client, member, path
 from ._errors import BlipError, Refused, Reject, Unavailable
-from ._forks import restore_sigterm_in_children
-from ._leases import MAX_REASON_LENGTH, Leases, log
-from ._payload import Json, Message, encode, payload_bytes
+from ._job import Handler, Job, describe, has_expired, never_ran, reply_to, text_of
+from ._leases import TICK_SECONDS, Leases
+from ._payload import Json
+
+OnStuck = Literal["wait", "replace", "exit"]
 
 # Also bounds how long an idle worker takes to stop.
 POLL_SECONDS = 1.0
@@ -30,36 +36,39 @@ PREFETCH_SECONDS = 0.02
 MAX_PREFETCH = 200
 MAX_WAIT_SECONDS = 1.0
 
-RESULT_TTL_MILLIS = 24 * 3600 * 1000
-REPLY_TTL_MILLIS = 60 * 1000
+# A worker takes no jobs while this many outcomes wait for the broker.
+MAX_UNSETTLED = 2_000
 
-# No broker accepts more. It would cut the upload short, which looks like an outage.
-MAX_RESULT_BYTES = 16 << 20
+# A handler is stuck if it has not returned this long after its timeout.
+STUCK_SECONDS = 2.0
+MAX_REPLACED = 32
 
-
-class Job(Message):
-    """A job as its handler sees it. `attempt` counts the deliveries from 1."""
-
-    def __init__(self, fields: Json) -> None:
-        super().__init__(fields)
-        self.id: str = fields.get("id", "")
-        self.attempt: int = fields["attempt"]
-        #: True once the lease is lost or the job has timed out. Another worker may be running it.
-        self.lost = False
-        self._receipt: str = fields.get("receipt", "")
-        self._since = time.monotonic()
-        self._timed_out = False
-        # Jobs with the same key that were delivered with this one, and must run after it.
-        self._successors: deque[Job] = deque()
+_workers: PerProcess[set[Worker]] = PerProcess(set)
+_in_handlers: PerProcess[dict[Hashable, _Held]] = PerProcess(dict)
+_exiting = PerProcess(threading.Event)
 
 
-Handler = Callable[[Job], object]
+class _Held:
+    """One delivery of a job."""
+
+    def __init__(self, fields: Json, group: Hashable) -> None:
+        self.job = Job(fields)
+        self.receipt: str = fields.get("receipt", "")
+        self.identity = (group, *map(fields.get, ("topic", "partition", "offset", "created")))
+        #: When it arrived, and later when it started.
+        self.since = time.monotonic()
+        #: Whether it found no free slot when it arrived.
+        self.parked = False
+        self.timed_out_at: float | None = None
+        self.task: asyncio.Task[object] | None = None
+        #: Jobs with the same key that were delivered with this one, and must run after it.
+        self.successors: deque[_Held] = deque()
 
 
 class Worker:
     """Runs a handler for a group's jobs, in threads or, if it is async, in one event loop.
 
-    Use it as a context manager, or call `start` and `stop`.
+    Use it with `with` or `async with`, or call `start` and `stop`.
     """
 
     def __init__(
@@ -71,307 +80,388 @@ class Worker:
         handler: Handler,
         concurrency: int,
         timeout: float | None,
+        on_stuck: OnStuck = "wait",
     ) -> None:
         if concurrency < 1:
             raise ValueError(f"concurrency is {concurrency}; use 1 or more")
-        self._new_leases = functools.partial(Leases, client, pattern, group, priority, self._lost)
+        if on_stuck not in get_args(OnStuck):
+            raise ValueError(f"on_stuck is {on_stuck!r}; use 'wait', 'replace' or 'exit'")
         self.pattern = pattern
+        self._client = client
+        self._group = group
+        self._priority = priority
         self._handler = handler
+        self._is_async = inspect.iscoroutinefunction(handler)
         self._concurrency = concurrency
         self._timeout = timeout
-        self._changed = threading.Condition()
-        self._waiting: deque[Job] = deque()
-        self._running: dict[Job, Future[object]] = {}
+        self._on_stuck = on_stuck
+        self._lock = threading.RLock()
+        self._waiting: deque[_Held] = deque()
+        self._running: set[_Held] = set()
+        # The running jobs whose handlers ignore their timeout.
+        self._stuck: set[_Held] = set()
+        # Deliveries of jobs whose earlier attempt is still in a handler of this process.
+        self._repeats: list[_Held] = []
         self._job_seconds = PREFETCH_SECONDS * concurrency * 2
+        self._last_finished = 0.0
+        self._next_fetch = 0.0
+        self._fetching = False
+        self._failing = False
+        self._has_received = False
         self._stopping = False
-        self._thread: threading.Thread | None = None
+        self._drained_at: float | None = None
+        self._ended: Future[None] | None = None
         self._error: BaseException | None = None
         self._shared_loop: asyncio.AbstractEventLoop | None = None
+        self._own_loop: asyncio.AbstractEventLoop | None = None
 
     def start(self) -> Worker:
         """Starts working in the background."""
-        if self._thread is None:
-            self._stopping = False
-            self._thread = threading.Thread(target=self._work, name="blipmq-worker", daemon=True)
-            self._thread.start()
+        with self._lock:
+            if self._ended is None:
+                self._stopping, self._drained_at, self._pid = False, None, os.getpid()
+                self._ended = Future()
+                self._ended.set_running_or_notify_cancel()
+                source = self._client, self.pattern, self._group, self._priority
+                self._leases = Leases(*source, self._lost, limit=self._timeout, on_settled=self._advance)
+                # Python waits for an executor's threads when it exits, but not for a Pool's.
+                self._pool: ThreadPoolExecutor | Pool = (
+                    ThreadPoolExecutor(self._concurrency, "blipmq-job")
+                    if self._on_stuck == "wait"
+                    else Pool("blipmq-job", self._concurrency + MAX_REPLACED)
+                )
+                _workers.get().add(self)
+                self._tick(self._ended)
         return self
 
     def stop(self) -> None:
         """Takes no more jobs, and waits for the running ones. Raises the error that ended the worker."""
-        self._begin_stop()
-        if self._thread is not None:
-            self._thread.join()
-        self._thread, error, self._error = None, self._error, None
+        if (ended := self._ended) is not None and self._pid == os.getpid():
+            self._begin_stop()
+            if not ended.done() and self._shared_loop and self._shared_loop is asyncio._get_running_loop():
+                raise RuntimeError("stop() would block the loop that runs the jobs; use async with, or await astop()")
+            ended.result()
+        self._ended, error, self._error = None, self._error, None
         if error is not None:
             raise error
+
+    async def astop(self) -> None:
+        """Like `stop`, for async code."""
+        self._begin_stop()
+        if self._ended is not None:
+            await asyncio.wrap_future(self._ended)
+        self.stop()
 
     def __enter__(self) -> Worker:  # noqa: PYI034 - Self needs Python 3.11
         return self.start()
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *error: object) -> None:
         self.stop()
 
+    async def __aenter__(self) -> Worker:  # noqa: PYI034 - Self needs Python 3.11
+        return self.start()
+
+    async def __aexit__(self, *error: object) -> None:
+        await self.astop()
+
     def _begin_stop(self) -> None:
-        with self._changed:
-            self._stopping = True
-            self._changed.notify_all()
+        self._stopping = True
+        self._advance()
 
-    def _work(self) -> None:
-        with nullcontext(self._shared_loop) if self._shared_loop else _event_loop() as loop:
-            self._work_on(loop)
+    def _tick(self, ended: Future[None]) -> None:
+        with self._lock:
+            if not ended.done():
+                reactor.get().later(TICK_SECONDS, lambda: self._tick(ended))
+                self._return_overdue()
+                self._check_timeouts()
+                self._advance()
 
-    def _work_on(self, loop: asyncio.AbstractEventLoop) -> None:
-        self._leases = self._new_leases()
-        self._pool = ThreadPoolExecutor(self._concurrency, "blipmq-job")
-        self._loop = loop
-        try:
-            self._fetch_until_stopped()
-        except Exception as error:  # noqa: BLE001 - stop raises it
-            log.error("the worker for %s has stopped: %s", self.pattern, error)
-            self._error = error
-        with self._changed:
-            self._stopping = True
-            self._check_times()
-            while self._running:
-                self._changed.wait(MAX_WAIT_SECONDS)
-                self._check_times()
-        self._leases.close()
-        self._pool.shutdown()
-
-    def _fetch_until_stopped(self) -> None:
-        failing = False
-        while count := self._await_room():
-            try:
-                messages = self._leases.receive(count, POLL_SECONDS)
-            except BlipError as error:
-                if not isinstance(error, Unavailable) and not (isinstance(error, Refused) and error.code > 404):
-                    raise
-                if not failing:
-                    log.warning("waiting for the broker: %s", error)
-                failing = True
-                with self._changed:
-                    self._changed.wait_for(lambda: self._stopping, POLL_SECONDS / 2)
-                continue
-            if failing:
-                log.warning("the broker is back")
-            failing = False
-            with self._changed:
-                self._accept(messages)
-                self._start_jobs()
-
-    def _await_room(self) -> int:
-        """Returns how many jobs to fetch, or 0 once the worker is stopping."""
-        with self._changed:
-            while not self._stopping:
-                self._check_times()
-                ahead = min(MAX_PREFETCH, int(PREFETCH_SECONDS * self._concurrency / self._job_seconds))
-                room = self._concurrency + ahead - len(self._running) - len(self._waiting)
-                if room > ahead // 2:
-                    return room
-                self._changed.wait(MAX_WAIT_SECONDS / 4)
-            return 0
-
-    # The methods from here to _finished are called with the lock held.
-
-    def _accept(self, messages: list[Json]) -> None:
-        first_of_key: dict[tuple[str, str], Job] = {}
-        for job in map(Job, messages):
-            first = job if job.key is None else first_of_key.setdefault((job.topic, job.key), job)
-            (self._waiting if first is job else first._successors).append(job)
-
-    def _start_jobs(self) -> None:
-        while self._waiting and len(self._running) < self._concurrency and not self._stopping:
-            job = self._waiting.popleft()
-            if job.lost:
-                self._release(job)
-                continue
-            job._since = time.monotonic()
-            if inspect.iscoroutinefunction(self._handler):
-                future = asyncio.run_coroutine_threadsafe(self._call_async(job), self._loop)
+    def _received(self, answer: list[Json] | Exception) -> None:
+        with self._lock:
+            self._fetching = False
+            if isinstance(answer, list):
+                if self._failing:
+                    log.warning("the broker is back")
+                if self._priority and not self._has_received:
+                    self._client._link.fetching.submit(self._warn_of_stranded_jobs)
+                self._failing, self._has_received = False, True
+                self._accept(answer)
+            elif isinstance(answer, Unavailable) or (isinstance(answer, Refused) and answer.code > 404):
+                if not self._failing:
+                    log.warning("waiting for the broker: %s", answer)
+                self._failing, self._next_fetch = True, time.monotonic() + TICK_SECONDS
             else:
-                future = self._pool.submit(self._call, job)
-            self._running[job] = future
-
-    def _check_times(self) -> None:
-        """Returns jobs that have waited too long, and fails those that have run too long."""
-        now = time.monotonic()
-        while self._waiting and (self._stopping or now - self._waiting[-1]._since > MAX_WAIT_SECONDS):
-            self._release(self._waiting.pop())
-            self._job_seconds = max(self._job_seconds, MAX_WAIT_SECONDS * self._concurrency)
-        for job, future in list(self._running.items()):
-            if self._timeout is not None and now - job._since > self._timeout and not job._timed_out:
-                job.lost = job._timed_out = True
-                log.error("job %s in %s has exceeded its timeout of %s s", job.id, job.topic, self._timeout)
-                self._leases.fail(job._receipt, f"the job ran for longer than its timeout of {self._timeout} s")
-                self._release_successors(job)
-                if inspect.iscoroutinefunction(self._handler):
-                    future.cancel()
-
-    def _release(self, job: Job) -> None:
-        self._leases.release(job._receipt)
-        self._release_successors(job)
-
-    def _release_successors(self, job: Job) -> None:
-        while job._successors:
-            self._leases.release(job._successors.popleft()._receipt)
-
-    def _finished(self, job: Job, result: object, error: BaseException | None) -> None:
-        reply = None
-        if _never_ran(self._handler, result):
-            error = Reject("the handler did not run, because it is a generator; remove its yield")
-        if error is None:
-            try:
-                reply = _reply(job, result)
-            except Exception as unfit:  # noqa: BLE001 - encoding can run the result's own code
-                error = Reject(f"the job ran, but its result cannot be sent: {_text(unfit)}")
-        if error is not None and not job._timed_out:
-            log.error("attempt %d of job %s in %s failed", job.attempt, job.id, job.topic, exc_info=error)
-        with self._changed:
-            # A handler that has seen `lost` may have returned without doing its work.
-            if error is None and not job.lost:
-                self._leases.ack(job._receipt, reply)
-            elif error is not None and not job.lost:
-                self._leases.fail(job._receipt, describe(error), final=isinstance(error, Reject))
-            now = time.monotonic()
-            # Rise at once after a slow job, and fall gradually.
-            self._job_seconds = max(now - job._since, 0.75 * self._job_seconds, 1e-6)
-            if error is None and not job.lost and job._successors:
-                following = job._successors.popleft()
-                following._successors, following._since = job._successors, now
-                self._waiting.appendleft(following)
-            else:
-                self._release_successors(job)
-            del self._running[job]
-            self._start_jobs()
-            self._changed.notify_all()
-
-    def _call(self, job: Job) -> object:
-        try:
-            result = self._handler(job)
-            if inspect.iscoroutine(result):
-                result = asyncio.run_coroutine_threadsafe(result, self._loop).result()
-        except BaseException as error:  # noqa: BLE001 - whatever a handler raises fails its job
-            self._finished(job, None, error)
-        else:
-            self._finished(job, result, None)
-        return None
-
-    async def _call_async(self, job: Job) -> object:
-        try:
-            result = self._handler(job)
-            result = await result if inspect.isawaitable(result) else result
-        except BaseException as error:  # noqa: BLE001 - whatever a handler raises fails its job
-            self._finished(job, None, error)
-        else:
-            self._finished(job, result, None)
-        return None
+                self._stop_for(answer)
+            self._advance()
 
     def _lost(self, receipt: str) -> None:
-        with self._changed:
+        with self._lock:
             for first in (*self._running, *self._waiting):
-                for job in (first, *first._successors):
-                    if job._receipt == receipt and not job.lost:
-                        job.lost = True
-                        log.warning("job %s in %s is no longer leased to this worker", job.id, job.topic)
+                for held in (first, *first.successors):
+                    if held.receipt == receipt and not held.job.lost:
+                        held.job.lost = True
+                        if held in self._running:
+                            log.warning("job %s in %s is no longer leased to this worker", held.job.id, held.job.topic)
 
+    def _advance(self) -> None:
+        with self._lock:
+            if self._ended is None or self._ended.done():
+                return
+            if _exiting.get().is_set():
+                self._stopping = True
+            self._start_jobs()
+            if self._stopping:
+                self._return_overdue()
+                self._end_if_drained(self._ended)
+            elif not self._fetching and (count := self._room()):
+                self._fetching = True
+                self._leases.receive_later(count, POLL_SECONDS, self._received)
 
-@contextmanager
-def _event_loop() -> Iterator[asyncio.AbstractEventLoop]:
-    """Runs a new event loop in its own thread."""
-    loop = asyncio.new_event_loop()
-    thread = threading.Thread(target=loop.run_forever, name="blipmq-async", daemon=True)
-    thread.start()
-    try:
-        yield loop
-    finally:
-        loop.call_soon_threadsafe(loop.stop)
-        thread.join()
-        loop.close()
+    # The methods from here to _call are called with the lock held.
 
+    def _stop_for(self, error: Exception) -> None:
+        log.error("the worker for %s has stopped: %s", self.pattern, error)
+        self._error, self._stopping = error, True
 
-@contextmanager
-def sharing_loop(workers: Sequence[Worker]) -> Iterator[None]:
-    """Gives one event loop to workers that start and stop within the block."""
-    with _event_loop() as loop:
-        for worker in workers:
-            worker._shared_loop = loop
+    def _free_slots(self) -> int:
+        replaced = min(len(self._stuck), MAX_REPLACED) if self._on_stuck == "replace" else 0
+        return self._concurrency + replaced - len(self._running)
+
+    def _room(self) -> int:
+        """Returns how many jobs to fetch now."""
+        now, unsettled = time.monotonic(), self._leases.unsettled
+        ahead = min(MAX_PREFETCH, int(PREFETCH_SECONDS * self._concurrency / self._job_seconds))
+        # A slow job's outcome goes out first, because the next job may block or end the process.
+        settling = unsettled and not ahead and now - self._last_finished < TICK_SECONDS
+        if settling or unsettled >= MAX_UNSETTLED or now < self._next_fetch:
+            return 0
+        room = self._free_slots() + ahead - len(self._waiting)
+        return room if room > ahead // 2 else 0
+
+    def _accept(self, messages: list[Json]) -> None:
+        arrived = [_Held(fields, (self._client._identity[0], self.pattern, self._group)) for fields in messages]
+        first_of_key: dict[tuple[str, str], _Held] = {}
+        free = self._free_slots() - len(self._waiting)
+        for held in arrived:
+            job = held.job
+            first = held if job.key is None else first_of_key.setdefault((job.topic, job.key), held)
+            (self._waiting if first is held else first.successors).append(held)
+            free -= first is held
+            # A message at QoS 0 cannot be returned, so it waits for as long as it takes.
+            held.parked = bool(held.receipt) and (first is not held or free < 0)
+        self._leases.keeper.park([held.receipt for held in arrived if held.parked])
+
+    def _start_jobs(self) -> None:
+        while self._waiting and self._free_slots() > 0 and not self._stopping:
+            held = self._waiting.popleft()
+            if held.parked:
+                # This comes before the check, so the keeper never returns a job that passes it.
+                self._leases.keeper.keep([held.receipt])
+            if held.job.lost or self._is_overdue(held) or (held.parked and has_expired(held.job)):
+                self._release(held)
+            elif _in_handlers.get().setdefault(held.identity, held) is not held:
+                self._release_successors(held)
+                self._repeats.append(held)
+            else:
+                self._launch(held)
+
+    def _launch(self, held: _Held) -> None:
+        held.since = time.monotonic()
         try:
-            yield
-        finally:
-            for worker in workers:
-                worker._shared_loop = None
+            if self._is_async:
+                self._loop().call_soon_threadsafe(self._create_task, held)
+            else:
+                self._pool.submit(functools.partial(self._call, held))
+            self._running.add(held)
+        except RuntimeError as error:
+            # The event loop is closed, or Python is exiting.
+            del _in_handlers.get()[held.identity]
+            self._release(held)
+            self._stop_for(error)
 
+    def _loop(self) -> asyncio.AbstractEventLoop:
+        if self._shared_loop:
+            return self._shared_loop
+        self._own_loop = self._own_loop or start_loop()
+        return self._own_loop
 
-def _never_ran(handler: Handler, result: object) -> bool:
-    """Tells a handler with `yield` from one that has run and happens to return a generator."""
-    if inspect.isgenerator(result):
-        return inspect.isgeneratorfunction(inspect.unwrap(handler))
-    return inspect.isasyncgen(result) and inspect.isasyncgenfunction(inspect.unwrap(handler))
+    def _is_overdue(self, held: _Held) -> bool:
+        limit = min(MAX_WAIT_SECONDS, self._leases.extender.interval)
+        return self._stopping or (held.parked and time.monotonic() - held.since > limit)
 
+    def _return_overdue(self) -> None:
+        """Returns the jobs that have not started in time, so that the broker decides about them again."""
+        for _ in range(len(self._waiting)):
+            held = self._waiting.popleft()
+            if self._is_overdue(held):
+                self._release(held)
+                self._job_seconds = max(self._job_seconds, MAX_WAIT_SECONDS * self._concurrency)
+            else:
+                self._waiting.append(held)
+        for held in self._running:
+            if held.successors and self._is_overdue(held.successors[0]):
+                self._release_successors(held)
+        repeats, self._repeats = self._repeats, []
+        for held in repeats:
+            if self._stopping or held.identity not in _in_handlers.get():
+                self._release(held)
+            elif time.monotonic() - held.since > STUCK_SECONDS:
+                self._leases.fail(held.receipt, "an earlier attempt is still running in this worker")
+            else:
+                self._repeats.append(held)
 
-def _text(error: BaseException) -> str:
-    try:
-        return str(error)
-    except Exception:  # noqa: BLE001 - the job must fail even if its error has a broken __str__
-        return "(no printable text)"
+    def _check_timeouts(self) -> None:
+        now = time.monotonic()
+        for held in self._running - self._stuck:
+            job = held.job
+            if held.timed_out_at is None:
+                if self._timeout is not None and now - held.since > self._timeout:
+                    job.lost, held.timed_out_at = True, now
+                    log.error("job %s in %s has exceeded its timeout of %s s", job.id, job.topic, self._timeout)
+                    self._leases.fail(held.receipt, f"the job ran for longer than its timeout of {self._timeout} s")
+                    self._release_successors(held)
+                    if held.task:
+                        with suppress(RuntimeError):
+                            self._loop().call_soon_threadsafe(held.task.cancel)
+            elif now - held.timed_out_at > STUCK_SECONDS:
+                self._stuck.add(held)
+                log.error("the handler of job %s in %s is stuck; %s", job.id, job.topic, self._remedy())
+                if self._on_stuck == "exit":
+                    _exiting.get().set()
 
+    def _remedy(self) -> str:
+        if self._on_stuck == "exit":
+            return "the process exits once its other jobs have finished"
+        if self._on_stuck == "wait":
+            return f"{len(self._stuck)} of {self._concurrency} slots are blocked; set on_stuck to 'replace' or 'exit'"
+        if len(self._stuck) > MAX_REPLACED:
+            return f"{MAX_REPLACED} slots were replaced already; restart the worker, or set on_stuck to 'exit'"
+        return "another slot replaces it"
 
-def _reply(job: Job, result: object) -> tuple[str, Json] | None:
-    topic = job.headers.get("response-topic")
-    if topic is None:
-        return None
-    correlation = job.headers.get("correlation-data")
-    line = encode(result, {"correlation-data": correlation} if correlation else {})
-    if (size := payload_bytes(line)) > MAX_RESULT_BYTES:
-        log.error("the result of job %s in %s has %d bytes, which is too large to store", job.id, job.topic, size)
-        return None
-    line["ttl_ms"] = RESULT_TTL_MILLIS if "blip-keep-result" in job.headers else REPLY_TTL_MILLIS
-    return topic, line
+    def _release(self, held: _Held) -> None:
+        self._leases.release(held.receipt)
+        self._release_successors(held)
 
+    def _release_successors(self, held: _Held) -> None:
+        while held.successors:
+            self._leases.release(held.successors.popleft().receipt)
 
-def describe(error: BaseException) -> str:
-    """Returns an error's text and the end of its traceback, short enough for a dead letter."""
-    text = f"{type(error).__name__}: {_text(error)}"[: MAX_REASON_LENGTH * 2 // 3]
-    own = os.path.dirname(__file__)
-    for frame in reversed(traceback.extract_tb(error.__traceback__)):
-        place = f"\n  in {frame.name} ({os.path.basename(frame.filename)}:{frame.lineno})"
-        if not frame.filename.startswith(own) and len(text + place) <= MAX_REASON_LENGTH:
-            text += place
-    return text
+    def _end_if_drained(self, ended: Future[None]) -> None:
+        exiting = _exiting.get().is_set()
+        abandoned = len(self._stuck) if exiting or self._on_stuck != "wait" else 0
+        if self._fetching or len(self._running) > abandoned:
+            return
+        self._drained_at = self._drained_at or time.monotonic()
+        if self._leases.unsettled and time.monotonic() - self._drained_at < self._leases.patience:
+            return
+        self._leases.close(timeout=0)
+        if isinstance(self._pool, ThreadPoolExecutor):
+            self._pool.shutdown(wait=False)
+        if self._own_loop:
+            self._own_loop.call_soon_threadsafe(self._own_loop.stop)
+            self._own_loop = None
+        _workers.get().discard(self)
+        if exiting and not _workers.get():
+            _exit(1)
+        ended.set_result(None)
 
+    def _call(self, held: _Held) -> None:
+        try:
+            result = self._handler(held.job)
+            if inspect.iscoroutine(result):
+                with self._lock:
+                    loop = self._loop()
+                result = asyncio.run_coroutine_threadsafe(result, loop).result()
+        except BaseException as error:  # noqa: BLE001 - whatever a handler raises fails its job
+            self._finished(held, None, error)
+        else:
+            self._finished(held, result, None)
 
-def run_until_signal(workers: Sequence[Worker], child_sigterm: bool = False) -> None:
-    """Runs workers until SIGTERM or Ctrl+C, and lets their jobs finish. A second signal ends the process."""
-    signals = (signal.SIGTERM, signal.SIGINT)
+    def _create_task(self, held: _Held) -> None:
+        held.task = asyncio.create_task(self._call_async(held))
+        # A task that is cancelled before its first step runs none of its code.
+        held.task.add_done_callback(
+            lambda _: self._finished(held, None, asyncio.CancelledError()) if held in self._running else None
+        )
 
-    def stop(number: int, frame: object) -> None:
-        for each in signals:
-            signal.signal(each, signal.SIG_DFL)
-        # Setting the flag takes no lock, which the interrupted code may hold.
-        for worker in workers:
-            worker._stopping = True
+    async def _call_async(self, held: _Held) -> None:
+        try:
+            # The loop may have been blocked since the job was launched.
+            result = None if held.job.lost else self._handler(held.job)
+            result = await result if inspect.isawaitable(result) else result
+        except BaseException as error:  # noqa: BLE001 - whatever a handler raises fails its job
+            self._finished(held, None, error)
+        else:
+            self._finished(held, result, None)
 
-    previous = [signal.signal(each, stop) for each in signals]
-    if child_sigterm:
-        restore_sigterm_in_children(stop, previous[0])
-    try:
-        for worker in workers:
-            worker.start()
-        while not any(worker._stopping for worker in workers):
-            time.sleep(0.1)
-        for worker in workers:
-            worker._begin_stop()
-        log.info("stopping once the running jobs have finished; send the signal again to stop at once")
-        errors = []
-        for worker in workers:
+    def _finished(self, held: _Held, result: object, error: BaseException | None) -> None:
+        if os.getpid() != self._pid:
+            # A child that the handler has forked must not go on as a worker.
+            code = error.code if isinstance(error, SystemExit) else error
+            _exit(code if isinstance(code, int) else int(code is not None))
+        job, reply = held.job, None
+        if error is None:
             try:
-                worker.stop()
-            except BlipError as error:
-                errors.append(error)
-        if errors:
-            raise errors[0]
-    finally:
-        for each, handler in zip(signals, previous, strict=True):
-            signal.signal(each, handler)
+                if never_ran(self._handler, result):
+                    error = Reject("the handler did not run, because it is a generator; remove its yield")
+                else:
+                    reply = reply_to(job, result)
+            except BaseException as unfit:  # noqa: BLE001 - encoding can run the result's own code
+                error = Reject(f"the job ran, but its result cannot be sent: {text_of(unfit)}")
+        if error is not None and held.timed_out_at is None:
+            with suppress(Exception):
+                log.error("attempt %d of job %s in %s failed", job.attempt, job.id, job.topic, exc_info=error)
+        with self._lock:
+            # A handler that has seen `lost` may have returned without doing its work.
+            if error is None and not job.lost:
+                self._leases.ack(held.receipt, reply)
+                if held.successors:
+                    following = held.successors.popleft()
+                    following.successors, held.successors = held.successors, deque()
+                    self._waiting.appendleft(following)
+            elif error is not None and not job.lost:
+                self._leases.fail(held.receipt, describe(error), final=isinstance(error, Reject))
+            self._release_successors(held)
+            self._last_finished = time.monotonic()
+            # Rise at once after a slow job, and fall gradually.
+            self._job_seconds = max(self._last_finished - held.since, 0.75 * self._job_seconds, 1e-6)
+            self._running.discard(held)
+            self._stuck.discard(held)
+            _in_handlers.get().pop(held.identity, None)
+            self._advance()
+
+    def _warn_of_stranded_jobs(self) -> None:
+        """Looks for the group that this queue had before it was given priorities."""
+        name = self.pattern.removesuffix("/+")
+        with suppress(BlipError):
+            member(self._client.request("GET", path("topics", name, "groups", self._group), timeout=0), "group")
+            log.warning(
+                "queue %s also exists without priorities, and this worker does not take those jobs;"
+                " run the handler on Queue(%r) too until they are done, and then delete that topic",
+                name,
+                name,
+            )
+
+
+def start_loop() -> asyncio.AbstractEventLoop:
+    """Runs a new event loop in its own thread, until the loop is stopped."""
+    loop = asyncio.new_event_loop()
+
+    def run() -> None:
+        while True:
+            # asyncio lets these escape from any task that a handler has created.
+            with suppress(SystemExit, KeyboardInterrupt):
+                loop.run_forever()
+                loop.close()
+                return
+
+    threading.Thread(target=run, name="blipmq-async", daemon=True).start()
+    return loop
+
+
+def _exit(code: int) -> NoReturn:
+    """Ends the process without waiting for its threads."""
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(Exception):
+            stream.flush()
+    os._exit(code)

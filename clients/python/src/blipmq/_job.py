@@ -1,0 +1,88 @@
+"""A job as its handler sees it, and the messages that report its outcome."""
+
+from __future__ import annotations
+
+import inspect
+import os
+import time
+import traceback
+from collections.abc import Callable, Mapping
+from datetime import datetime, timezone
+
+from ._payload import Json, Message, encode
+from ._settlements import MAX_REASON_LENGTH, RESULT_TTL_MILLIS, Reply
+
+REPLY_TTL_MILLIS = 60 * 1000
+
+
+class Job(Message):
+    """A job as its handler sees it. `attempt` counts the deliveries from 1."""
+
+    def __init__(self, fields: Json) -> None:
+        super().__init__(fields)
+        self.id: str = fields.get("id", "")
+        self.attempt: int = fields["attempt"]
+        #: True once the lease is lost or the job has timed out. Another worker may be running it.
+        self.lost = False
+
+    @classmethod
+    def of(
+        cls,
+        data: object,
+        *,
+        key: str | None = None,
+        headers: Mapping[str, str] | None = None,
+        attempt: int = 1,
+        id: str = "0:0",
+        topic: str = "test",
+    ) -> Job:
+        """Builds a job for a unit test. The data is encoded and decoded as it is for a real job."""
+        return cls({"encoding": "utf-8", **encode(data, headers, key), "attempt": attempt, "id": id, "topic": topic})
+
+
+Handler = Callable[[Job], object]
+
+
+def has_expired(job: Job) -> bool:
+    """Compares a job's TTL with this machine's clock."""
+    if not job._fields.get("ttl_ms"):
+        return False
+    whole, _, fraction = job._fields["created"].rstrip("Z").partition(".")
+    created = datetime.fromisoformat(whole).replace(tzinfo=timezone.utc).timestamp() + float(f"0.{fraction}")
+    return bool(time.time() >= created + job._fields["ttl_ms"] / 1000)
+
+
+def never_ran(handler: Handler, result: object) -> bool:
+    """Tells a handler with `yield` from one that has run and happens to return a generator."""
+    if inspect.isgenerator(result):
+        return inspect.isgeneratorfunction(inspect.unwrap(handler))
+    return inspect.isasyncgen(result) and inspect.isasyncgenfunction(inspect.unwrap(handler))
+
+
+def text_of(error: BaseException) -> str:
+    try:
+        return str(error)
+    except BaseException:  # noqa: BLE001 - the job must fail even if its error has a broken __str__
+        return "(no printable text)"
+
+
+def reply_to(job: Job, result: object) -> Reply | None:
+    topic = job.headers.get("response-topic")
+    if topic is None:
+        return None
+    correlation = job.headers.get("correlation-data")
+    line = encode(result, {"correlation-data": correlation} if correlation else {})
+    kept = "blip-keep-result" in job.headers
+    line["ttl_ms"] = RESULT_TTL_MILLIS if kept else REPLY_TTL_MILLIS
+    return Reply(topic, line, job.id, kept)
+
+
+def describe(error: BaseException) -> str:
+    """Returns an error's text and the end of its traceback, short enough for a dead letter."""
+    text = f"{type(error).__name__}: {text_of(error)}"[: MAX_REASON_LENGTH * 2 // 3]
+    own = os.path.dirname(__file__)
+    for frame in reversed(traceback.extract_tb(error.__traceback__)):
+        place = f"\n  in {frame.name} ({os.path.basename(frame.filename)}:{frame.lineno})"
+        if not frame.filename.startswith(own) and len(text + place) <= MAX_REASON_LENGTH:
+            text += place
+    return text

@@ -1,0 +1,156 @@
+"""Starts the keeper, a process that extends this one's leases while no thread here can run.
+
+A handler that holds the GIL, or blocks gevent, stops every thread. So the keeper hears of each lease
+before its handler starts, as a line of JSON on a pipe. `_keeper_process` has the other side.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import ssl
+import subprocess
+import sys
+import threading
+import time
+import uuid
+from contextlib import suppress
+
+from ._background import PerProcess, log
+from ._client import Client
+from ._payload import Json
+
+RESTART_SECONDS = 30.0
+
+# The keeper must outlast a stop signal for the whole service, and must not be a child that a handler
+# could wait for. It imports nothing of the application, and only what it needs of this package.
+_BOOTSTRAP = """
+import sys
+sys.path[:] = filter(None, sys.path)
+import os, signal
+for name in ("SIGINT", "SIGTERM", "SIGHUP"):
+    if hasattr(signal, name):
+        signal.signal(getattr(signal, name), signal.SIG_IGN)
+if hasattr(os, "fork") and os.fork():
+    os._exit(0)
+package = sys.modules["blipmq"] = type(sys)("blipmq")
+package.__path__ = [sys.argv[1]]
+from blipmq._keeper_process import main
+main(int(sys.argv[2]))
+"""
+
+
+class _Pipe:
+    """The way to this process's keeper. Callers hold `lock`."""
+
+    def __init__(self) -> None:
+        self.lock = threading.Lock()
+        #: Counts the keepers that were started.
+        self.generation = 0
+        self._descriptor: int | None = None
+        self._next_start = 0.0
+        if hasattr(os, "register_at_fork"):
+            # A child that kept the pipe open would keep the leases of a dead worker alive.
+            os.register_at_fork(after_in_child=self._close)
+
+    def open(self) -> bool:
+        if self._descriptor is None and time.monotonic() >= self._next_start:
+            self._next_start = time.monotonic() + RESTART_SECONDS * self.generation
+            self.generation += 1
+            try:
+                self._start()
+            except Exception as error:  # noqa: BLE001 - the worker can do without
+                self._close()
+                log.warning("cannot start the lease keeper, so a job that holds the GIL may run twice: %s", error)
+        return self._descriptor is not None
+
+    def write(self, *message: object) -> bool:
+        data = json.dumps(message).encode() + b"\n"
+        try:
+            while data and self._descriptor is not None:
+                data = data[os.write(self._descriptor, data) :]
+        except OSError as error:
+            log.warning("the lease keeper has ended, and will be started again: %s", error)
+            self._close()
+        return not data
+
+    def _start(self) -> None:
+        python = sys.executable or ""
+        # A program that embeds Python may name itself as the executable.
+        if getattr(sys, "frozen", False) or not os.path.basename(python).lower().startswith(("python", "pypy")):
+            python = os.path.join(sys.base_prefix, "bin", f"python3.{sys.version_info.minor}")
+        command = [python, "-S", "-B", "-c", _BOOTSTRAP, os.path.dirname(os.path.abspath(__file__)), str(os.getpid())]
+        source, self._descriptor = os.pipe()
+        try:
+            self._process = subprocess.Popen(command, stdin=source, stdout=subprocess.DEVNULL)
+        finally:
+            os.close(source)
+        if hasattr(os, "fork"):
+            self._process.wait()
+
+    def _close(self) -> None:
+        descriptor, self._descriptor = self._descriptor, None
+        if descriptor is not None:
+            with suppress(OSError):
+                os.close(descriptor)
+
+
+_pipe = PerProcess(_Pipe)
+
+
+class KeptGroup:
+    """Tells the keeper of one group's leases. Thread-safe."""
+
+    def __init__(self, client: Client, pattern: str, group: str, limit: float | None) -> None:
+        self._client = client
+        self._settings = {"pattern": pattern, "group": group, "limit": limit}
+        self._name = uuid.uuid4().hex[:12]
+        self._described: tuple[int, int] | None = None
+
+    def keep(self, receipts: list[str]) -> None:
+        """Has the leases extended, for up to the limit from now."""
+        if not self._client._keeper:
+            return
+        pipe = _pipe.get()
+        with pipe.lock:
+            while pipe.open():
+                state = pipe.generation, len(self._client._link.certificates)
+                if self._described != state:
+                    self._described = state
+                    pipe.write("group", self._name, {**self._settings, "client": _describe(self._client)})
+                if pipe.write("keep", self._name, receipts):
+                    return
+
+    def park(self, receipts: list[str]) -> None:
+        """Has the leases returned to the broker, unless `keep` or `drop` follows within two seconds."""
+        if receipts:
+            self._tell("park", receipts)
+
+    def drop(self, receipts: list[str]) -> None:
+        if receipts:
+            self._tell("drop", receipts)
+
+    def close(self) -> None:
+        self._tell("close", [])
+        self._described = None
+
+    def _tell(self, verb: str, receipts: list[str]) -> None:
+        if self._described:
+            pipe = _pipe.get()
+            with pipe.lock:
+                pipe.write(verb, self._name, receipts)
+
+
+def _describe(client: Client) -> Json:
+    """Returns what another process needs to connect as this client does."""
+    nodes, key, context = client._identity
+    description: Json = {"nodes": nodes, "key": key, "cert": client._cert}
+    if context is not None and client._own_context:
+        # A context cannot be copied. The keeper trusts its authorities, and the servers that it has accepted.
+        trusted = set(client._link.certificates)
+        with suppress(NotImplementedError):
+            trusted.update(context.get_ca_certs(binary_form=True))
+        description["trusted"] = "".join(map(ssl.DER_cert_to_PEM_cert, sorted(trusted)))
+        description["check_hostname"] = context.check_hostname
+        description["verify_mode"] = int(context.verify_mode)
+    return description

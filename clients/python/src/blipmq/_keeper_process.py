@@ -1,0 +1,163 @@
+"""The keeper's own process: extends the leases that a worker names on standard input, until that closes."""
+
+from __future__ import annotations
+
+import functools
+import json
+import math
+import os
+import ssl
+import sys
+import threading
+import time
+from contextlib import suppress
+
+from ._client import Client, Node, path
+from ._errors import BlipError
+from ._extender import Extender
+from ._payload import Json
+
+TICK_SECONDS = 0.1
+
+# Reading in batches spares a busy worker a context switch for each job.
+READ_PAUSE_SECONDS = 0.01
+
+# A worker starts a parked job within a second, or never. Counting ticks, and not time, ensures that
+# its message has been read even if both processes were frozen.
+PARKED_TICKS = 20
+
+# A worker that is not blocked has reported a timeout by then.
+TIMEOUT_GRACE_SECONDS = 1.0
+
+
+class _Group:
+    """The leases of one group. Only `_send` runs without the lock."""
+
+    def __init__(self, settings: Json) -> None:
+        self.configure(settings)
+        self.kept: dict[str, float] = {}
+        self.parked: dict[str, int] = {}
+        self._extended = -math.inf
+        self._next_attempt = 0.0
+        self._has_reported = False
+
+    def configure(self, settings: Json) -> None:
+        self._extender = Extender(_client(json.dumps(settings["client"])), settings["pattern"], settings["group"])
+        self._limit = math.inf if settings["limit"] is None else settings["limit"]
+
+    def tick(self) -> None:
+        now = time.monotonic()
+        self.parked = {receipt: ticks + 1 for receipt, ticks in self.parked.items()}
+        for receipt, since in list(self.kept.items()):
+            if now - since > self._limit + TIMEOUT_GRACE_SECONDS and receipt not in self.parked:
+                del self.kept[receipt]
+                _report(f"a job in {self._extender.pattern} is not settled after its timeout of {self._limit} s")
+        oldest = min(self.kept.values(), default=now)
+        if now - oldest < TICK_SECONDS or now < self._next_attempt:
+            return
+        unstarted = [receipt for receipt, ticks in self.parked.items() if ticks > PARKED_TICKS]
+        self.drop(unstarted)
+        self._next_attempt = math.inf
+        self._extender.client._link.extending.submit(functools.partial(self._send, list(self.kept), oldest, unstarted))
+
+    def drop(self, receipts: list[str]) -> None:
+        for receipt in receipts:
+            self.kept.pop(receipt, None)
+            self.parked.pop(receipt, None)
+
+    def _send(self, kept: list[str], oldest: float, unstarted: list[str]) -> None:
+        extender, pause = self._extender, 0.0
+        try:
+            if unstarted:
+                body = {"receipts": unstarted, "release": True}
+                extender.client.request("POST", path("topics", extender.pattern, "nack"), body, timeout=0)
+            extender.read_settings()
+            now = time.monotonic()
+            if now - max(oldest, self._extended) >= extender.interval:
+                extender.extend(kept)
+                self._extended = now
+            self._has_reported = True
+        except BlipError as error:
+            pause = min(0.5, extender.interval)
+            # The worker reports outages. Only a keeper that has never got through needs attention.
+            if not self._has_reported and extender.client._own_context:
+                self._has_reported = True
+                _report(f"{error}; if the broker requires a client certificate, pass it as Client(cert=...)")
+        finally:
+            self._next_attempt = time.monotonic() + pause
+
+
+def _report(text: str) -> None:
+    with suppress(OSError):
+        print(f"blipmq: lease keeper: {text}", file=sys.stderr, flush=True)
+
+
+@functools.lru_cache(maxsize=16)
+def _client(description: str) -> Client:
+    given = json.loads(description)
+    context = None
+    if "trusted" in given:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname = given["check_hostname"]
+        context.verify_mode = ssl.VerifyMode(given["verify_mode"])
+        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+        if given["trusted"]:
+            context.load_verify_locations(cadata=given["trusted"])
+    urls = [Node(*each).url for each in given["nodes"]]
+    return Client(urls, api_key=given["key"], tls=context or False, cert=given["cert"])
+
+
+def _is_running(pid: int) -> bool:
+    """Returns False for a worker that is suspended, or has died while a child of its C code holds the pipe."""
+    if os.name != "posix":
+        return True
+    try:
+        os.kill(pid, 0)
+        with open(f"/proc/{pid}/stat", "rb") as stat:
+            return stat.read().rpartition(b") ")[2][:1] not in (b"T", b"Z")
+    except ProcessLookupError:
+        os._exit(0)
+    except OSError:
+        return True
+
+
+def _apply(groups: dict[str, _Group], line: bytes) -> None:
+    verb, name, argument = json.loads(line)
+    group = groups.get(name)
+    if group is None:
+        if verb == "group":
+            groups[name] = _Group(argument)
+    elif verb == "group":
+        group.configure(argument)
+    elif verb == "close":
+        del groups[name]
+    elif verb == "park":
+        group.parked.update((receipt, 0) for receipt in argument if receipt in group.kept)
+    else:
+        group.drop(argument)
+        if verb == "keep":
+            group.kept.update(dict.fromkeys(argument, time.monotonic()))
+
+
+def main(worker: int) -> None:
+    groups: dict[str, _Group] = {}
+    lock = threading.Lock()
+
+    def tick() -> None:
+        while True:
+            time.sleep(TICK_SECONDS)
+            with lock:
+                if (busy := [group for group in groups.values() if group.kept]) and _is_running(worker):
+                    for group in busy:
+                        group.tick()
+
+    threading.Thread(target=tick, daemon=True).start()
+    rest = b""
+    while data := os.read(0, 1 << 20):
+        *lines, rest = (rest + data).split(b"\n")
+        with lock:
+            for line in lines:
+                _apply(groups, line)
+        if not rest:
+            time.sleep(READ_PAUSE_SECONDS)
+    os._exit(0)

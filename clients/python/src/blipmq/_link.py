@@ -1,0 +1,79 @@
+"""What the clients of one broker share within a process."""
+
+from __future__ import annotations
+
+import http.client
+import threading
+import weakref
+from collections import deque
+from collections.abc import Hashable
+from typing import TYPE_CHECKING
+
+from ._background import PerProcess, Pool
+
+if TYPE_CHECKING:
+    from ._client import Node
+    from ._results import ResultWatch
+
+MAX_IDLE_CONNECTIONS = 256
+MAX_DIRECT_WAITS = 8
+
+Idle = deque[tuple[Hashable, http.client.HTTPConnection]]
+
+
+class Link:
+    """Idle connections and threads. Each kind of request has its own pool, so that none waits for another."""
+
+    def __init__(self) -> None:
+        #: The node that requests go to; None for the first.
+        self.current: Node | None = None
+        self.is_failing = False
+        self.fetching = Pool("blipmq-fetch", 8)
+        self.settling = Pool("blipmq-settle", 4)
+        self.replying = Pool("blipmq-reply", 4)
+        self.extending = Pool("blipmq-extend", 4)
+        self.watching = Pool("blipmq-watch", 8)
+        self.calling = Pool("blipmq-call", 16)
+        #: Limits the threads that wait for a result on a connection of their own.
+        self.direct_waits = threading.Semaphore(MAX_DIRECT_WAITS)
+        #: Until this time, the broker is taken to be too old to wait for results.
+        self.poll_until = 0.0
+        self.lock = threading.Lock()
+        self.watch: ResultWatch | None = None
+        #: The server certificates that have passed verification.
+        self.certificates: frozenset[bytes] = frozenset()
+        self._idle: Idle = deque()
+        weakref.finalize(self, _take, self._idle, None)
+
+    def take(self, node: Hashable) -> http.client.HTTPConnection | None:
+        return _take(self._idle, node)
+
+    def put_back(self, node: Hashable, connection: http.client.HTTPConnection) -> None:
+        if len(self._idle) < MAX_IDLE_CONNECTIONS:
+            self._idle.append((node, connection))
+        else:
+            connection.close()
+
+    def close_idle(self) -> None:
+        _take(self._idle, None)
+
+
+def _take(idle: Idle, node: Hashable) -> http.client.HTTPConnection | None:
+    """Closes idle connections until it finds one to the node."""
+    while True:
+        try:
+            peer, connection = idle.pop()
+        except IndexError:
+            return None
+        if peer == node:
+            return connection
+        connection.close()
+
+
+_links: PerProcess[weakref.WeakValueDictionary[Hashable, Link]] = PerProcess(weakref.WeakValueDictionary)
+
+
+def link_for(identity: Hashable) -> Link:
+    """Returns the link of the clients that have the same nodes and credentials."""
+    links = _links.get()
+    return links.get(identity) or links.setdefault(identity, Link())

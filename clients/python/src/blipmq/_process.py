@@ -1,0 +1,62 @@
+"""Runs workers as the main work of a process."""
+
+from __future__ import annotations
+
+import signal
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+
+from ._background import log
+from ._errors import BlipError
+from ._forks import restore_sigterm_in_children
+from ._worker import Worker, start_loop
+
+
+@contextmanager
+def sharing_loop(workers: Sequence[Worker]) -> Iterator[None]:
+    """Gives one event loop to workers that start and stop within the block."""
+    loop = start_loop()
+    for worker in workers:
+        worker._shared_loop = loop
+    try:
+        yield
+    finally:
+        for worker in workers:
+            worker._shared_loop = None
+        loop.call_soon_threadsafe(loop.stop)
+
+
+def run_until_signal(workers: Sequence[Worker], child_sigterm: bool = False) -> None:
+    """Runs workers until SIGTERM or Ctrl+C, and lets their jobs finish. A second signal ends the process."""
+    signals = (signal.SIGTERM, signal.SIGINT)
+
+    def stop(number: int, frame: object) -> None:
+        for each in signals:
+            signal.signal(each, signal.SIG_DFL)
+        # Setting the flag takes no lock, which the interrupted code may hold.
+        for worker in workers:
+            worker._stopping = True
+
+    previous = [signal.signal(each, stop) for each in signals]
+    if child_sigterm:
+        restore_sigterm_in_children(stop, previous[0])
+    try:
+        for worker in workers:
+            worker.start()
+        while not any(worker._stopping for worker in workers):
+            time.sleep(0.1)
+        for worker in workers:
+            worker._begin_stop()
+        log.info("stopping once the running jobs have finished; send the signal again to stop at once")
+        errors = []
+        for worker in workers:
+            try:
+                worker.stop()
+            except BlipError as error:
+                errors.append(error)
+        if errors:
+            raise errors[0]
+    finally:
+        for each, handler in zip(signals, previous, strict=True):
+            signal.signal(each, handler)
