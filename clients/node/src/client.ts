@@ -5,7 +5,8 @@ import http from 'node:http';
 import https from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
-import { BlipError, ProxyRefused, Refused, Unavailable } from './errors.js';
+import { BlipError, ProxyRefused, Refused, Unavailable, WrongAnswer } from './errors.js';
+import { warnOfUnknown } from './options.js';
 import { type Fields, GENERATED_ID_PREFIX, type Line } from './payload.js';
 
 export interface ClientOptions {
@@ -19,6 +20,22 @@ export interface ClientOptions {
   timeout?: number;
 }
 
+/** What another thread needs to connect as a client does. */
+export interface Connection {
+  nodes: string[];
+  headers: Record<string, string>;
+  tls: SecureContextOptions;
+}
+
+interface Sending {
+  /** Takes a connection at once, outside the limit. The caller must bound its own requests. */
+  direct?: boolean;
+  signal?: AbortSignal;
+  /** After how many milliseconds of silence the node is taken to be down. */
+  silence?: number;
+  headers?: Record<string, string>;
+}
+
 interface Run {
   count: number;
   ids?: string[];
@@ -27,18 +44,53 @@ interface Run {
 
 interface Pending {
   text: string;
+  timeout: number;
   resolve: (id: string) => void;
   reject: (error: unknown) => void;
 }
 
 /** A node that takes longer than this to answer is taken to be down. */
-const ANSWER_MILLIS = 10_000;
+export const ANSWER_MILLIS = 10_000;
+export const NO_GROUP = 410;
+const MAX_CONNECTIONS = 64;
+const MAX_SHARED_CLIENTS = 100;
 const MAX_PAUSE_MILLIS = 1_000;
 const MAX_BATCH_LINES = 1_000;
 const MAX_BATCH_CHARACTERS = 1 << 20;
 
 /** The broker's codes for a timeout, a full queue and a shutdown, and a proxy's for a missing broker. */
 const TEMPORARY_CODES = [408, 429, 502, 503, 504];
+
+const BATCH_HEADERS = { 'content-type': 'application/x-ndjson', 'blipmq-deadline-ms': String(ANSWER_MILLIS / 2) };
+
+function agents(Agent: typeof http.Agent, tls: SecureContextOptions = {}): Record<'limited' | 'direct', http.Agent> {
+  const options = { ...tls, keepAlive: true };
+  return { limited: new Agent({ maxSockets: MAX_CONNECTIONS, ...options }), direct: new Agent(options) };
+}
+
+const plainAgents = agents(http.Agent);
+const sharedClients = new Map<string, Client>();
+
+/** Returns one client for equal options, so that queues and topics share their connections. */
+export function sharedClient({ address, apiKey, tls, timeout }: ClientOptions): Client {
+  const isData = (value: unknown) => Object(value) !== value || Buffer.isBuffer(value);
+  if (!Object.values(tls ?? {}).flat().every(isData)) return new Client({ address, apiKey, tls, timeout });
+  const key = JSON.stringify([address ?? process.env.BLIPMQ_ADDR, apiKey ?? process.env.BLIPMQ_API_KEY, tls, `${timeout}`]);
+  const client = sharedClients.get(key) ?? new Client({ address, apiKey, tls, timeout });
+  if (sharedClients.size > MAX_SHARED_CLIENTS) sharedClients.clear();
+  sharedClients.set(key, client);
+  return client;
+}
+
+export function isTemporary(error: unknown): boolean {
+  return error instanceof Unavailable || (error instanceof Refused && TEMPORARY_CODES.includes(error.code));
+}
+
+/** Returns a member that every answer of the broker has, and a proxy's own answer lacks. */
+export function member<Answer, Name extends keyof Answer>(answer: Answer, name: Name): Answer[Name] {
+  if (answer?.[name] === undefined) throw new WrongAnswer('the server does not answer like a BlipMQ broker; check the address');
+  return answer[name];
+}
 
 /** Builds a path below /api/v1 from names, and leaves out undefined parameters. */
 export function path(names: string[], query: Record<string, string | number | undefined> = {}): string {
@@ -59,10 +111,24 @@ function parseNode(address: string, tls: boolean): URL {
   return new URL(text);
 }
 
-async function readAll(response: http.IncomingMessage): Promise<string> {
-  let text = '';
-  for await (const chunk of response) text += chunk;
-  return text;
+function readAll(response: http.IncomingMessage): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let text = '';
+    response.on('data', (chunk) => (text += chunk)).on('end', () => resolve(text)).on('error', reject);
+  });
+}
+
+/** After a blocked event loop, timers fire before sockets are read. So this looks again before it gives up. */
+function endIfSilent(request: http.ClientRequest): void {
+  const { socket } = request;
+  const read = socket?.bytesRead;
+  setImmediate(() => {
+    if (request.destroyed) return;
+    if (socket?.bytesRead === read) return void request.destroy(new Error('timed out'));
+    const again = () => endIfSilent(request);
+    socket?.once('timeout', again);
+    request.once('close', () => socket?.off('timeout', again));
+  });
 }
 
 /** The connections to a broker. Idle ones do not keep the process alive. */
@@ -71,8 +137,9 @@ export class Client {
   readonly #nodes: URL[];
   #current: URL;
   readonly #headers: Record<string, string> = {};
-  readonly #plain = new http.Agent({ keepAlive: true });
-  readonly #secure: https.Agent;
+  readonly #tls: SecureContextOptions;
+  readonly #secureAgents: typeof plainAgents;
+  #lastAnswer = 0;
   /** The messages that wait for a topic's current request to end. */
   readonly #pending = new Map<string, Pending[]>();
 
@@ -82,28 +149,73 @@ export class Client {
     const secure = tls !== false || /^\s*blips:/.test(addresses[0] ?? '');
     this.#nodes = addresses.map((each) => parseNode(each, secure));
     this.#current = this.#nodes[0] ?? parseNode('', secure);
-    this.#secure = new https.Agent({ ...(typeof tls === 'object' ? tls : {}), keepAlive: true });
+    this.#tls = typeof tls === 'object' ? { ...tls } : {};
+    this.#secureAgents = agents(https.Agent, this.#tls);
     const key = (apiKey ?? process.env.BLIPMQ_API_KEY ?? '').trim();
     if (key) this.#headers.authorization = Buffer.from(`Bearer ${key}`).toString('latin1');
     this.timeout = timeout;
   }
 
   /** Sends a request that is safe to repeat, and returns the JSON response. A string is a batch. */
-  async request<Answer>(method: string, target: string, body?: object | string, timeout = this.timeout): Promise<Answer> {
-    const batch = { 'content-type': 'application/x-ndjson', 'blipmq-deadline-ms': String(ANSWER_MILLIS / 2) };
+  request<Answer>(method: string, target: string, body?: object | string, timeout = this.timeout): Promise<Answer> {
+    return this.#repeat(() => this.attempt(method, target, body), timeout);
+  }
+
+  /** Returns a token with which a browser can read these topics or patterns, by default for an hour. */
+  async token(topics: string | readonly string[], options: { ttl?: number } = {}): Promise<string> {
+    warnOfUnknown('token', options, ['ttl']);
+    const { ttl = 3_600_000 } = options;
+    if (!Number.isFinite(ttl)) throw new TypeError(`ttl is ${ttl}; use milliseconds`);
+    const body = { topics: [topics].flat(), ttl_ms: Math.ceil(ttl) };
+    try {
+      return member(await this.request<{ token: string }>('POST', '/tokens', body), 'token');
+    } catch (error) {
+      if (error instanceof Refused && error.code === 404) error.message += '; tokens require a broker newer than 1.0.0';
+      throw error;
+    }
+  }
+
+  /** @internal */
+  get connection(): Connection {
+    return { nodes: this.#nodes.map(String), headers: this.#headers, tls: this.#tls };
+  }
+
+  /**
+   * Sends a worker's request, which never waits for a connection. Tries each node once.
+   *
+   * @internal
+   */
+  direct<Answer>(method: string, target: string, body?: object): Promise<Answer> {
+    return this.#repeat(() => this.attempt(method, target, body, { direct: true }), 0);
+  }
+
+  /**
+   * Sends a request once. Throws Unavailable after moving on to the next node.
+   *
+   * @internal
+   */
+  async attempt<Answer>(method: string, target: string, body?: object | string, sending: Sending = {}): Promise<Answer> {
+    const node = this.#current;
     const data = typeof body === 'object' ? JSON.stringify(body) : body;
+    const headers = typeof body === 'string' ? BATCH_HEADERS : {};
+    try {
+      return JSON.parse((await readAll(await this.#open(node, method, target, data, { ...sending, headers }))) || '{}') as Answer;
+    } catch (error) {
+      throw sending.signal?.aborted ? error : this.#temporary(node, error);
+    }
+  }
+
+  async #repeat<Answer>(call: () => Promise<Answer>, timeout: number): Promise<Answer> {
     const deadline = performance.now() + timeout;
     // Each node is tried at once, and so is a fresh connection after a stale one.
     for (let attempt = -this.#nodes.length; ; attempt++) {
-      const node = this.#current;
       try {
-        const response = await this.#open(node, method, target, typeof body === 'string' ? batch : {}, data);
-        return JSON.parse((await readAll(response)) || '{}') as Answer;
+        return await call();
       } catch (error) {
-        const failure = this.#temporary(node, error);
+        if (!isTemporary(error)) throw error;
         if (attempt < 0) continue;
         const pause = Math.min(50 * 2 ** attempt, MAX_PAUSE_MILLIS);
-        if (performance.now() + pause > deadline) throw failure;
+        if (performance.now() + pause > deadline) throw error;
         await sleep(pause);
       }
     }
@@ -115,7 +227,7 @@ export class Client {
    *
    * @internal
    */
-  publish(topic: string, line: Line): Promise<string> {
+  publish(topic: string, line: Line, timeout = this.timeout): Promise<string> {
     line.headers['blip-dedup-id'] ??= GENERATED_ID_PREFIX + randomUUID();
     return new Promise((resolve, reject) => {
       let waiting = this.#pending.get(topic);
@@ -124,7 +236,7 @@ export class Client {
         this.#pending.set(topic, created);
         queueMicrotask(() => void this.#drain(topic, created));
       }
-      waiting.push({ text: JSON.stringify(line), resolve, reject });
+      waiting.push({ text: JSON.stringify(line), timeout, resolve, reject });
     });
   }
 
@@ -133,26 +245,28 @@ export class Client {
    *
    * @internal
    */
-  async *events(target: string): AsyncGenerator<Fields, void> {
+  async *events(target: string, signal: AbortSignal): AsyncGenerator<Fields, void> {
     const headers: Record<string, string> = { accept: 'text/event-stream' };
-    for (;;) {
+    const sending = { headers, signal, direct: true, silence: 6 * ANSWER_MILLIS };
+    while (!signal.aborted) {
       const node = this.#current;
       try {
         let rest = '';
-        for await (const chunk of await this.#open(node, 'GET', target, headers, undefined, 6 * ANSWER_MILLIS)) {
+        for await (const chunk of await this.#open(node, 'GET', target, undefined, sending)) {
           const events = (rest + chunk).split('\n\n');
           rest = events.pop() ?? '';
           for (const event of events) {
             const id = /(?:^|\n)id: ([^\n]*)/.exec(event)?.[1];
             const data = /(?:^|\n)data: ([^\n]*)/.exec(event)?.[1];
             if (id) headers['last-event-id'] = id;
-            if (data) yield JSON.parse(data) as Fields;
+            if (signal.aborted) return;
+            if (data && !/(?:^|\n)event: /.test(event)) yield JSON.parse(data) as Fields;
           }
         }
       } catch (error) {
-        this.#temporary(node, error);
+        if (!signal.aborted) this.#temporary(node, error);
       }
-      await sleep(MAX_PAUSE_MILLIS / 2);
+      await sleep(MAX_PAUSE_MILLIS / 2, undefined, { signal }).catch(() => {});
     }
   }
 
@@ -168,11 +282,13 @@ export class Client {
   }
 
   /** Sends a batch, and answers each of its callers. */
-  async #send(topic: string, batch: Pending[], deadline = performance.now() + this.timeout): Promise<void> {
+  async #send(topic: string, batch: Pending[], began = performance.now()): Promise<void> {
+    const timeout = Math.max(...batch.map((each) => each.timeout));
     const target = path(['topics', topic, 'messages'], { ids: 'true' });
     let runs: Run[];
     try {
-      runs = (await this.request<{ results: Run[] }>('POST', target, batch.map((each) => each.text).join('\n'))).results;
+      const body = batch.map((each) => each.text).join('\n');
+      runs = member(await this.request<{ results: Run[] }>('POST', target, body, timeout), 'results');
     } catch (error) {
       // One invalid line refuses the whole batch, but must fail only its own caller.
       const split = batch.length > 1 && error instanceof Refused && [400, 413].includes(error.code);
@@ -186,11 +302,11 @@ export class Client {
     for (const { count, ids, problem } of runs) {
       batch.splice(0, count).forEach((each, index) => {
         if (!problem) each.resolve(ids?.[index] ?? '');
-        else if (TEMPORARY_CODES.includes(problem.code) && performance.now() < deadline) again.push(each);
+        else if (TEMPORARY_CODES.includes(problem.code) && performance.now() < began + each.timeout) again.push(each);
         else each.reject(new Refused(problem.code, problem.detail));
       });
     }
-    if (again.length > 0) await this.#send(topic, again, deadline);
+    if (again.length > 0) await this.#send(topic, again, began);
   }
 
   /** Returns a response with a status below 300, whose body has not been read. */
@@ -198,9 +314,8 @@ export class Client {
     node: URL,
     method: string,
     target: string,
-    headers: Record<string, string>,
     data: string | undefined,
-    timeout = ANSWER_MILLIS,
+    { headers, direct, signal, silence = ANSWER_MILLIS }: Sending,
   ): Promise<http.IncomingMessage> {
     const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
       const secure = node.protocol === 'https:';
@@ -208,12 +323,19 @@ export class Client {
         method,
         path: `${node.pathname.replace(/\/$/, '')}/api/v1${target}`,
         headers: { ...this.#headers, ...headers },
-        agent: secure ? this.#secure : this.#plain,
-        timeout,
+        agent: (secure ? this.#secureAgents : plainAgents)[direct ? 'direct' : 'limited'],
+        timeout: silence,
       });
-      request.on('timeout', () => request.destroy(new Error('timed out')));
+      if (signal) {
+        const abort = () => request.destroy();
+        signal.addEventListener('abort', abort);
+        request.once('close', () => signal.removeEventListener('abort', abort));
+      }
+      if (!direct && !request.reusedSocket) this.#limitQueueing(request, reject);
+      request.on('timeout', () => endIfSilent(request));
       request.on('response', resolve).on('error', reject).end(data === undefined ? undefined : Buffer.from(data));
     });
+    this.#lastAnswer = performance.now();
     const status = response.setEncoding('utf8').statusCode ?? 0;
     if (status < 300) return response;
     const text = await readAll(response);
@@ -227,12 +349,23 @@ export class Client {
     throw new Refusal(status, status === 401 ? `${detail}; set BLIPMQ_API_KEY, or pass apiKey` : detail);
   }
 
+  /** Fails a request that waits for a free connection while no other gets an answer. */
+  #limitQueueing(request: http.ClientRequest, reject: (error: Error) => void): void {
+    const timer = setInterval(() => {
+      if (performance.now() - this.#lastAnswer < ANSWER_MILLIS) return;
+      clearInterval(timer);
+      reject(new Error('timed out'));
+      request.destroy();
+    }, ANSWER_MILLIS).unref();
+    request.once('socket', () => clearInterval(timer)).once('close', () => clearInterval(timer));
+  }
+
   /** Throws an error that repeating cannot fix. Otherwise moves on to the next node, and returns the error. */
   #temporary(node: URL, cause: unknown): BlipError {
     if (cause instanceof Refused && !TEMPORARY_CODES.includes(cause.code)) throw cause;
     if (cause instanceof Refused && cause.code === 429) return cause;
     if (cause instanceof SyntaxError) {
-      throw new BlipError(`${node.host} does not answer like a BlipMQ broker; check the address`, { cause });
+      throw new WrongAnswer(`${node.host} does not answer like a BlipMQ broker; check the address`, { cause });
     }
     const { code = '', message } = cause as NodeJS.ErrnoException;
     if (/CERT|UNABLE_TO_VERIFY/.test(code)) {

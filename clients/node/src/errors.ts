@@ -19,6 +19,11 @@ export class ProxyRefused extends Refused {
   override name = 'Refused';
 }
 
+/** A successful response was not the broker's. Programs see it as a BlipError. */
+export class WrongAnswer extends BlipError {
+  override name = 'BlipError';
+}
+
 /** No broker answered in time. A message that was being published may have been stored. */
 export class Unavailable extends BlipError {}
 

@@ -1,5 +1,8 @@
 export { Client, type ClientOptions } from './client.js';
 export { BlipError, JobFailed, Refused, Reject, Timeout, Unavailable } from './errors.js';
+export { JobHandle } from './handle.js';
+export { type Handler, Job, type JobOptions } from './job.js';
 export { Message, type PublishOptions } from './payload.js';
-export { type EnqueueOptions, JobHandle, Queue, type QueueOptions, type Status, Topic, type TopicOptions } from './queue.js';
-export { type Handler, Job, Worker, type WorkOptions } from './worker.js';
+export { type EnqueueOptions, Queue, type QueueOptions, Topic, type TopicOptions } from './queue.js';
+export type { Status } from './results.js';
+export { Worker, type WorkOptions } from './worker.js';

@@ -1,17 +1,18 @@
 // Holds a group's deliveries until they are settled.
 
 import { randomUUID } from 'node:crypto';
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { type Client, path } from './client.js';
-import { ProxyRefused, Unavailable } from './errors.js';
-import type { Fields, Line } from './payload.js';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Client, member, path } from './client.js';
+import { KeptGroup } from './keeper.js';
+import type { Fields } from './payload.js';
+import { MAX_REASON_LENGTH, MAX_RECEIPTS, type Reply, Settlements } from './settlements.js';
 
-/** The broker keeps this much of a failure's text. */
-export const MAX_REASON_LENGTH = 512;
-
-const MAX_RECEIPTS = 1_000;
+export const TICK_MILLIS = 250;
 const SETTINGS_MILLIS = 30_000;
-const PROXY_PAUSE_MILLIS = 250;
+const MAX_INTERVAL_MILLIS = 10_000;
+
+/** The leases in an answer that is overdue by this much may have ended. */
+const OVERDUE_MILLIS = 1_000;
 
 /** A group, and the topics that it reads by priority. */
 export interface Source {
@@ -21,29 +22,32 @@ export interface Source {
   priority: readonly string[];
 }
 
-interface Outcome {
-  receipt: string;
-  /** The members of a nack as JSON, or an empty string to acknowledge. */
-  nack: string;
-  reply?: [topic: string, line: Line] | undefined;
+interface Listener {
+  lost: (receipt: string) => void;
+  settled: () => void;
+  error: (error: unknown) => void;
 }
 
-/** Receives a group's messages, extends their deadlines, and settles them in batches. */
+/** Receives a group's messages, extends their deadlines, and settles them. */
 export class Leases {
+  readonly keeper: KeptGroup;
+  /** How many outcomes the broker has not confirmed yet. */
+  unsettled = 0;
+  /** How often to extend: three times within the group's deadline. */
+  interval = MAX_INTERVAL_MILLIS;
   readonly #source: Source;
-  readonly #onLost: (receipt: string) => void;
-  readonly #onError: (error: Error) => void;
+  readonly #listener: Listener;
+  readonly #settlements: Settlements;
   readonly #worker = randomUUID();
   readonly #held = new Set<string>();
-  readonly #outcomes: Outcome[] = [];
-  #settling: Promise<void> | undefined;
   #closed = false;
-  #abandoned = false;
 
-  constructor(source: Source, onLost: (receipt: string) => void, onError: (error: Error) => void) {
+  /** While the event loop is blocked, the keeper extends a lease for up to `limit` milliseconds. */
+  constructor(source: Source, limit: number, listener: Listener) {
     this.#source = source;
-    this.#onLost = onLost;
-    this.#onError = onError;
+    this.#listener = listener;
+    this.keeper = new KeptGroup(source, limit);
+    this.#settlements = new Settlements(source, (receipts) => this.#settled(receipts), listener.error);
     void this.#extendUntilClosed();
   }
 
@@ -58,100 +62,74 @@ export class Leases {
       max: Math.min(count, MAX_RECEIPTS),
       wait: `${waitMillis}ms`,
     });
-    const { messages } = await client.request<{ messages: Fields[] }>('POST', target, undefined, 0);
-    for (const { receipt } of messages) if (receipt) this.#held.add(receipt);
+    const began = performance.now();
+    const messages = member(await client.direct<{ messages: Fields[] }>('POST', target), 'messages');
+    const receipts = messages.flatMap(({ receipt }) => receipt ?? []);
+    if (receipts.length > 0 && performance.now() - began > waitMillis + OVERDUE_MILLIS) {
+      const { unknown, late = [] } = await this.#extend(receipts);
+      if (unknown.length + late.length > 0) {
+        // Starting only some of them could break the order of a key.
+        for (const receipt of receipts) this.release(receipt);
+        return messages.filter(({ receipt }) => !receipt);
+      }
+    }
+    for (const receipt of receipts) this.#held.add(receipt);
     return messages;
   }
 
-  ack(receipt: string, reply: Outcome['reply']): void {
-    this.#add({ receipt, nack: '', reply });
+  ack(receipt: string, reply: Reply | undefined): void {
+    this.#add(receipt, '', reply);
   }
 
   fail(receipt: string, reason: string, final: boolean): void {
     // The round trip replaces unpaired surrogates, which the broker refuses.
     const text = Buffer.from(reason.slice(0, MAX_REASON_LENGTH)).toString();
-    this.#add({ receipt, nack: JSON.stringify({ reason: text, dead_letter: final }) });
+    this.#add(receipt, JSON.stringify({ reason: text, dead_letter: final }));
   }
 
   /** Returns a message that has not been started. That uses up no attempt. */
   release(receipt: string): void {
-    this.#add({ receipt, nack: '{"release":true}' });
+    this.#add(receipt, '{"release":true}');
   }
 
-  /** Sends the remaining settlements, until a request has failed for the client's whole timeout. */
-  async close(): Promise<void> {
-    this.#closed = true;
-    await this.#settling;
+  /** Stops extending, and gives up the outcomes that have not been confirmed. */
+  close(): Promise<void> {
+    this.#closed = this.#settlements.abandoned = true;
+    return this.keeper.close();
   }
 
-  #add(outcome: Outcome): void {
-    this.#outcomes.push(outcome);
-    this.#settling ??= this.#settleAll();
+  #add(receipt: string, nack: string, reply?: Reply): void {
+    this.unsettled++;
+    this.#settlements.add(receipt, nack, reply);
   }
 
-  async #settleAll(): Promise<void> {
-    await nextTurn();
-    while (this.#outcomes.length > 0) {
-      const { client, pattern } = this.#source;
-      const batch = this.#outcomes.splice(0, MAX_RECEIPTS);
-      await Promise.all(batch.flatMap(({ reply }) => (reply ? [this.#insist(() => client.publish(...reply))] : [])));
-      // Acknowledgements go first: a nack also takes back later messages with the same key.
-      const receipts = new Map<string, string[]>([['', []]]);
-      for (const { receipt, nack } of batch) {
-        // A message at QoS 0 has no receipt.
-        if (receipt && !receipts.get(nack)?.push(receipt)) receipts.set(nack, [receipt]);
-      }
-      for (const [nack, some] of receipts) {
-        const body = { ...(JSON.parse(nack || '{}') as object), receipts: some };
-        const target = path(['topics', pattern, nack ? 'nack' : 'ack']);
-        if (some.length > 0) await this.#insist(() => client.request('POST', target, body));
-        for (const receipt of some) this.#held.delete(receipt);
-      }
-    }
-    this.#settling = undefined;
-  }
-
-  /** Repeats a call until the broker answers. */
-  async #insist(call: () => Promise<unknown>): Promise<void> {
-    const deadline = performance.now() + this.#source.client.timeout;
-    while (!this.#abandoned) {
-      try {
-        await call();
-        return;
-      } catch (error) {
-        // A proxy may never accept this request, so later ones wait only for a limited time.
-        if (error instanceof ProxyRefused && (error.code === 404 || error.code >= 500) && performance.now() < deadline) {
-          await sleep(PROXY_PAUSE_MILLIS);
-          continue;
-        }
-        this.#onError(error as Error);
-        if (!(error instanceof Unavailable)) return;
-        this.#abandoned = this.#closed;
-      }
-    }
+  #settled(receipts: string[]): void {
+    for (const receipt of receipts) this.#held.delete(receipt);
+    this.keeper.drop(receipts);
+    this.unsettled -= receipts.length;
+    this.#listener.settled();
   }
 
   async #extendUntilClosed(): Promise<void> {
     const { client, pattern, group } = this.#source;
-    let interval = 10_000;
     let settingsRead = -Infinity;
     let extended = performance.now();
-    while (!this.#closed || this.#settling) {
-      await sleep(Math.min(250, interval), undefined, { ref: false });
+    while (!this.#closed) {
+      await sleep(Math.min(TICK_MILLIS, this.interval), undefined, { ref: false });
       const now = performance.now();
-      if (this.#held.size === 0) {
+      if (this.#held.size === 0 || this.#closed) {
         extended = now;
         continue;
       }
       try {
         if (now - settingsRead >= SETTINGS_MILLIS) {
           const target = path(['topics', pattern, 'groups', group]);
-          const settings = await client.request<{ ack_deadline_ms: number }>('GET', target, undefined, 0);
-          interval = Math.min(10_000, settings.ack_deadline_ms / 3);
+          const settings = await client.direct<{ ack_deadline_ms: number }>('GET', target);
+          this.interval = Math.min(MAX_INTERVAL_MILLIS, member(settings, 'ack_deadline_ms') / 3);
           settingsRead = now;
         }
-        if (now - extended >= interval) {
-          await this.#extend();
+        if (now - extended >= this.interval) {
+          await this.#extendAll();
           extended = now;
         }
       } catch {
@@ -160,13 +138,19 @@ export class Leases {
     }
   }
 
-  async #extend(): Promise<void> {
-    const target = path(['topics', this.#source.pattern, 'extend']);
+  async #extendAll(): Promise<void> {
     const held = [...this.#held];
     while (held.length > 0) {
-      const body = { receipts: held.splice(0, MAX_RECEIPTS) };
-      const { unknown } = await this.#source.client.request<{ unknown: string[] }>('POST', target, body, 0);
-      for (const receipt of unknown) if (this.#held.delete(receipt)) this.#onLost(receipt);
+      const { unknown } = await this.#extend(held.splice(0, MAX_RECEIPTS));
+      this.keeper.drop(unknown);
+      for (const receipt of unknown) if (this.#held.delete(receipt)) this.#listener.lost(receipt);
     }
+  }
+
+  async #extend(receipts: string[]): Promise<{ unknown: string[]; late?: string[] }> {
+    const { client, pattern } = this.#source;
+    const answer = await client.direct<{ unknown: string[] }>('POST', path(['topics', pattern, 'extend']), { receipts });
+    member(answer, 'unknown');
+    return answer;
   }
 }

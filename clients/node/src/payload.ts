@@ -20,6 +20,10 @@ export interface Fields {
   topic?: string;
   id?: string;
   receipt?: string;
+  partition?: number;
+  offset?: number;
+  created?: string;
+  ttl_ms?: number;
   attempt?: number;
   key?: string;
   headers?: Record<string, string>;

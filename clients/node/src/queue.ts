@@ -1,14 +1,13 @@
 // Queues of jobs, and plain topics.
 
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Client, type ClientOptions, path } from './client.js';
-import { JobFailed, Refused, Timeout } from './errors.js';
+import { type Client, type ClientOptions, NO_GROUP, path, sharedClient } from './client.js';
+import { Refused } from './errors.js';
+import { JobHandle } from './handle.js';
+import type { Handler } from './job.js';
 import type { Source } from './leases.js';
 import { warnOfUnknown } from './options.js';
-import { encode, type Fields, Message, type PublishOptions } from './payload.js';
-import { type Handler, Worker, type WorkOptions } from './worker.js';
-
-export type Status = 'scheduled' | 'waiting' | 'running' | 'retrying' | 'done' | 'dead' | 'dropped' | 'unknown';
+import { encode, Message, type PublishOptions } from './payload.js';
+import { Worker, type WorkOptions } from './worker.js';
 
 export interface TopicOptions extends ClientOptions {
   /** A client to share with other queues and topics, instead of the options for a new one. */
@@ -29,69 +28,9 @@ export interface EnqueueOptions extends PublishOptions {
   priority?: string;
 }
 
-interface Report {
-  status: Status;
-  detail?: string;
-  result?: Fields;
-}
-
-const ENDED: readonly Status[] = ['done', 'dead', 'dropped', 'unknown'];
-const MAX_POLL_MILLIS = 500;
-const NO_GROUP = 410;
-const NO_RESULT = 'it lacked keepResult, the result has expired or was evicted, or the worker could not publish it';
 const TOPIC_OPTIONS = ['client', 'address', 'apiKey', 'tls', 'timeout'];
 const PUBLISH_OPTIONS = ['key', 'delay', 'ttl', 'dedupId', 'headers'];
 const ENQUEUE_OPTIONS = [...PUBLISH_OPTIONS, 'keepResult', 'priority'];
-
-/** A published job. Store its `id` to ask for it later with `Queue.job`. */
-export class JobHandle<Result = unknown> {
-  readonly topic: string;
-  readonly id: string;
-  readonly #source: Source;
-
-  /** @internal */
-  constructor(source: Source, topic: string, id: string) {
-    this.#source = source;
-    this.topic = topic;
-    this.id = id;
-  }
-
-  async status(): Promise<Status> {
-    return (await this.#report()).status;
-  }
-
-  /** Waits until the job is done. Throws JobFailed with the worker's error, or Timeout. */
-  async wait({ timeout = Infinity } = {}): Promise<void> {
-    await this.#done(timeout);
-  }
-
-  /** Like `wait`, and returns the handler's value. The job must have `keepResult`. */
-  async result({ timeout = Infinity } = {}): Promise<Result> {
-    const { result, detail = NO_RESULT } = await this.#done(timeout);
-    if (!result) throw new JobFailed(`job ${this.id} is done, but has no result: ${detail}`);
-    return new Message<Result>(result).data;
-  }
-
-  /** Waits for a broker that is down for up to `patience`, or the client's timeout if that is longer. */
-  #report(patience = 0): Promise<Report> {
-    const { client, group } = this.#source;
-    const target = path(['topics', this.topic, 'messages', this.id], { group });
-    return client.request('GET', target, undefined, Math.max(client.timeout, patience));
-  }
-
-  async #done(timeout: number): Promise<Report> {
-    const deadline = performance.now() + timeout;
-    for (let pause = 2; ; pause = Math.min(1.5 * pause, MAX_POLL_MILLIS)) {
-      const report = await this.#report(deadline - performance.now());
-      const { status, detail = 'no reason is known' } = report;
-      if (status === 'done') return report;
-      if (ENDED.includes(status)) throw new JobFailed(`job ${this.id} is ${status}: ${detail}`);
-      const left = deadline - performance.now();
-      if (left <= 0) throw new Timeout(`job ${this.id} in ${this.topic} is still ${status} after ${timeout} ms`);
-      await sleep(Math.min(pause, left));
-    }
-  }
-}
 
 /** A topic and the group whose workers share its jobs. Creating one performs no I/O. */
 export class Queue<Data = unknown, Result = unknown> {
@@ -101,7 +40,7 @@ export class Queue<Data = unknown, Result = unknown> {
 
   constructor(name: string, options: QueueOptions = {}) {
     warnOfUnknown('Queue', options, [...TOPIC_OPTIONS, 'group', 'priorities']);
-    const { client = new Client(options), group = 'workers', priorities = [] } = options;
+    const { client = sharedClient(options), group = 'workers', priorities = [] } = options;
     const priority = priorities.map((each) => `${name}/${each}`);
     this.name = name;
     this.#source = { client, group, priority, pattern: priority.length > 0 ? `${name}/+` : name };
@@ -120,7 +59,8 @@ export class Queue<Data = unknown, Result = unknown> {
 
   /** Returns the handle of a job that was published earlier, in any language. */
   job(id: string, { priority }: { priority?: string } = {}): JobHandle<Result> {
-    return new JobHandle(this.#source, this.#topic(priority), id);
+    const candidates = priority === undefined ? this.#source.priority.toReversed() : [];
+    return new JobHandle(this.#source, this.#topic(priority), id, candidates);
   }
 
   /** Declares a recurring job. Declaring it again changes nothing, so call this at every start. */
@@ -133,7 +73,7 @@ export class Queue<Data = unknown, Result = unknown> {
 
   /** Starts a worker. Returning from the handler finishes the job, and throwing retries it. */
   work(handler: Handler<Data, Result>, options: WorkOptions = {}): Worker {
-    warnOfUnknown('work', options, ['concurrency', 'timeout', 'signals', 'onError']);
+    warnOfUnknown('work', options, ['concurrency', 'timeout', 'signals', 'onError', 'onStuck']);
     return new Worker(this.#source, handler as Handler<unknown, unknown>, options);
   }
 
@@ -174,7 +114,7 @@ export class Topic<Data = unknown> {
   constructor(name: string, options: TopicOptions = {}) {
     warnOfUnknown('Topic', options, TOPIC_OPTIONS);
     this.name = name;
-    this.#client = options.client ?? new Client(options);
+    this.#client = options.client ?? sharedClient(options);
   }
 
   /** Publishes bytes or a JSON value, and resolves once the broker has stored it. */
@@ -186,11 +126,29 @@ export class Topic<Data = unknown> {
   /**
    * Yields messages from `latest`, `earliest`, `offset:N` or `time:T` on, and acknowledges nothing.
    * After a reconnect, a topic with one partition resumes without a gap; anything else begins at
-   * `from` again.
+   * `from` again. The `signal` and the iterator's `return` end it at once, also on a quiet topic.
    */
-  async *follow(from = 'latest'): AsyncGenerator<Message<Data>, void> {
-    for await (const fields of this.#client.events(path(['topics', this.name, 'messages'], { from }))) {
-      yield new Message<Data>(fields);
+  follow(from = 'latest', options: { signal?: AbortSignal } = {}): AsyncGenerator<Message<Data>, void> {
+    warnOfUnknown('follow', options, ['signal']);
+    const stop = new AbortController();
+    const messages = this.#follow(from, stop, options.signal);
+    // A generator's own methods would wait for the next message.
+    const [finish, fail] = [messages.return.bind(messages), messages.throw.bind(messages)];
+    messages.return = (value) => (stop.abort(), finish(value));
+    messages.throw = (error) => (stop.abort(), fail(error));
+    return messages;
+  }
+
+  async *#follow(from: string, stop: AbortController, signal?: AbortSignal): AsyncGenerator<Message<Data>, void> {
+    if (signal?.aborted) return;
+    const abort = () => stop.abort();
+    signal?.addEventListener('abort', abort);
+    try {
+      for await (const fields of this.#client.events(path(['topics', this.name, 'messages'], { from }), stop.signal)) {
+        yield new Message<Data>(fields);
+      }
+    } finally {
+      signal?.removeEventListener('abort', abort);
     }
   }
 }

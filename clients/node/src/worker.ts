@@ -1,9 +1,14 @@
-// Runs a handler for the jobs of a queue.
+// Runs a handler for the jobs of a queue, by the rules in docs/workers.md.
 
+import { AsyncResource } from 'node:async_hooks';
 import { types } from 'node:util';
-import { BlipError, Refused, Reject, Unavailable } from './errors.js';
-import { Leases, type Source } from './leases.js';
-import { encode, type Fields, type Line, Message } from './payload.js';
+import { member, path } from './client.js';
+import { BlipError, ProxyRefused, Refused, Reject, Unavailable, WrongAnswer } from './errors.js';
+import { describe, type Handler, Job, replyTo } from './job.js';
+import { Leases, type Source, TICK_MILLIS } from './leases.js';
+import { warn } from './options.js';
+import type { Fields } from './payload.js';
+import { onSignal } from './signals.js';
 
 /** Also bounds how long an idle worker takes to stop. */
 const POLL_MILLIS = 1_000;
@@ -13,95 +18,101 @@ const PREFETCH_MILLIS = 20;
 const MAX_PREFETCH = 500;
 const MAX_WAIT_MILLIS = 1_000;
 
-const RESULT_TTL_MILLIS = 24 * 3_600_000;
-const REPLY_TTL_MILLIS = 60_000;
-const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
-const MAX_CAUSES = 3;
+/** After running handlers for this long, a worker lets the event loop turn. */
+const TURN_MILLIS = 5;
 
-/** No broker accepts more. It would cut the upload short, which looks like an outage. */
-const MAX_RESULT_BYTES = 16 << 20;
+/** A worker takes no jobs while this many outcomes wait for the broker. */
+const MAX_UNSETTLED = 2_000;
+
+/** A handler is stuck if it has not returned this long after its timeout. */
+const STUCK_MILLIS = 2_000;
+const MAX_REPLACED = 32;
 
 export interface WorkOptions {
   /** How many jobs run at a time. Default: 1. */
   concurrency?: number;
   /** After how many milliseconds an attempt fails. Default: one hour. */
   timeout?: number;
+  /**
+   * What to do about a handler that does not return after its timeout: `wait` for it (the default),
+   * `replace` its slot, or `exit` the process once the other jobs have finished.
+   */
+  onStuck?: 'wait' | 'replace' | 'exit';
   /** Whether SIGTERM and Ctrl+C call `close`. A second signal ends the process. Default: true. */
   signals?: boolean;
   /** Learns of failed attempts and of trouble with the broker. Default: `console.error`. */
   onError?: (error: unknown, job?: Job) => void;
 }
 
-/** A job as its handler sees it. */
-export class Job<Data = unknown> extends Message<Data> {
-  readonly id: string;
-  /** Counts the deliveries from 1. */
-  readonly attempt: number;
-  #controller: AbortController | undefined;
-
-  /** @internal */
-  constructor(fields: Fields) {
-    super(fields);
-    this.id = fields.id ?? '';
-    this.attempt = fields.attempt ?? 1;
-  }
-
-  /** Aborts once the lease is lost or the job has timed out. Another worker may then be running it. */
-  get signal(): AbortSignal {
-    return (this.#controller ??= new AbortController()).signal;
-  }
-
-  /** @internal */
-  abort(reason: Error): void {
-    (this.#controller ??= new AbortController()).abort(reason);
-  }
-}
-
-export type Handler<Data, Result> = (job: Job<Data>) => Result | Promise<Result>;
-
+/** One delivery of a job. */
 interface Held {
   job: Job;
   receipt: string;
+  identity: string;
+  /** When it arrived, and later when it started. */
   since: number;
-  lost?: 'lease' | 'timeout';
+  /** When its TTL ends, by the wall clock. */
+  expires: number;
+  /** Whether it has had to wait behind another job. */
+  parked: boolean;
+  lost?: boolean;
+  timedOutAt?: number;
   /** Jobs with the same key that were delivered with this one, and must run after it. */
   successors: Held[];
 }
+
+const workers = new Set<Worker>();
+/** The identities of the jobs that are in a handler of this process. */
+const inHandlers = new Set<string>();
+let exiting = false;
 
 /** Runs a handler for a group's jobs until it is closed. */
 export class Worker {
   /** Resolves when the worker has stopped, and rejects if the broker refuses it for good. */
   readonly closed: Promise<void>;
+  readonly #source: Source;
+  readonly #scope: string;
   readonly #handler: Handler<unknown, unknown>;
   readonly #concurrency: number;
   readonly #timeout: number;
+  readonly #onStuck: WorkOptions['onStuck'];
   readonly #onError: (error: unknown, job?: Job) => void;
   readonly #leases: Leases;
-  #waiting: Held[] = [];
+  readonly #waiting: Held[] = [];
   readonly #running = new Set<Held>();
+  /** The running jobs whose handlers ignore their timeout. */
+  readonly #stuck = new Set<Held>();
+  /** Deliveries of jobs whose earlier attempt is still in a handler. */
+  readonly #repeats: Held[] = [];
   #jobMillis: number;
+  #lastFinished = 0;
+  /** When the first handler of this turn of the event loop started. */
+  #turnBegan: number | undefined;
   #stopping = false;
   #wake = (): void => {};
 
   /** @internal */
   constructor(source: Source, handler: Handler<unknown, unknown>, options: WorkOptions) {
-    const { concurrency = 1, timeout = 3_600_000, signals = true, onError = report } = options;
+    const { concurrency = 1, timeout = 3_600_000, signals = true, onError = report, onStuck = 'wait' } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1) {
       throw new RangeError(`concurrency is ${concurrency}; use a whole number from 1`);
     }
+    if (!['wait', 'replace', 'exit'].includes(onStuck)) throw new RangeError(`onStuck is ${onStuck}; use wait, replace or exit`);
+    this.#source = source;
+    this.#scope = [source.client.connection.nodes, source.pattern, source.group].join('\0');
     this.#handler = handler;
     this.#concurrency = concurrency;
-    this.#timeout = timeout ?? Infinity;
-    this.#onError = onError;
+    this.#timeout = Number(timeout ?? Infinity);
+    this.#onStuck = onStuck;
+    // A listener that throws must not leave the worker's state half changed.
+    this.#onError = (...details) => void Promise.resolve().then(() => onError(...details));
     this.#jobMillis = 2 * PREFETCH_MILLIS * concurrency;
-    this.#leases = new Leases(source, (receipt) => this.#lost(receipt), onError);
-    const unlisten = () => SIGNALS.forEach((name) => process.off(name, stop));
-    const stop = () => {
-      unlisten();
-      this.#stop();
-    };
-    if (signals) SIGNALS.forEach((name) => process.on(name, stop));
-    this.closed = this.#work().finally(unlisten);
+    this.#leases = new Leases(source, this.#timeout, {
+      lost: (receipt) => this.#lost(receipt),
+      settled: () => this.#advance(),
+      error: this.#onError,
+    });
+    this.closed = this.#work().finally(signals ? onSignal(() => this.#stop()) : undefined);
   }
 
   /** Takes no more jobs, and waits for the running ones. */
@@ -116,15 +127,23 @@ export class Worker {
   }
 
   async #work(): Promise<void> {
-    const timer = setInterval(() => this.#checkTimes(), MAX_WAIT_MILLIS / 4);
+    const timer = setInterval(() => this.#tick(), TICK_MILLIS);
+    workers.add(this);
     try {
       await this.#fetchUntilStopped();
     } finally {
       this.#stopping = true;
-      this.#checkTimes();
-      while (this.#running.size > 0) await this.#change();
+      this.#returnOverdue();
+      while (this.#running.size > (exiting || this.#onStuck !== 'wait' ? this.#stuck.size : 0)) await this.#change();
+      const deadline = performance.now() + Math.max(this.#source.client.timeout, POLL_MILLIS);
+      while (this.#leases.unsettled > 0 && performance.now() < deadline) await this.#change();
+      if (this.#leases.unsettled > 0) {
+        this.#onError(new Unavailable(`the broker is unavailable, so finished jobs of ${this.#source.pattern} may run again`));
+      }
       await this.#leases.close();
       clearInterval(timer);
+      workers.delete(this);
+      if (exiting && workers.size === 0) process.exit(1);
     }
   }
 
@@ -136,20 +155,19 @@ export class Worker {
     let failing = false;
     let hasReceived = false;
     while (!this.#stopping) {
-      const ahead = Math.min(MAX_PREFETCH, Math.floor((PREFETCH_MILLIS * this.#concurrency) / this.#jobMillis));
-      const room = this.#concurrency + ahead - this.#running.size - this.#waiting.length;
-      if (room <= ahead / 2) {
+      const ahead = this.#ahead();
+      const room = this.#freeSlots() + ahead - this.#waiting.length;
+      if (room <= ahead / 2 || this.#mustSettleFirst() || this.#leases.unsettled >= MAX_UNSETTLED) {
         await this.#change();
         continue;
       }
       try {
         this.#accept(await this.#leases.receive(room, POLL_MILLIS));
+        if (!hasReceived && this.#source.priority.length > 0) warnOfStrandedJobs(this.#source).catch(() => {});
         failing = false;
         hasReceived = true;
       } catch (error) {
-        // At first, 404 means a wrong address or name. Later, a topic or a proxy's route can return.
-        const temporary = error instanceof Refused && (error.code > 404 || (error.code === 404 && hasReceived));
-        if (!(temporary || error instanceof Unavailable)) throw error;
+        if (!mayPass(error, hasReceived)) throw error;
         if (!failing) this.#onError(error);
         failing = true;
         await new Promise((resolve) => setTimeout(resolve, POLL_MILLIS / 2));
@@ -157,83 +175,170 @@ export class Worker {
     }
   }
 
+  #ahead(): number {
+    return Math.min(MAX_PREFETCH, Math.floor((PREFETCH_MILLIS * this.#concurrency) / this.#jobMillis));
+  }
+
+  #freeSlots(): number {
+    const replaced = this.#onStuck === 'replace' ? Math.min(this.#stuck.size, MAX_REPLACED) : 0;
+    return this.#concurrency + replaced - this.#running.size;
+  }
+
+  /** A slow job's outcome goes out first, because the next job may block or end the process. */
+  #mustSettleFirst(): boolean {
+    return this.#leases.unsettled > 0 && this.#ahead() === 0 && performance.now() - this.#lastFinished < TICK_MILLIS;
+  }
+
   #accept(messages: Fields[]): void {
     const firstOfKey = new Map<string, Held>();
     const since = performance.now();
+    const parked: string[] = [];
     for (const fields of messages) {
-      const held: Held = { job: new Job(fields), receipt: fields.receipt ?? '', since, successors: [] };
-      const key = fields.key === undefined ? '' : `${fields.topic}\0${fields.key}`;
+      const { receipt = '', topic, partition, offset, created = '', ttl_ms: ttl } = fields;
+      const held: Held = {
+        job: new Job(fields),
+        receipt,
+        identity: `${this.#scope}\0${topic}\0${partition}:${offset}:${created}`,
+        since,
+        expires: ttl ? Date.parse(created) + ttl : Infinity,
+        // A message at QoS 0 cannot be returned, so it waits for as long as it takes.
+        parked: receipt !== '' && (this.#waiting.length > 0 || this.#freeSlots() <= 0),
+        successors: [],
+      };
+      if (held.parked) parked.push(receipt);
+      const key = fields.key === undefined ? '' : `${topic}\0${fields.key}`;
       const first = firstOfKey.get(key);
       (first?.successors ?? this.#waiting).push(held);
       if (key && !first) firstOfKey.set(key, held);
     }
-    this.#startJobs();
+    this.#leases.keeper.park(parked);
+    this.#advance(true);
   }
 
-  #startJobs(): void {
-    while (this.#running.size < this.#concurrency && !this.#stopping) {
-      const held = this.#waiting.shift();
-      if (!held) return;
-      if (held.lost) this.#release([held, ...held.successors]);
-      else void this.#run(held);
+  /** Starts the jobs that can start. Those that have just `arrived` wait for no settlement. */
+  #advance(arrived = false): void {
+    if (this.#stopping) this.#returnOverdue();
+    while (this.#freeSlots() > 0 && !this.#stopping) {
+      const [held] = this.#waiting;
+      if (!held || (!arrived && held.parked && this.#mustSettleFirst()) || (this.#mustYield() && held.parked)) break;
+      this.#waiting.shift();
+      // This comes before the check, so the keeper never returns a job that passes it.
+      this.#leases.keeper.keep(held.receipt);
+      if (held.lost || this.#isOverdue(held) || (held.parked && Date.now() >= held.expires)) {
+        this.#release([held, ...held.successors]);
+      } else if (inHandlers.has(held.identity)) {
+        this.#release(held.successors.splice(0));
+        this.#repeats.push(held);
+      } else {
+        void this.#run(held);
+      }
     }
+    this.#wake();
+  }
+
+  #mustYield(): boolean {
+    if (this.#turnBegan !== undefined) return performance.now() - this.#turnBegan > TURN_MILLIS;
+    this.#turnBegan = performance.now();
+    setImmediate(() => {
+      this.#turnBegan = undefined;
+      this.#advance();
+    });
+    return false;
+  }
+
+  /** Rejects instead of throwing, so a series of handlers that throw at once does not grow the stack. */
+  async #callHandler(job: Job): Promise<unknown> {
+    const handler = this.#handler;
+    if (types.isGeneratorFunction(handler)) {
+      throw new Reject('the handler did not run, because it is a generator; use a plain or async function');
+    }
+    return await handler(job);
   }
 
   async #run(held: Held): Promise<void> {
     const { job, receipt } = held;
     held.since = performance.now();
     this.#running.add(held);
+    inHandlers.add(held.identity);
     let done = false;
     try {
-      // Awaiting first keeps a series of handlers that throw at once from growing the stack.
-      const result = await Promise.resolve(job).then(this.#handler);
-      if (types.isGeneratorFunction(this.#handler)) {
-        throw new Reject('the handler did not run, because it is a generator; use a plain or async function');
-      }
+      // The resource keeps one job's AsyncLocalStorage from the next job.
+      const result = await new AsyncResource('BlipJob').runInAsyncScope(() => this.#callHandler(job));
       // A handler that has seen the abort may have returned without doing its work.
-      if (!held.lost) this.#leases.ack(receipt, this.#storableReply(job, result));
+      if (!held.lost) this.#leases.ack(receipt, replyTo(job, result));
       done = !held.lost;
     } catch (error) {
       if (!held.lost) this.#leases.fail(receipt, describe(error), error instanceof Reject);
-      this.#onError(error, job);
+      if (held.timedOutAt === undefined || error !== job.signal.reason) this.#onError(error, job);
     }
-    const now = performance.now();
+    this.#lastFinished = performance.now();
     // Rise at once after a slow job, and fall gradually.
-    this.#jobMillis = Math.max(now - held.since, 0.75 * this.#jobMillis, 0.001);
+    this.#jobMillis = Math.max(this.#lastFinished - held.since, 0.75 * this.#jobMillis, 0.001);
     const following = done ? held.successors.shift() : undefined;
-    if (following) this.#waiting.unshift(Object.assign(following, { successors: held.successors, since: now }));
+    if (following) this.#waiting.unshift(Object.assign(following, { successors: held.successors }));
     else this.#release(held.successors);
     this.#running.delete(held);
-    this.#startJobs();
-    this.#wake();
+    this.#stuck.delete(held);
+    inHandlers.delete(held.identity);
+    this.#advance();
   }
 
-  #storableReply(job: Job, result: unknown): [string, Line] | undefined {
-    const answer = reply(job, result);
-    const size = answer ? Buffer.byteLength(answer[1].payload, answer[1].encoding ? 'base64' : 'utf8') : 0;
-    if (size <= MAX_RESULT_BYTES) return answer;
-    this.#onError(new Refused(413, `the result of job ${job.id} in ${job.topic} has ${size} bytes, which is too large to store`));
-    return undefined;
+  #tick(): void {
+    this.#returnOverdue();
+    for (const held of this.#running) if (!this.#stuck.has(held)) this.#checkTimeout(held);
+    this.#stopping ||= exiting;
+    this.#advance();
   }
 
-  /** Returns jobs that have waited too long, and fails those that have run too long. */
-  #checkTimes(): void {
-    const now = performance.now();
-    const isLate = (held: Held) => this.#stopping || now - held.since > MAX_WAIT_MILLIS;
-    for (const held of this.#waiting.filter(isLate)) {
-      this.#release([held, ...held.successors]);
-      this.#jobMillis = Math.max(this.#jobMillis, MAX_WAIT_MILLIS * this.#concurrency);
+  #isOverdue({ parked, since }: Held): boolean {
+    return this.#stopping || (parked && performance.now() - since > Math.min(MAX_WAIT_MILLIS, this.#leases.interval));
+  }
+
+  /** Returns the jobs that have not started in time, so that the broker decides about them again. */
+  #returnOverdue(): void {
+    for (const held of this.#waiting.splice(0)) {
+      if (this.#isOverdue(held)) {
+        this.#release([held, ...held.successors]);
+        this.#jobMillis = Math.max(this.#jobMillis, MAX_WAIT_MILLIS * this.#concurrency);
+      } else {
+        this.#waiting.push(held);
+      }
     }
-    this.#waiting = this.#waiting.filter((held) => !isLate(held));
-    for (const held of this.#running) {
-      if (now - held.since <= this.#timeout || held.lost === 'timeout') continue;
+    for (const { successors } of this.#running) {
+      if (successors[0] && this.#isOverdue(successors[0])) this.#release(successors.splice(0));
+    }
+    for (const held of this.#repeats.splice(0)) {
+      if (this.#stopping || !inHandlers.has(held.identity)) this.#release([held]);
+      else if (performance.now() - held.since <= STUCK_MILLIS) this.#repeats.push(held);
+      else this.#leases.fail(held.receipt, 'an earlier attempt is still running in this worker', false);
+    }
+  }
+
+  #checkTimeout(held: Held): void {
+    const now = performance.now();
+    const { job } = held;
+    if (held.timedOutAt === undefined) {
+      if (now - held.since <= this.#timeout) return;
       const error = new BlipError(`the job ran for longer than its timeout of ${this.#timeout} ms`);
-      held.lost = 'timeout';
+      held.lost = true;
+      held.timedOutAt = now;
       this.#leases.fail(held.receipt, error.message, false);
       this.#release(held.successors.splice(0));
-      held.job.abort(error);
+      this.#onError(error, job);
+      job.abort(error);
+    } else if (now - held.timedOutAt > STUCK_MILLIS) {
+      this.#stuck.add(held);
+      this.#onError(new BlipError(`the handler of job ${job.id} in ${job.topic} is stuck; ${this.#remedy()}`));
+      exiting ||= this.#onStuck === 'exit';
     }
-    this.#wake();
+  }
+
+  #remedy(): string {
+    const { size } = this.#stuck;
+    if (this.#onStuck === 'exit') return 'the process exits once its other jobs have finished';
+    if (this.#onStuck === 'wait') return `${size} of ${this.#concurrency} slots are blocked; set onStuck to 'replace' or 'exit'`;
+    if (size > MAX_REPLACED) return `${MAX_REPLACED} slots were replaced already; restart the worker, or set onStuck to 'exit'`;
+    return 'another slot replaces it';
   }
 
   #release(jobs: Held[]): void {
@@ -245,45 +350,35 @@ export class Worker {
     const held = all.find((each) => each.receipt === receipt);
     if (!held || held.lost) return;
     const error = new BlipError(`job ${held.job.id} is no longer leased to this worker`);
-    held.lost = 'lease';
+    held.lost = true;
     held.job.abort(error);
-    this.#onError(error);
+    if (this.#running.has(held)) this.#onError(error);
   }
+}
+
+/** Tells whether a worker should keep asking for jobs after this error. */
+function mayPass(error: unknown, hasReceived: boolean): boolean {
+  const code = error instanceof Refused ? error.code : 0;
+  if (error instanceof Unavailable || code > 404) return true;
+  // At first, these mean a wrong address or name. Later, a topic or a proxy's route can return.
+  return hasReceived && (error instanceof WrongAnswer || code === 404 || (error instanceof ProxyRefused && code <= 400));
+}
+
+/** Looks for the group that a queue had before it was given priorities. Rejects if there is none. */
+async function warnOfStrandedJobs({ client, pattern, group }: Source): Promise<void> {
+  const name = pattern.slice(0, -'/+'.length);
+  member(await client.direct<{ group: string }>('GET', path(['topics', name, 'groups', group])), 'group');
+  warn(
+    `queue ${name} also exists without priorities, and this worker does not take those jobs;` +
+      ` run the handler on new Queue('${name}') too until they are done, and then delete that topic`,
+  );
 }
 
 function report(error: unknown, job?: Job): void {
-  if (job) console.error('blipmq: attempt %d of job %s in %s failed:', job.attempt, job.id, job.topic, error);
-  else console.error('blipmq: %s', error instanceof Error ? error.message : error);
-}
-
-function reply(job: Job, result: unknown): [string, Line] | undefined {
-  const { 'response-topic': topic, 'correlation-data': correlation } = job.headers;
-  if (topic === undefined) return undefined;
-  const ttl = 'blip-keep-result' in job.headers ? RESULT_TTL_MILLIS : REPLY_TTL_MILLIS;
+  const prefix = job ? `blipmq: attempt ${job.attempt} of job ${job.id} in ${job.topic} failed:` : 'blipmq:';
   try {
-    return [topic, encode(result, { ttl, headers: correlation ? { 'correlation-data': correlation } : {} })];
-  } catch (cause) {
-    throw new Reject(`the job ran, but its result cannot be sent: ${textOf(cause)}`, { cause });
-  }
-}
-
-function textOf(error: unknown): string {
-  try {
-    return String(error);
+    console.error('%s', prefix, !job && error instanceof Error ? error.message : error);
   } catch {
-    return '(no printable text)';
+    console.error('%s', prefix, describe(error));
   }
-}
-
-/** Returns an error's text, its causes and the innermost frames of its stack. */
-function describe(error: unknown): string {
-  if (!(error instanceof Error)) return textOf(error);
-  let text = textOf(error);
-  let { cause } = error;
-  for (let depth = 0; cause !== undefined && depth < MAX_CAUSES; depth++) {
-    if (!text.includes(textOf(cause))) text += `\ncaused by ${textOf(cause)}`;
-    cause = cause instanceof Error ? cause.cause : undefined;
-  }
-  const frames = textOf(error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line) && !line.includes(import.meta.url));
-  return [text.slice(0, 340), ...frames.map((line) => line.replace(/^\s+/, '  '))].join('\n');
 }

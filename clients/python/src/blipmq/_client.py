@@ -271,7 +271,7 @@ class Client:
         try:
             if idle is None:
                 connection.connect()
-                if node.tls and (certificate := connection.sock.getpeercert(True)):
+                if isinstance(connection.sock, ssl.SSLSocket) and (certificate := connection.sock.getpeercert(True)):
                     link.certificates |= {certificate}
             elif connection.sock.gettimeout() != seconds:
                 connection.sock.settimeout(seconds)

@@ -1,0 +1,129 @@
+// The keeper's own thread. It runs the text of one function, which must use nothing outside itself.
+
+import type * as Fs from 'node:fs';
+import type * as Http from 'node:http';
+import type * as Https from 'node:https';
+import type * as Threads from 'node:worker_threads';
+import type { Connection } from './client.js';
+
+interface Settings extends Connection {
+  paths: { topic: string; group: string };
+  pattern: string;
+  limit: number;
+}
+
+export type KeeperMessage =
+  | [verb: 'group', name: string, settings: Settings]
+  | [verb: 'keep' | 'park' | 'drop' | 'close', name: string, receipts: string[]];
+
+interface Group extends Settings {
+  /** For each lease: since when it is held and, if it is parked, for how many ticks. */
+  leases: Map<string, { since: number; ticks: number | undefined }>;
+  leader?: string | undefined;
+  interval: number;
+  settingsRead: number;
+  extended: number;
+  nextAttempt: number;
+}
+
+/* istanbul ignore next */
+export function keepLeases(threads: typeof Threads, http: typeof Http, https: typeof Https, fs: typeof Fs): void {
+  const TICK_MILLIS = 100;
+  // A worker starts a parked job within a second, or never. Counting ticks, and not time, ensures that
+  // its message has been read even if the whole process was frozen.
+  const PARKED_TICKS = 20;
+  // A worker that is not blocked has reported a timeout by then.
+  const TIMEOUT_GRACE_MILLIS = 1_000;
+  const ANSWER_MILLIS = 5_000;
+  const SETTINGS_MILLIS = 30_000;
+  const MAX_INTERVAL_MILLIS = 10_000;
+  const MAX_RECEIPTS = 1_000;
+  const groups = new Map<string, Group>();
+  let timer: NodeJS.Timeout | undefined;
+
+  function request(group: Group, target: string, body?: object): Promise<string> {
+    const node = new URL(group.leader ?? group.nodes[0] ?? '');
+    const path = `${node.pathname.replace(/\/$/, '')}/api/v1${target}`;
+    const options = { ...group.tls, method: body ? 'POST' : 'GET', path, headers: group.headers, timeout: ANSWER_MILLIS };
+    return new Promise((resolve, reject) => {
+      const fail = (error: Error, location?: string) => {
+        group.leader = location && URL.canParse(location, node.href) ? new URL(location, node).href : undefined;
+        // A redirect never leads from TLS to plain HTTP.
+        group.leader = group.leader?.replace(/^http:/, node.protocol).split('/api/v1')[0];
+        group.nodes.push(...group.nodes.splice(0, 1));
+        reject(error);
+      };
+      const sent = (node.protocol === 'https:' ? https : http).request(node, options, (response) => {
+        const { statusCode, headers } = response;
+        let text = '';
+        response.on('data', (chunk) => (text += chunk)).on('error', fail);
+        response.on('end', () =>
+          statusCode === 200 ? resolve(text) : fail(new Error(text), statusCode === 307 ? headers.location : undefined),
+        );
+      });
+      sent.on('timeout', () => sent.destroy(new Error('timed out'))).on('error', fail);
+      sent.end(body && Buffer.from(JSON.stringify(body)));
+    });
+  }
+
+  async function send(group: Group, oldest: number, unstarted: string[]): Promise<void> {
+    const now = performance.now();
+    if (unstarted.length > 0) await request(group, `${group.paths.topic}/nack`, { receipts: unstarted, release: true });
+    for (const receipt of unstarted) group.leases.delete(receipt);
+    if (now - group.settingsRead >= SETTINGS_MILLIS) {
+      const settings = JSON.parse(await request(group, group.paths.group)) as { ack_deadline_ms: number };
+      group.interval = Math.min(MAX_INTERVAL_MILLIS, settings.ack_deadline_ms / 3) || group.interval;
+      group.settingsRead = now;
+    }
+    if (now - Math.max(oldest, group.extended) < group.interval) return;
+    const receipts = [...group.leases.keys()];
+    while (receipts.length > 0) {
+      JSON.parse(await request(group, `${group.paths.topic}/extend`, { receipts: receipts.splice(0, MAX_RECEIPTS) }));
+    }
+    group.extended = now;
+  }
+
+  function check(group: Group): void {
+    const now = performance.now();
+    const unstarted: string[] = [];
+    let oldest = now;
+    for (const [receipt, lease] of group.leases) {
+      oldest = Math.min(oldest, lease.since);
+      if (lease.ticks !== undefined) {
+        if (++lease.ticks > PARKED_TICKS) unstarted.push(receipt);
+      } else if (now - lease.since > group.limit + TIMEOUT_GRACE_MILLIS) {
+        group.leases.delete(receipt);
+        // The console would wait for the blocked thread.
+        const text = `blipmq: lease keeper: a job in ${group.pattern} is not settled after its timeout of ${group.limit} ms\n`;
+        fs.write(2, text, () => {});
+      }
+    }
+    if (now - oldest < TICK_MILLIS || now < group.nextAttempt) return;
+    group.nextAttempt = Infinity;
+    send(group, oldest, unstarted).then(
+      () => (group.nextAttempt = 0),
+      () => (group.nextAttempt = performance.now() + 2 * TICK_MILLIS),
+    );
+  }
+
+  function tick(): void {
+    const busy = [...groups.values()].filter((group) => group.leases.size > 0);
+    busy.forEach(check);
+    timer = busy.length > 0 ? setTimeout(tick, TICK_MILLIS) : undefined;
+  }
+
+  threads.parentPort?.on('message', ([verb, name, argument]: KeeperMessage) => {
+    if (verb === 'group') {
+      const times = { interval: MAX_INTERVAL_MILLIS, settingsRead: -Infinity, extended: 0, nextAttempt: 0 };
+      groups.set(name, { ...argument, ...times, leases: new Map() });
+      return;
+    }
+    if (verb === 'close') groups.delete(name);
+    const leases = groups.get(name)?.leases;
+    for (const receipt of argument) {
+      if (verb === 'drop') leases?.delete(receipt);
+      else leases?.set(receipt, { since: performance.now(), ticks: verb === 'park' ? 0 : undefined });
+    }
+    timer ??= setTimeout(tick, TICK_MILLIS);
+  });
+}

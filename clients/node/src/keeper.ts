@@ -1,0 +1,73 @@
+// Starts the keeper, a thread that extends leases while a handler blocks the event loop.
+
+import { randomUUID } from 'node:crypto';
+import { Worker as Thread } from 'node:worker_threads';
+import { path } from './client.js';
+import { keepLeases, type KeeperMessage } from './keeper-thread.js';
+import type { Source } from './leases.js';
+import { warn } from './options.js';
+
+/** Null once it has failed. */
+let thread: Thread | null | undefined;
+const users = new Set<KeptGroup>();
+
+function warnOfFailure(error: unknown): void {
+  warn(`the lease keeper cannot run, so a job that blocks the event loop may run twice: ${String(error)}`);
+}
+
+function start(): Thread {
+  // The source is passed as text, so that a bundle needs no second file. Bundlers may add calls of __name.
+  const modules = ['worker_threads', 'http', 'https', 'fs'].map((name) => `require('node:${name}')`);
+  const source = `const __name = (value) => value; (${keepLeases.toString()})(${modules.join()})`;
+  const started = new Thread(source, { eval: true, execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } });
+  started.on('error', (error) => {
+    thread = null;
+    warnOfFailure(error);
+  });
+  started.unref();
+  return started;
+}
+
+/** Tells the keeper of one group's leases. */
+export class KeptGroup {
+  readonly #name = randomUUID();
+
+  /** The keeper extends a lease for up to `limit` milliseconds. */
+  constructor({ client, pattern, group }: Source, limit: number) {
+    try {
+      if (thread === undefined) thread = start();
+      const paths = { topic: path(['topics', pattern]), group: path(['topics', pattern, 'groups', group]) };
+      users.add(this);
+      this.#tell(['group', this.#name, { ...client.connection, paths, pattern, limit }]);
+    } catch (error) {
+      warnOfFailure(error);
+    }
+  }
+
+  /** Has a lease extended, for up to the limit from now. */
+  keep(receipt: string): void {
+    if (receipt) this.#tell(['keep', this.#name, [receipt]]);
+  }
+
+  /** Has the leases returned to the broker, unless `keep` or `drop` follows within two seconds. */
+  park(receipts: string[]): void {
+    if (receipts.length > 0) this.#tell(['park', this.#name, receipts]);
+  }
+
+  drop(receipts: string[]): void {
+    if (receipts.length > 0) this.#tell(['drop', this.#name, receipts]);
+  }
+
+  async close(): Promise<void> {
+    this.#tell(['close', this.#name, []]);
+    users.delete(this);
+    if (!thread || users.size > 0) return;
+    const ending = thread.terminate();
+    thread = undefined;
+    await ending;
+  }
+
+  #tell(message: KeeperMessage): void {
+    thread?.postMessage(message);
+  }
+}
