@@ -1,12 +1,13 @@
 // Queues, workers and topics against a real broker.
 
 import assert from 'node:assert/strict';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import http from 'node:http';
 import { createServer } from 'node:net';
 import { after, before, test } from 'node:test';
-import { Client, Queue, Reject, Topic } from 'blipmq';
-import { Broker } from './support.js';
+import { Client, Job, Queue, Reject, Topic } from 'blipmq';
+import { Broker, Program } from './support.js';
 
 const broker = new Broker();
 const workers = [];
@@ -265,4 +266,88 @@ queueTest('a worker outlasts the errors of a proxy', async ({ queue }) => {
   } finally {
     await worker.close().finally(() => proxy.close());
   }
+});
+
+queueTest('many queues and results share connections, and nothing polls', async ({ queue: { name }, work }) => {
+  const sockets = new Set();
+  const polls = [];
+  const record = ({ request }) => sockets.add(request.socket) && request.path.includes('/messages/') && polls.push(request.path);
+  subscribe('http.client.response.finish', record);
+  work((job) => job.data);
+  const own = () => new Queue(name, { address: broker.address, apiKey: 'secret' });
+  assert.deepEqual(await Promise.all(numbers(1200).map((n) => resultOf(own(), n))), numbers(1200));
+  unsubscribe('http.client.response.finish', record);
+  assert.deepEqual(polls, []);
+  assert(sockets.size > 0 && sockets.size < 120, `${sockets.size} connections`);
+});
+
+queueTest('following a quiet topic can be stopped', async ({ queue: { name } }) => {
+  const topic = new Topic(name, { client });
+  await topic.publish('only');
+  const left = new AbortController();
+  const streams = [topic.follow('earliest', { signal: left.signal }), topic.follow('earliest')];
+  for (const stream of streams) assert.equal((await stream.next()).value.data, 'only');
+  const waits = streams.map((stream) => stream.next());
+  left.abort();
+  await streams[1].return();
+  for (const wait of waits) assert.equal((await wait).done, true);
+  while ((await client.request('GET', `/topics/${name}/subscriptions`)).subscriptions.length > 0);
+});
+
+queueTest('a wait ends on time in an outage', async ({ queue: { name } }) => {
+  const closing = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(closing.unref(), 'listening');
+  const queue = new Queue(name, { address: `127.0.0.1:${closing.address().port}`, timeout: 3_600_000 });
+  await assert.rejects(queue.job('0:0').result({ timeout: 10 }), { name: 'Timeout' });
+});
+
+queueTest('the producer learns why a result is missing', async ({ queue, work }) => {
+  work(() => 'x'.repeat(2_000_000));
+  await assert.rejects(resultOf(queue, 1), /could not store it: .*2,?000,?002/);
+});
+
+queueTest(
+  'priorities find stored ids and report stranded jobs',
+  async ({ queue, work }) => {
+    await new Queue(queue.name, { client }).enqueue('stranded');
+    const warning = once(process, 'warning');
+    work((job) => job.data);
+    for (const priority of ['normal', 'urgent']) {
+      const { id } = await queue.enqueue(priority, { priority, keepResult: true });
+      assert.equal(await queue.job(id).result(), priority);
+    }
+    assert.match((await warning)[0].message, /also exists without priorities/);
+  },
+  { priorities: ['urgent', 'normal'] },
+);
+
+queueTest('CommonJS runs a worker, which warns if it has swallowed SIGTERM', async ({ queue }) => {
+  const code = `
+    const { Queue } = require('blipmq');
+    process.on('warning', (warning) => console.log(warning.message));
+    new Queue('${queue.name}', { address: '${broker.address}', apiKey: 'secret' }).work(() => require.resolve('blipmq'));
+    process.stdin.resume();`;
+  const flags = process.features.require_module ? ['--no-experimental-require-module'] : [];
+  const program = new Program(process.execPath, [...flags, '-e', code]);
+  try {
+    assert.match(await resultOf(queue, 1), /cjs.index\.js$/);
+    program.process.kill('SIGTERM');
+    assert.match((await program.expect(/.+/))[0], /SIGTERM has stopped the workers.*signals: false/);
+  } finally {
+    await program.kill();
+  }
+});
+
+queueTest('a token reads its topic', async ({ queue: { name } }) => {
+  await new Topic(name, { client }).publish(7);
+  const apiKey = await client.token([name], { ttl: 600_000 });
+  const messages = new Topic(name, { address: broker.address, apiKey }).follow('earliest');
+  assert.equal((await messages.next()).value.data, 7);
+  await messages.return();
+  await assert.rejects(new Topic('other', { address: broker.address, apiKey }).follow().next(), { code: 403 });
+});
+
+test('a unit test builds a job', () => {
+  const job = Job.of({ at: new Date(0) }, { key: 'k', attempt: 3, signal: AbortSignal.abort() });
+  assert.deepEqual([job.data, job.key, job.attempt, job.signal.aborted], [{ at: '1970-01-01T00:00:00.000Z' }, 'k', 3, true]);
 });
