@@ -29,7 +29,7 @@ kill "${started[-1]}"
 wait "${started[-1]}" || fail "the Python worker did not stop cleanly"
 
 npm install --silent --no-audit --no-fund --prefix . "$release"/blipmq-*.tgz
-snippet clients/node/README.md 'exports.work(' >worker.mjs
+snippet clients/node/README.md 'queue.work(' >worker.mjs
 snippet clients/node/README.md 'job.result(' >producer.mjs
 node worker.mjs &
 started+=($!)

@@ -34,8 +34,9 @@ export interface WorkOptions {
   /** After how many milliseconds an attempt fails. Default: one hour. */
   timeout?: number;
   /**
-   * What to do about a handler that does not return after its timeout: `wait` for it (the default),
-   * `replace` its slot, or `exit` the process once the other jobs have finished.
+   * What to do about a handler that does not return after its timeout: `wait` for it,
+   * `replace` its slot, or `exit` the process once the other jobs have finished. With any of these,
+   * a retry gets no slot while its earlier attempt is still running.
    */
   onStuck?: 'wait' | 'replace' | 'exit';
   /** Whether SIGTERM and Ctrl+C call `close`. A second signal ends the process. Default: true. */
@@ -76,6 +77,7 @@ export class Worker {
   readonly #concurrency: number;
   readonly #timeout: number;
   readonly #onStuck: WorkOptions['onStuck'];
+  readonly #oneSlotPerJob: boolean;
   readonly #onError: (error: unknown, job?: Job) => void;
   readonly #leases: Leases;
   readonly #waiting: Held[] = [];
@@ -104,6 +106,7 @@ export class Worker {
     this.#concurrency = concurrency;
     this.#timeout = Number(timeout ?? Infinity);
     this.#onStuck = onStuck;
+    this.#oneSlotPerJob = options.onStuck !== undefined;
     // A listener that throws must not leave the worker's state half changed.
     this.#onError = (...details) => void Promise.resolve().then(() => onError(...details));
     this.#jobMillis = 2 * PREFETCH_MILLIS * concurrency;
@@ -226,7 +229,7 @@ export class Worker {
       this.#leases.keeper.keep(held.receipt);
       if (held.lost || this.#isOverdue(held) || (held.parked && Date.now() >= held.expires)) {
         this.#release([held, ...held.successors]);
-      } else if (inHandlers.has(held.identity)) {
+      } else if (this.#oneSlotPerJob && inHandlers.has(held.identity)) {
         this.#release(held.successors.splice(0));
         this.#repeats.push(held);
       } else {

@@ -148,7 +148,7 @@ class Queue:
 
     @overload
     def worker(
-        self, /, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck = "wait"
+        self, /, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck | None = None
     ) -> Callable[[H], H]: ...
 
     def worker(
@@ -158,13 +158,14 @@ class Queue:
         *,
         concurrency: int = 1,
         timeout: Duration | None = 3600,
-        on_stuck: OnStuck = "wait",
+        on_stuck: OnStuck | None = None,
     ) -> H | Callable[[H], H]:
         """Declares a function as this queue's handler, for `python -m blipmq worker` or `run`.
 
         Returning finishes the job, and raising retries it. An attempt fails after `timeout` seconds.
         If the handler still does not return, `on_stuck` decides: "wait" for it, "replace" its slot,
-        or "exit" the process once the other jobs have finished.
+        or "exit" the process once the other jobs have finished. With any of these, a retry gets no
+        slot while its earlier attempt is still running.
         """
 
         def declare(function: H) -> H:
@@ -174,13 +175,13 @@ class Queue:
         return declare if handler is None else declare(handler)
 
     def work(
-        self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck = "wait"
+        self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck | None = None
     ) -> Worker:
         """Starts a worker in the background, for programs that do other things as well."""
         return self._worker(handler, concurrency, timeout, on_stuck).start()
 
     def awork(
-        self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck = "wait"
+        self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck | None = None
     ) -> Worker:
         """Like `work`, but an async handler runs on the caller's event loop. Use it with `async with`."""
         worker = self._worker(handler, concurrency, timeout, on_stuck)
@@ -188,7 +189,7 @@ class Queue:
         return worker.start()
 
     def _worker(
-        self, handler: Handler, concurrency: int, timeout: Duration | None, on_stuck: OnStuck = "wait"
+        self, handler: Handler, concurrency: int, timeout: Duration | None, on_stuck: OnStuck | None = None
     ) -> Worker:
         seconds = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
         priority = list(self._topics.values())

@@ -80,11 +80,11 @@ class Worker:
         handler: Handler,
         concurrency: int,
         timeout: float | None,
-        on_stuck: OnStuck = "wait",
+        on_stuck: OnStuck | None = None,
     ) -> None:
         if concurrency < 1:
             raise ValueError(f"concurrency is {concurrency}; use 1 or more")
-        if on_stuck not in get_args(OnStuck):
+        if on_stuck not in (None, *get_args(OnStuck)):
             raise ValueError(f"on_stuck is {on_stuck!r}; use 'wait', 'replace' or 'exit'")
         self.pattern = pattern
         self._client = client
@@ -94,7 +94,8 @@ class Worker:
         self._is_async = inspect.iscoroutinefunction(handler)
         self._concurrency = concurrency
         self._timeout = timeout
-        self._on_stuck = on_stuck
+        self._on_stuck = on_stuck or "wait"
+        self._one_slot_per_job = on_stuck is not None
         self._lock = threading.RLock()
         self._waiting: deque[_Held] = deque()
         self._running: set[_Held] = set()
@@ -259,7 +260,7 @@ class Worker:
                 self._leases.keeper.keep([held.receipt])
             if held.job.lost or self._is_overdue(held) or (held.parked and has_expired(held.job)):
                 self._release(held)
-            elif _in_handlers.get().setdefault(held.identity, held) is not held:
+            elif self._one_slot_per_job and _in_handlers.get().setdefault(held.identity, held) is not held:
                 self._release_successors(held)
                 self._repeats.append(held)
             else:
@@ -275,7 +276,7 @@ class Worker:
             self._running.add(held)
         except RuntimeError as error:
             # The event loop is closed, or Python is exiting.
-            del _in_handlers.get()[held.identity]
+            _in_handlers.get().pop(held.identity, None)
             self._release(held)
             self._stop_for(error)
 

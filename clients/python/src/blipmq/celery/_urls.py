@@ -14,9 +14,10 @@ def client_for(urls: Sequence[str], tls: object = None) -> Client:
     parts = [urlsplit(url.strip()) for url in urls]
     key = parts[0].password or parts[0].username
     secure: bool | ssl.SSLContext = bool(tls) or parts[0].scheme == "blipmqs"
+    cert = None
     if isinstance(tls, Mapping):
         secure = ssl.create_default_context(cafile=tls.get("ca_certs"))
         if tls.get("certfile"):
-            secure.load_cert_chain(tls["certfile"], tls.get("keyfile"))
+            cert = tls["certfile"], tls.get("keyfile")
     addresses = [address for url in parts if (address := url.netloc.rpartition("@")[2])]
-    return Client(addresses, api_key=unquote(key) if key else None, tls=secure)
+    return Client(addresses, api_key=unquote(key) if key else None, tls=secure, cert=cert)

@@ -9,9 +9,9 @@ from django.utils.crypto import get_random_string
 from django.utils.json import normalize_json
 
 from .._errors import Refused, Reject, Unavailable
+from .._job import Job
 from .._leases import log
 from .._payload import Json
-from .._worker import Job
 from ._backend import Backend
 from ._records import ID_LENGTH, add_error, now, result_of, task_of
 
