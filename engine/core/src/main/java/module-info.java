@@ -16,7 +16,9 @@ module io.blipmq.core {
   exports io.blipmq.core.attempt to
       io.blipmq.gateway,
       io.blipmq.server;
-  exports io.blipmq.core.embedded to
+  exports io.blipmq.core.delay to
+ io.blipmq.gateway, io.blipmq.server;
+exports io.blipmq.core.embedded to
       io.blipmq.junit,
       io.blipmq.server;
   exports io.blipmq.core.explain to

@@ -58,9 +58,11 @@ final class ClusterFormat {
     return Math.max(used, reported.orElse(newCluster ? FormatLevel.NEWEST : FormatLevel.OLDEST));
   }
 
-  /** Returns whether every member can read a record as it is. */
+  /** Returns whether every member can read a record as it is. Once true, it stays true. */
   synchronized boolean supports(LogRecord record) {
-    return FormatLevel.of(record) <= level();
+    int needed = FormatLevel.of(record);
+    used = needed <= level() ? Math.max(used, needed) : used;
+    return needed <= used;
   }
 
   /** Returns a record of this node's engine in a form that every member can read. */

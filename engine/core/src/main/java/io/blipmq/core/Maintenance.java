@@ -90,7 +90,9 @@ final class Maintenance extends Timeout {
   private void beginCheckpoint() {
     if (!checkpoint.isUnderWay()) {
       checkpoint.begin(
-          jumps.takeCheckpointRequest() || registry.locked(registry.expiry()::isCheckpointDue));
+          jumps.takeCheckpointRequest()
+              || registry.delayed().checkpoint().takeRequest()
+              || registry.locked(registry.expiry()::isCheckpointDue));
     }
   }
 

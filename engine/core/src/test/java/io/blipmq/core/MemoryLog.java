@@ -245,7 +245,9 @@ final class MemoryLog implements MessageLog {
   @Override
   public void append(LogRecord record, Durability atLeast, AppendListener listener) {
     BlipException refused = refusal;
-    if (refused == null && delaysRefused && record instanceof LogRecord.Delay) {
+    if (refused == null
+        && delaysRefused
+        && (record instanceof LogRecord.Delay || record instanceof LogRecord.DelayedPositions)) {
       refused = new BlipException.StorageFull("no delayed messages");
     }
     if (refused != null) {

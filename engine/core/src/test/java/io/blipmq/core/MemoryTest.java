@@ -115,7 +115,7 @@ class MemoryTest {
     for (int i = 0; i < 100; i++) {
       assertThat(engine.publish("t", later).refusal).isNull();
     }
-    assertThat(used()).isEqualTo(before + 100L * (later.memoryBytes() + 112));
+    assertThat(used()).as("100 positions and their lane").isEqualTo(before + 100 * 120 + 240);
     engine.advance(Duration.ofMinutes(2));
     assertThat(used()).isEqualTo(before + 100L * later.memoryBytes());
   }

@@ -24,6 +24,7 @@ import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
+import io.blipmq.core.delay.DelayedMessages;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.Report;
 import io.blipmq.core.lookup.Lookup;
@@ -35,7 +36,7 @@ import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DelayedMessages;
+import io.blipmq.core.topic.MemoryBudget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,6 +51,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 // style: every operation in one place; the work that takes more than a few lines is elsewhere
@@ -424,12 +426,33 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     }
     String topic = query.topic().map(registry.topics()::require).map(BrokerTopic::name).orElse("");
     long after = query.afterDue().toEpochMilli();
-    return registry
-        .delayed()
-        .list(topic, query.key().orElse(null), after, query.afterId(), pageSize(query.max()))
-        .stream()
-        .map(this::visiblePart)
-        .toList();
+    return collect(
+        registry
+            .delayed()
+            .list(topic, query.key().orElse(null), after, query.afterId(), pageSize(query.max()))
+            .map(this::visiblePart));
+  }
+
+  /** Charges a page's payloads while they are read, because together they can exceed the heap. */
+  private List<DelayedMessage> collect(Stream<DelayedMessage> messages) {
+    MemoryBudget budget = registry.services().budget();
+    List<DelayedMessage> page = new ArrayList<>();
+    try {
+      messages.forEach(one -> {
+        int bytes = one.message().size();
+        if (page.isEmpty() || budget.fitsMargin(bytes)) {
+          budget.take(bytes);
+        } else if (!registry.services().takeMemory(bytes)) {
+          throw new BlipException.QueueFull(
+              "this page of delayed messages does not fit in memory; ask for at most "
+                  + page.size());
+        }
+        page.add(one);
+      });
+      return page;
+    } finally {
+      page.forEach(one -> budget.release(one.message().size()));
+    }
   }
 
   private DelayedMessage visiblePart(DelayedMessages.Waiting waiting) {
@@ -452,11 +475,12 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     return changeDelayed(id, "delayed.cancelled", registry.delayed()::cancel);
   }
 
-  private boolean changeDelayed(long id, String action, BiPredicate<Long, RecordedFuture> change) {
+  private boolean changeDelayed(
+      long id, String action, BiPredicate<DelayedMessages.Waiting, RecordedFuture> change) {
     beginChange();
     DelayedMessages.Waiting found = registry.delayed().find(id).orElse(null);
     RecordedFuture recorded = new RecordedFuture();
-    if (found == null || !change.test(id, recorded)) {
+    if (found == null || !change.test(found, recorded)) {
       return false;
     }
     // Describe the message, because its id means nothing once it is gone.
@@ -475,12 +499,15 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     LogThread.checkMayWait();
     String name = registry.topics().require(topic).name();
     List<RecordedFuture> cancelled = new ArrayList<>();
-    for (var waiting : registry.delayed().list(name, key, -1, -1, Integer.MAX_VALUE)) {
-      RecordedFuture done = new RecordedFuture();
-      if (registry.delayed().cancel(waiting.id(), done)) {
-        cancelled.add(done);
-      }
-    }
+    registry
+        .delayed()
+        .list(name, key, -1, -1, Integer.MAX_VALUE)
+        .forEach(waiting -> {
+          RecordedFuture done = new RecordedFuture();
+          if (registry.delayed().cancel(waiting, done)) {
+            cancelled.add(done);
+          }
+        });
     cancelled.forEach(done -> done.await());
     return counted("delayed.cancelled", topic, "key", key, cancelled.size());
   }

@@ -96,7 +96,9 @@ record JobLookup(
         Optional<JobStatus> status =
             registry
                 .delayed()
-                .find(jobs, one -> match != Match.STAMPED && search().isOriginal(one, match))
+                .candidates(jobs, id)
+                .filter(one -> match != Match.STAMPED && search().isOriginal(one.message(), match))
+                .findFirst()
                 .map(one ->
                     JobStatus.of(State.SCHEDULED).withDue(Instant.ofEpochMilli(one.dueMillis())))
                 .or(() ->

@@ -88,6 +88,9 @@ public sealed interface LogRecord {
     /** No partition was chosen. */
     public static final int BY_KEY = -1;
 
+    /** A century: longer delays would overflow the monotonic clock. */
+    public static final long MAX_DELAY_MILLIS = 36_500L * 24 * 60 * 60 * 1_000;
+
     private static final long AGAIN = -1;
 
     /** Creates a record without an offset, as earlier releases wrote it. */
@@ -116,6 +119,11 @@ public sealed interface LogRecord {
     public static Delay again(
         int topic, int partition, long delayed, long dueMillis, Message message) {
       return new Delay(topic, partition, delayed, dueMillis, 0, AGAIN, message);
+    }
+
+    /** Returns when the broker received the message, in milliseconds since 1970. */
+    public long receivedMillis() {
+      return dueMillis - Math.min(message.delayMillis(), MAX_DELAY_MILLIS);
     }
 
     /** Returns whether this is a checkpoint's repeat of a delayed message. */

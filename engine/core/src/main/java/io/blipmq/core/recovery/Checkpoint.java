@@ -41,8 +41,7 @@ import java.util.function.Predicate;
  * the log is visited again before the end, because it still exists if the release is refused. If
  * the log refuses a part, the checkpoint has no end, and another one begins later.
  *
- * <p>Every checkpoint repeats delayed messages, tables and deduplication ids, so they keep no
- * segment on disk.
+ * <p>Every checkpoint repeats tables and deduplication ids, so they keep no segment on disk.
  */
 public final class Checkpoint extends Timeout {
   private static final Logger LOG = Logger.of(Checkpoint.class);
@@ -184,6 +183,7 @@ public final class Checkpoint extends Timeout {
   }
 
   private void complete() {
+    registry.delayed().checkpoint().completed();
     underWay.set(false);
     LOG.debug("event=checkpoint number={}", number);
   }
@@ -206,7 +206,7 @@ public final class Checkpoint extends Timeout {
 
   private List<Consumer<Consumer<LogRecord>>> restParts() {
     List<Consumer<Consumer<LogRecord>>> parts = new ArrayList<>();
-    for (Predicate<Consumer<LogRecord>> delayed : registry.delayed().checkpoint()) {
+    for (Predicate<Consumer<LogRecord>> delayed : registry.delayed().checkpoint().writers()) {
       parts.add(log -> write(delayed, log));
     }
     parts.add(log -> locked(() -> registry.topics().floors().checkpoint(log)));

@@ -38,6 +38,9 @@ public record EngineNeeds(
 
   @Override
   public Need need(int topic, int partition, long first, long last) {
+    if (partition == LogRecord.Delay.PARTITION && topic > 0) {
+      return topics.delayed().needs(topic, first, last) ? Need.REQUIRED : Need.NONE;
+    }
     if (topic == LogRecord.Publish.ERRORS) {
       return subscriptions
               .byId(partition)
@@ -69,6 +72,9 @@ public record EngineNeeds(
 
   @Override
   public void evict(int topic, int partition, long last) {
+    if (partition == LogRecord.Delay.PARTITION) {
+      return;
+    }
     TopicEntry entry = topics.entry(topic);
     if (entry instanceof DormantTopic dormant) {
       topics.expiry().evict(dormant, last + 1);
@@ -105,7 +111,12 @@ public record EngineNeeds(
   }
 
   private Holder of(BrokerTopic topic, long bytes) {
-    String otherwise = topic.hasDeadLetters() ? "dead-letter topic " : "the retention of topic ";
+    String otherwise =
+        topic.hasDeadLetters()
+            ? "dead-letter topic "
+            : topic.delayed() > 0
+                ? "the delayed backlog or retention of topic "
+                : "the retention of topic ";
     return subscriptions.reading(topic.name()).stream()
         .limit(MAX_SUBSCRIPTIONS)
         .map(one ->

@@ -2,6 +2,7 @@ package io.blipmq.core.recovery;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
+import io.blipmq.core.delay.DelayedMessages;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
@@ -15,7 +16,6 @@ import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.table.Tables;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.DelayedMessages;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.IdDeduplication;
 import io.blipmq.core.topic.MemoryBudget;
@@ -84,7 +84,7 @@ public final class Recovery implements MessageLog.Reader {
               .ifPresent(group -> group.recoverErrors(error.firstOffset() + 1));
       case LogRecord.Publish publish -> publish(publish);
       case LogRecord.Delay delay -> delay(delay);
-      case LogRecord.DelayedPositions ignored -> {}
+      case LogRecord.DelayedPositions stored -> stored.positions().forEach(this::delay);
       case LogRecord.Release release -> release(release);
       case LogRecord.Settle settle -> settle(settle);
       case LogRecord.TopicCreated created -> create(created);
@@ -203,7 +203,18 @@ public final class Recovery implements MessageLog.Reader {
     producers.recover(delay.producer(), delay.sequence());
     dedup.recover(delay);
     messages++;
-    topics.byId(delay.topic()).ifPresent(topic -> delayed.recover(topic, delay));
+    topics
+        .byId(delay.topic())
+        .ifPresent(topic -> {
+          topic.recover(delay);
+          delayed.recover(topic, delay);
+        });
+    delayed.recoverLast(Math.max(delay.delayed(), delay.offset()));
+  }
+
+  private void delay(LogRecord.DelayedPositions.Position position) {
+    messages++;
+    topics.byId(position.topic()).ifPresent(topic -> delayed.recover(topic, position));
   }
 
   private void release(LogRecord.Release release) {

@@ -11,6 +11,7 @@ import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DelayStore;
 import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
@@ -406,5 +407,9 @@ public final class TopicRegistry {
     }
     system.addAndGet(entry.name().startsWith(SYSTEM) ? -1 : 0);
     services.budget().takeState(-bytes(entry));
+  }
+
+  public DelayStore delayed() {
+    return rules.delayed();
   }
 }

@@ -355,8 +355,33 @@ public final class BrokerTopic implements TopicEntry {
     }
   }
 
-  DelayedCount delayedCount() {
-    return delayed;
+  /** Changes the number of delayed messages. */
+  public void countDelayed(int change) {
+    delayed.add(change);
+  }
+
+  /**
+   * Appends a delayed message that is due, and has been charged to the memory budget.
+   *
+   * @param partition negative for the next one in turn that has room
+   * @param waitedNanos how long the broker has had it
+   */
+  public void release(
+      int partition, Message message, long id, long waitedNanos, PublishListener listener) {
+    int chosen = partition < 0 ? nextInTurn() : partition;
+    for (int i = 1;
+        partition < 0
+            && i < partitions.size()
+            && !partitions.get(chosen).appender().hasRoomFor(message);
+        i++) {
+      chosen = (chosen + 1) % partitions.size();
+    }
+    partitions.get(chosen).appender().release(message, id, waitedNanos, listener);
+  }
+
+  /** Returns whether a message is larger than the topic's whole retention. */
+  public boolean neverFits(Message message) {
+    return retention().bytes() > 0 && message.memoryBytes() > retention().bytes();
   }
 
   /** Whether a delayed message or a deduplication id prevents the topic's automatic deletion. */
@@ -607,6 +632,13 @@ public final class BrokerTopic implements TopicEntry {
   public void recover(LogRecord.TopicAltered record) {
     apply(record.settings());
     alter(record.options());
+  }
+
+  /** Replays the deduplication id of a delayed message. */
+  public void recover(LogRecord.Delay record) {
+    if (!record.isAgain() && DedupId.isInAny(List.of(record.message()))) {
+      gotDedupId(record.receivedMillis());
+    }
   }
 
   /** Replays a purge. */

@@ -51,7 +51,7 @@ public record EngineServices(
   }
 
   /** Charges memory to the budget. If it is full, reclaims memory and tries once more. */
-  boolean takeMemory(long bytes) {
+  public boolean takeMemory(long bytes) {
     if (budget.tryTake(bytes)) {
       return true;
     }

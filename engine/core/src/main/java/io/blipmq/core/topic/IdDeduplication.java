@@ -129,9 +129,7 @@ public final class IdDeduplication {
   /** Restores the id of a delayed message. */
   public void recover(LogRecord.Delay record) {
     if (!record.isAgain()) {
-      remember(
-          DedupId.of(record.topic(), List.of(record.message())),
-          DelayedMessages.receivedMillis(record));
+      remember(DedupId.of(record.topic(), List.of(record.message())), record.receivedMillis());
     }
   }
 

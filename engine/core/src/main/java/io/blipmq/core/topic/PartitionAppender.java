@@ -321,7 +321,7 @@ final class PartitionAppender {
     try {
       if (partition.isDeleted()) {
         outcome = DELETED;
-      } else if (backpressure.isLimited() && !fitsRetention(1, message.memoryBytes())) {
+      } else if (!hasRoomFor(message)) {
         outcome = TOPIC_FULL;
       } else {
         outcome = store(publication, delayed, listener, waitedNanos, false);
@@ -330,6 +330,16 @@ final class PartitionAppender {
       lock.unlock();
     }
     finish(outcome, publication, listener, message.memoryBytes());
+  }
+
+  /** Returns whether the topic's retention has room for a delayed message. */
+  boolean hasRoomFor(Message message) {
+    lock.lock();
+    try {
+      return !backpressure.isLimited() || fitsRetention(1, message.memoryBytes());
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Whether messages can take the fast path: the topic is open, and sets no timestamps. */

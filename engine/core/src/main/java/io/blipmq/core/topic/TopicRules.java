@@ -23,7 +23,7 @@ public record TopicRules(
     EngineServices services,
     ProducerDeduplication producers,
     IdDeduplication dedup,
-    DelayedMessages delayed,
+    DelayStore delayed,
     Retention defaultRetention,
     Retention deadLetters,
     DeadLetterRetention deadLetterRetention,

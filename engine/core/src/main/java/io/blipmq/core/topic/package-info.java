@@ -10,7 +10,7 @@
  *                  │            ├─▶ Backpressure     whether there is room
  *                  │            └─▶ MessageLog       QoS 1: durable first, then visible
  *                  ├─▶ SplitBatch                    batches that need several appends
- *                  ├─▶ DelayedMessages               messages that become visible later
+ *                  ├─▶ DelayStore                    messages that become visible later
  *                  ├─▶ IdDeduplication ─▶ DedupWindow   duplicates by the application's id
  *                  └─▶ ProducerDeduplication         duplicates by the client's sequence number
  * </pre>
