@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * @param type the Redis type, if the fixture belongs to Redis
  * @param stamped whether the broker sets the timestamps
  * @param messages the counts of the topic's messages
- * @param groups by name; subscriptions without a group have an empty one
+ * @param groups by name; a subscription without a group is named {@code #} and its number
  * @param administration the topic's settings, and the schedule, key and session
  */
 record State(
@@ -88,7 +88,7 @@ record State(
     Group before = groups.get(name);
     if (before == null) {
       if (!name.equals(LIST_GROUP) || now.inFlight > 0 || added == 0) {
-        effects.add(name.isEmpty() ? Effect.FOLLOWS : Effect.CONSUMES);
+        effects.add(name.startsWith("#") ? Effect.FOLLOWS : Effect.CONSUMES);
       }
       return;
     }
