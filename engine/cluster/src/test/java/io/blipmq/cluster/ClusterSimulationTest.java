@@ -3,19 +3,19 @@ package io.blipmq.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.journal.SimulationThread;
+import io.blipmq.journal.SimulationTrace;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
  * Whole clusters in {@link ClusterSimulation}. Goes on behind a failure, which names its seed:
- * {@code -Dblipmq.seed=N} replays that one and says what happens; {@code -Dblipmq.seeds=N} begins
- * with that one.
+ * {@code -Dblipmq.seed=N} replays that one and says what happens; {@code -Dblipmq.seeds=FROM-TO}
+ * runs a range.
  */
 final class ClusterSimulationTest {
   private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
@@ -27,17 +27,16 @@ final class ClusterSimulationTest {
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void keepsItsPromisesInRandomHistories() {
-    Long only = Long.getLong("blipmq.seed");
-    long from = Long.getLong("blipmq.seeds", 0);
-    LongStream seeds =
-        only == null ? LongStream.range(from, from + HISTORIES) : LongStream.of(only);
+
     SimulationThread.runAll(() ->
-        seeds.parallel().filter(ignored -> failures.size() < MAX_FAILURES).forEach(this::run));
+        SimulationTrace.seeds(HISTORIES)
+            .filter(ignored -> failures.size() < MAX_FAILURES)
+            .forEach(this::run));
     if (!failures.isEmpty()) {
       String all = failures.stream().map(Throwable::getMessage).collect(Collectors.joining("\n"));
       throw new AssertionError(all, failures.peek());
     }
-    if (only == null) {
+    if (System.getProperty("blipmq.seed") == null) {
       assertThat(overlaps).as("histories with an overlap of leaders").hasValueGreaterThan(10);
     }
   }

@@ -34,7 +34,8 @@ public final class SimulationClients {
     if (random.nextInt(6) == 0) {
       add(new ScheduleWorkload(world, random));
     }
-    if (random.nextInt(4) == 0) {
+    // Rare, because such a history costs as much as twenty others.
+    if (random.nextInt(40) == 0) {
       add(new SparseWorkload(world, random));
     }
   }

@@ -1,13 +1,11 @@
 package io.blipmq.journal;
 
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -50,8 +48,7 @@ final class SimulationTest {
   private void forEachSeed(int many, LongConsumer history) {
     AtomicLong done = new AtomicLong();
     SimulationThread.runAll(() ->
-        seeds(many)
-            .parallel()
+        SimulationTrace.seeds(many)
             .filter(_ -> failures.size() < MAX_FAILURES)
             .peek(_ -> progress(done.incrementAndGet()))
             .forEach(history));
@@ -59,19 +56,6 @@ final class SimulationTest {
       String all = failures.stream().map(Throwable::getMessage).collect(Collectors.joining("\n"));
       throw new AssertionError(all, failures.peek());
     }
-  }
-
-  private static LongStream seeds(int many) {
-    Long only = Long.getLong("blipmq.seed");
-    String range = System.getProperty("blipmq.seeds");
-    if (only != null) {
-      return LongStream.of(only);
-    } else if (range != null) {
-      List<String> ends = List.of(range.split("-", 2));
-      return LongStream.rangeClosed(
-          Long.parseLong(ends.getFirst()), Long.parseLong(ends.getLast()));
-    }
-    return LongStream.range(0, many);
   }
 
   private static void progress(long begun) {

@@ -1,6 +1,7 @@
 package io.blipmq.journal.workload;
 
 import io.blipmq.api.Explanation;
+import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
@@ -32,7 +33,7 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     if (job.copies.isEmpty()) {
       world.check(
           isTrueWithoutOffset(job, status), "%s is not in its topic, but reads %s", job, status);
-    } else {
+    } else if (!isUntraceable(job, id, status)) {
       stored(job, status);
     }
   }
@@ -73,12 +74,29 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     };
   }
 
+  /** An id without a position finds its job only while the original is in the topic's history. */
+  private boolean isUntraceable(ModelJob job, String id, JobStatus status) {
+    JobCopy original = job.copies.getFirst();
+    return isWithoutRecord(job, status.state())
+        && !JobId.parse(id).hasPosition()
+        && !(original.isOpen() && !original.doomed)
+        && isGone(original);
+  }
+
+  /** Without a record of the job, only its result can show that it is done. */
+  private static boolean isWithoutRecord(ModelJob job, State state) {
+    return state == State.UNKNOWN || (state == State.DONE && job.replied);
+  }
+
   private void stored(ModelJob job, JobStatus status) {
     State state = status.state();
     List<JobCopy> copies = job.ambiguous ? job.copies : List.of(job.copies.getLast());
     boolean forgotten =
-        (state == State.UNKNOWN || (state == State.DONE && job.replied))
-            && copies.stream().anyMatch(copy -> !copy.isOpen() && isGone(copy));
+        isWithoutRecord(job, state)
+            && copies.stream()
+                .anyMatch(copy ->
+                    !copy.isOpen()
+                        && (isGone(copy) || (copy.may(Phase.EXCLUDED) && queue.hasExpired(job))));
     if (forgotten) {
       return;
     }

@@ -170,9 +170,7 @@ final class JobQueue {
   }
 
   private void applyTime(JobCopy copy) {
-    copy.doomed |=
-        hasExpired(copy.job)
-            || (plan.retention() > 0 && copy.offset < partition(copy).visible() - plan.retention());
+    copy.doomed |= hasExpired(copy.job) || isBeyondRetention(copy);
     if (copy.may(Phase.HELD)
         && world.time().millis() >= Math.max(copy.earliestExpiryMillis, copy.extendedMillis)) {
       mayExpire(copy);
@@ -191,6 +189,10 @@ final class JobQueue {
     if (copy.doomed && copy.may(Phase.READY)) {
       copy.allow(Phase.DROPPED);
     }
+  }
+
+  private boolean isBeyondRetention(JobCopy copy) {
+    return plan.retention() > 0 && copy.offset < partition(copy).visible() - plan.retention();
   }
 
   private void mayExpire(JobCopy copy) {
@@ -245,6 +247,11 @@ final class JobQueue {
 
   private void restarted(JobCopy copy, boolean lossy) {
     copy.restarted(lossy);
+    if (copy.may(Phase.HELD)
+        && (copy.offset < partition(copy).purged() || isBeyondRetention(copy))) {
+      // Only the broker's memory still had this job.
+      copy.allow(Phase.DROPPED);
+    }
     if (!plan.keepsLeases()) {
       if (copy.may(Phase.HELD)) {
         applyTime(copy);
