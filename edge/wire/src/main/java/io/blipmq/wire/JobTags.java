@@ -30,7 +30,10 @@ public final class JobTags {
         .with("status", status.state().text())
         .with("attempts", status.attempts())
         .with("due_ms", status.due().map(due -> Long.toString(due.toEpochMilli())))
-        .with("detail", status.detail());
+        .with("detail", status.detail())
+        .with("last_error", status.lastError())
+        .with(
+            "last_failed_ms", status.lastFailed().map(time -> Long.toString(time.toEpochMilli())));
   }
 
   /** Decodes a status. */
@@ -45,6 +48,12 @@ public final class JobTags {
             .withAttempts(AdminTags.integer(row.requireNumber("attempts")))
             .withDetail(row.text("detail").orElse(""));
     status = row.number("due_ms").map(Instant::ofEpochMilli).map(status::withDue).orElse(status);
+    if (row.number("last_failed_ms").isPresent()) {
+      status =
+          status.withLastError(
+              row.text("last_error").orElse(""),
+              Instant.ofEpochMilli(row.requireNumber("last_failed_ms")));
+    }
     return row.bytes("message").isPresent() ? status.withResult(AdminTags.message(row)) : status;
   }
 }

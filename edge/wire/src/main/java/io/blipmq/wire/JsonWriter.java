@@ -203,6 +203,8 @@ public class JsonWriter {
     if (!status.detail().isEmpty()) {
       name("detail").value(status.detail());
     }
+    status.lastError().ifPresent(error -> name("last_error").value(error));
+    status.lastFailed().ifPresent(time -> name("last_failed").value(time.toString()));
     status
         .result()
         .ifPresent(result -> {

@@ -21,7 +21,7 @@ public final class JobStatus {
     DONE,
     /** The job was rejected or has used up its attempts. */
     DEAD,
-    /** The job expired, was evicted or was skipped before a worker finished it. */
+    /** The job expired, or was evicted, purged, filtered or skipped before a worker finished it. */
     DROPPED,
     /** The broker has no such job, or no longer knows how it ended. */
     UNKNOWN;
@@ -42,9 +42,18 @@ public final class JobStatus {
   private final @Nullable Instant due;
   private final String detail;
   private final @Nullable Message result;
+  private final @Nullable Failure failure;
+
+  private record Failure(String error, Instant time) {}
 
   private JobStatus(
-      State state, int attempts, @Nullable Instant due, String detail, @Nullable Message result) {
+      State state,
+      int attempts,
+      @Nullable Instant due,
+      String detail,
+      @Nullable Message result,
+      @Nullable Failure failure) {
+    this.failure = failure;
     this.state = state;
     this.attempts = attempts;
     this.due = due;
@@ -54,27 +63,32 @@ public final class JobStatus {
 
   /** Returns a status that has only a state. */
   public static JobStatus of(State state) {
-    return new JobStatus(state, 0, null, "", null);
+    return new JobStatus(state, 0, null, "", null, null);
   }
 
   /** Returns a copy with the number of deliveries. */
   public JobStatus withAttempts(int attempts) {
-    return new JobStatus(state, attempts, due, detail, result);
+    return new JobStatus(state, attempts, due, detail, result, failure);
   }
 
   /** Returns a copy with the time of the next delivery. */
   public JobStatus withDue(Instant due) {
-    return new JobStatus(state, attempts, due, detail, result);
+    return new JobStatus(state, attempts, due, detail, result, failure);
   }
 
   /** Returns a copy with an explanation. */
   public JobStatus withDetail(String detail) {
-    return new JobStatus(state, attempts, due, detail, result);
+    return new JobStatus(state, attempts, due, detail, result, failure);
   }
 
   /** Returns a copy with the worker's reply. */
   public JobStatus withResult(Message result) {
-    return new JobStatus(state, attempts, due, detail, result);
+    return new JobStatus(state, attempts, due, detail, result, failure);
+  }
+
+  /** Returns a copy with the error and the time of the last failed attempt. */
+  public JobStatus withLastError(String error, Instant time) {
+    return new JobStatus(state, attempts, due, detail, result, new Failure(error, time));
   }
 
   /** Returns the job's stage. */
@@ -98,6 +112,20 @@ public final class JobStatus {
    */
   public String detail() {
     return detail;
+  }
+
+  /**
+   * Returns why the last failed attempt of an unfinished job failed: the worker's error if the
+   * caller may read it, and otherwise {@code failed}, {@code deadline} or {@code worker-lost}. A
+   * dead job has its error in {@link #detail}.
+   */
+  public Optional<String> lastError() {
+    return Optional.ofNullable(failure).map(Failure::error);
+  }
+
+  /** Returns when the attempt of {@link #lastError} failed. */
+  public Optional<Instant> lastFailed() {
+    return Optional.ofNullable(failure).map(Failure::time);
   }
 
   /** Returns the worker's reply, if the job is done and its result is kept. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Confirmation;
+import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
@@ -246,5 +247,37 @@ class JobFactsTest {
     enqueue(job("normal").dedupId("blip-auto-1"));
     assertThat(states(JobId.of(job("urgent").dedupId("blip-auto-2").build(), 0, 0).text()))
         .containsExactly(State.UNKNOWN);
+  }
+
+  @Test
+  void aJobOfADeletedTopicDoesNotTakeTheOutcomeOfItsSuccessor() {
+    String old = enqueue(job("old"));
+    run(() -> engine.broker.admin().delete("t"));
+    engine.advance(Duration.ofSeconds(1));
+    worker = engine.reader("t", GROUP);
+    String done = enqueue(job("new"));
+    worker.ack(take());
+    purge();
+    MemoryLog log = Objects.requireNonNull(engine.log);
+    log.checkpointDue(true);
+    for (int i = 0; i < 10; i++) {
+      engine.advance(Duration.ofSeconds(1));
+    }
+    engine = Engine.on(log.crashAfterCheckpoint());
+    assertThat(states(old, done)).containsExactly(State.UNKNOWN, State.DONE);
+  }
+
+  @Test
+  void aDiscardedJobStaysDeadAndItsResentTwinDoesNot() {
+    String discarded = enqueue(job("same"));
+    reject(take());
+    run(() -> engine.broker.admin().discardDeadLetters("t", "g", DeadLetterSelection.all()));
+    String resent = enqueue(job("same"));
+    reject(take());
+    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    worker.ack(take());
+    assertThat(states(discarded, resent)).containsExactly(State.DEAD, State.DONE);
+    purge();
+    assertThat(states(discarded, resent)).containsExactly(State.DEAD, State.UNKNOWN);
   }
 }

@@ -279,7 +279,11 @@ final class OldFormatTest {
               .formatted(created.topic(), created.name(), created.options());
       case LogRecord.TopicDeleted deleted when deleted.nextOffset() == 0 ->
           "TopicDeleted[topic=%d]".formatted(deleted.topic());
-      default -> record.toString().replace(", settings=TopicSettings{}", "");
+      default ->
+          record
+              .toString()
+              .replace(", settings=TopicSettings{}", "")
+              .replace(", earliestMillis=0", "");
     };
   }
 

@@ -98,6 +98,8 @@ public final class JobCommand implements Callable<Integer> {
     if (!status.detail().isEmpty()) {
       text.append(line("detail", status.detail()));
     }
+    status.lastFailed().ifPresent(time -> text.append(line("failed", time.toString())));
+    status.lastError().ifPresent(error -> text.append(line("error", error)));
     status.result().ifPresent(result -> text.append(line("result", result.text())));
     blipmq.shell().out().write(text.toString().getBytes(StandardCharsets.UTF_8));
   }

@@ -204,9 +204,16 @@ final class DeadLetterQueue {
         (group, end) -> {
           if (isAll(selection)) {
             count[0] = count();
-            group.settleAhead(partition, 0, end);
+            group.discard(partition, group.committed(partition), end);
           } else {
-            each(selection, end, group, letter -> count[0]++);
+            scan(
+                selection,
+                end,
+                (offset, letter) -> {
+                  group.discard(partition, offset, offset + 1);
+                  count[0]++;
+                  return true;
+                });
           }
         });
     return count[0];

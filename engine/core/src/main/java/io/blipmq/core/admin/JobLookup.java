@@ -10,6 +10,7 @@ import io.blipmq.core.admin.JobSearch.Match;
 import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.explain.MessageFinder.Found;
 import io.blipmq.core.explain.MessageFinder.Kind;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.registry.Registry;
@@ -73,7 +74,9 @@ record JobLookup(
     }
     Partition partition = jobs.partitions().get(id.partition());
     Message message = MessageFinder.at(partition, id.offset()).map(Found::message).orElse(null);
-    if (message != null && !search().isAtPosition(jobs, message)) {
+    // An id that is older than all messages of the partition belongs to a deleted topic.
+    boolean older = id.createdMillis() != 0 && id.createdMillis() < partition.earliestMillis();
+    if (message == null ? older : !search().isAtPosition(jobs, message)) {
       return missing(jobs, group, "another message has taken this position");
     }
     return stored(partition, id.offset(), message, group);
@@ -196,7 +199,25 @@ record JobLookup(
               case MessageStatus.Acknowledged ignored -> JobStatus.of(State.DONE);
               case MessageStatus.Passed(Outcome reason) ->
                   passed(group, partition, offset, message, reason, follow);
-            });
+            })
+        .map(status -> withLastError(status, group, partition, offset));
+  }
+
+  private JobStatus withLastError(
+      JobStatus status, Subscription group, Partition partition, long offset) {
+    if (status.state().hasEnded()) {
+      return status;
+    }
+    var failure =
+        group.lastFailure(partition, offset).exceptionally(unreadable -> Optional.empty());
+    Blocking.beforeWaiting(failure);
+    return failure
+        .join()
+        .map(last ->
+            status.withLastError(
+                seesError(group) && !last.detail().isEmpty() ? last.detail() : last.cause(),
+                Instant.ofEpochMilli(last.timeMillis())))
+        .orElse(status);
   }
 
   private JobStatus passed(
@@ -284,7 +305,11 @@ record JobLookup(
                 .filter(
                     copy -> copy.partition().index() != partition.index() || copy.offset() > offset)
                 .flatMap(copy -> ofCopy(group, copy, true)))
-        .or(() -> Optional.of(dead(group, letter)));
+        .or(() ->
+            Optional.of(
+                registry.deadLetters().wasResent(letter.partition(), letter.offset())
+                    ? unknown("it was resent, and is no longer stored")
+                    : dead(group, letter)));
   }
 
   /** Returns the status of a job's last copy. All earlier copies are dead. */

@@ -329,10 +329,28 @@ public sealed interface LogRecord {
    * @param bytes the memory size of all messages so far
    * @param landmarks a sparse index of the retained messages, as rising triples: an offset, the
    *     bytes before it, and its creation time in milliseconds since 1970
+   * @param earliestMillis the earliest creation time of any message so far; 0 if unknown
    */
   record PartitionState(
-      int topic, int partition, long nextOffset, long firstKept, long bytes, List<Long> landmarks)
-      implements LogRecord {}
+      int topic,
+      int partition,
+      long nextOffset,
+      long firstKept,
+      long bytes,
+      List<Long> landmarks,
+      long earliestMillis)
+      implements LogRecord {
+    /** Creates a record without the earliest creation time. */
+    public PartitionState(
+        int topic,
+        int partition,
+        long nextOffset,
+        long firstKept,
+        long bytes,
+        List<Long> landmarks) {
+      this(topic, partition, nextOffset, firstKept, bytes, landmarks, 0);
+    }
+  }
 
   /**
    * A partition stamps its messages with creation times that never decrease. Written when stamping

@@ -8,6 +8,7 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
@@ -106,6 +107,16 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     return Math.max(letters.firstKept(), ask(letters, group -> group.committed(letters), 0));
   }
 
+  /** Returns whether a dead letter is known to have been resent, rather than discarded. */
+  public boolean wasResent(Partition letters, long offset) {
+    return registry
+        .subscriptions()
+        .named(letters.topic().name(), DeadLetters.RESENDING)
+        .flatMap(group -> group.status(letters, offset, null))
+        .filter(MessageStatus.Acknowledged.class::isInstance)
+        .isPresent();
+  }
+
   private long ask(Partition letters, ToLongFunction<Subscription> question, long withoutGroup) {
     try {
       return registry
@@ -142,7 +153,9 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
       try {
         for (int i = 0; i < ranges.size(); i += 2) {
           if (ranges.get(i) < ranges.get(i + 1)) {
-            consumer.subscription().settleAhead(letters, ranges.get(i), ranges.get(i + 1));
+            Subscription group = consumer.subscription();
+            group.discard(
+                letters, Math.max(ranges.get(i), group.committed(letters)), ranges.get(i + 1));
           }
         }
       } finally {

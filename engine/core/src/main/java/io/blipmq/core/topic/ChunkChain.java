@@ -25,6 +25,7 @@ final class ChunkChain {
 
   private long next;
   private long bytes;
+  private long earliestMillis = Long.MAX_VALUE;
   private long count;
   private long droppable;
   private long published;
@@ -104,6 +105,16 @@ final class ChunkChain {
     tail.putArrival(next, arrival);
     next++;
     bytes += message.memoryBytes();
+    created(message.createdMillis());
+  }
+
+  void created(long millis) {
+    earliestMillis = Math.min(earliestMillis, millis);
+  }
+
+  /** Returns the earliest creation time of any message so far; 0 if unknown. */
+  long earliestMillis() {
+    return earliestMillis == Long.MAX_VALUE ? 0 : earliestMillis;
   }
 
   void counted(int messages, boolean canBeDropped) {

@@ -37,7 +37,7 @@ public record DormantTopic(
         next - first == 1
             ? List.of(first, 0L, newestMillis)
             : List.of(first, 0L, oldestMillis, next - 1, 0L, newestMillis);
-    return new LogRecord.PartitionState(id, 0, next, first, bytes, landmarks);
+    return new LogRecord.PartitionState(id, 0, next, first, bytes, landmarks, oldestMillis);
   }
 
   /** Returns how strongly the log's messages up to an offset are still needed. */

@@ -484,6 +484,11 @@ public final class Partition {
     });
   }
 
+  /** Returns the earliest creation time of any message that the partition has had; 0 if unknown. */
+  public long earliestMillis() {
+    return locked(chain::earliestMillis);
+  }
+
   /** The first offset that a group or a late subscriber can still get. */
   public long first() {
     return locked(() -> {

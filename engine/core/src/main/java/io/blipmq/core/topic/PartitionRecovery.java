@@ -56,7 +56,8 @@ public final class PartitionRecovery {
               chain.next(),
               partition.eviction().firstForCheckpoint(),
               chain.bytes(),
-              history.allLandmarks(chain.next())));
+              history.allLandmarks(chain.next()),
+              chain.earliestMillis()));
       partition.eviction().checkpoint(log);
       Stamps stamps = partition.stamps();
       if (stamps != null && stamps.from() != Long.MAX_VALUE) {
@@ -113,6 +114,9 @@ public final class PartitionRecovery {
    */
   void recover(LogRecord.PartitionState state) {
     partition.runLocked(() -> {
+      if (state.bytes() > 0) {
+        chain.created(state.earliestMillis());
+      }
       if (state.nextOffset() > chain.next() && !restored) {
         memory.releaseAll();
         chain.restore(state.nextOffset(), state.bytes());

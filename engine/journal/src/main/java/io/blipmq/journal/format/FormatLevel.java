@@ -10,7 +10,8 @@ import java.util.List;
  * <p>A release that adds a record type or a version of a record's body raises {@link #NEWEST}, and
  * adds the record to {@link #of} and {@link #lower}. The encoder must choose the oldest version
  * that holds a record's fields, and checkpoints must repeat the state that lowering leaves out.
- * Table rows, headers and optional {@link RecordTail} values need no new level.
+ * Table rows and headers need no new level, and optional {@link RecordTail} values need {@link
+ * #SETTINGS}.
  */
 public final class FormatLevel {
   /** The level of the first release with clusters. */
@@ -53,6 +54,7 @@ public final class FormatLevel {
       case LogRecord.Settle settle -> settle.outcomes() == null ? OLDEST : OUTCOMES;
       case LogRecord.Delay delay -> delay.offset() == 0 ? OLDEST : OUTCOMES;
       case LogRecord.DelayedPositions ignored -> OUTCOMES;
+      case LogRecord.PartitionState state -> state.earliestMillis() == 0 ? OLDEST : SETTINGS;
       default -> OLDEST;
     };
   }
@@ -80,6 +82,14 @@ public final class FormatLevel {
       case LogRecord.TopicDeleted deleted -> new LogRecord.TopicDeleted(deleted.topic());
       case LogRecord.Settle settle -> settle.with(null);
       case LogRecord.Delay delay -> delay.at(0);
+      case LogRecord.PartitionState state ->
+          new LogRecord.PartitionState(
+              state.topic(),
+              state.partition(),
+              state.nextOffset(),
+              state.firstKept(),
+              state.bytes(),
+              state.landmarks());
       default -> NO_OP;
     };
   }

@@ -122,7 +122,9 @@ public final class RecordDecoder {
               payload.getLong(),
               payload.getLong(),
               payload.getLong(),
-              numbers(payload));
+              numbers(payload),
+              Long.parseLong(
+                  RecordTail.decode(payload).getOrDefault(RecordDescriptor.EARLIEST, "0")));
       case RecordDescriptor.PRODUCER_STATE ->
           new LogRecord.ProducerState(payload.getLong(), payload.getLong(), numbers(payload));
       case RecordDescriptor.FILTER_ADDED ->

@@ -93,6 +93,9 @@ public final class RecordDescriptor {
 
   public static final int BODY_OFFSET = MIN_BYTES;
 
+  /** The {@link RecordTail} name of a partition's earliest creation time. */
+  static final String EARLIEST = "earliest_ms";
+
   private RecordDescriptor() {}
 
   /** Returns whether the record at the buffer's position is a {@link #GAP}. */

@@ -9,6 +9,7 @@ import io.blipmq.core.port.Varints;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Encodes the payload of a record: type, version and body. Allocates nothing. Not thread-safe,
@@ -81,7 +82,10 @@ public final class RecordEncoder {
           case LogRecord.CheckpointEnd ignored -> Long.BYTES;
           case LogRecord.Applied ignored -> 2 * Long.BYTES + Integer.BYTES;
           case LogRecord.PartitionState state ->
-              2 * Integer.BYTES + 3 * Long.BYTES + listBytes(state.landmarks());
+              2 * Integer.BYTES
+                  + 3 * Long.BYTES
+                  + listBytes(state.landmarks())
+                  + RecordTail.bytes(tail(state));
           case LogRecord.History history ->
               2 * Integer.BYTES + Long.BYTES + listBytes(history.read());
           case LogRecord.ProducerState state -> 2 * Long.BYTES + listBytes(state.stored());
@@ -336,6 +340,13 @@ public final class RecordEncoder {
         .putLong(state.firstKept())
         .putLong(state.bytes());
     encode(state.landmarks(), target);
+    RecordTail.encode(tail(state), target);
+  }
+
+  private static Map<String, String> tail(LogRecord.PartitionState state) {
+    return state.earliestMillis() == 0
+        ? Map.of()
+        : Map.of(RecordDescriptor.EARLIEST, Long.toString(state.earliestMillis()));
   }
 
   private static void encode(List<Long> numbers, ByteBuffer target) {

@@ -74,6 +74,20 @@ public abstract class StatusContract extends BrokerContract {
   }
 
   @Test
+  void aRetryingJobHasItsLastError() throws InterruptedException {
+    Job job = blip.enqueue("t", Message.of("a"));
+    try (Consumer worker = blip.subscribe("t", GROUP.withRetryBackoff(Duration.ofHours(1)))) {
+      Delivery taken = next(worker);
+      assertThat(job.status().lastError()).isEmpty();
+      worker.nack(taken, "the password has expired");
+      JobStatus status = job.status();
+      assertThat(status.state()).isEqualTo(State.RETRYING);
+      assertThat(status.lastError()).contains("the password has expired");
+      assertThat(status.lastFailed()).isPresent();
+    }
+  }
+
+  @Test
   void theSlowestGroupCountsUnlessOneIsNamed() throws InterruptedException {
     Job job = blip.enqueue("t", Message.of("a"));
     blip.subscribe("t", SubscribeOptions.group("slow")).close();
