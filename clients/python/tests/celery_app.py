@@ -1,6 +1,5 @@
 """An ordinary Celery application; only its settings name BlipMQ."""
 
-import ctypes
 import json
 import os
 import threading
@@ -61,10 +60,3 @@ def quiet(value):
 def grow(self, value):
     self.add_to_chord(add.s(value, value))
     return value
-
-
-@app.task
-def block(text):
-    """Holds the interpreter's lock until a byte arrives on the standard input."""
-    print(text, flush=True)
-    ctypes.PyDLL(None).getchar()

@@ -79,7 +79,8 @@ def main(seed, cleanup):
         sent = [(message.headers["id"], message.decode()[0][0]) for message in messages]
     topics = client.request("GET", path("topics", prefix="results/celery/apps/campaign/chords/"))["topics"]
     print(f"seed {seed}: kills {dict(kills)}, {len(sent)} callbacks of {len(dict(sent))} chords, {len(topics)} topics")
-    assert sorted(sent) == sorted(expected), "callbacks are missing, repeated or wrong"
+    wrong = [task_id for task_id, values in expected if sent.count((task_id, values)) != 1]
+    assert sorted(sent) == sorted(expected), f"callbacks are missing, repeated or wrong: {wrong}"
     assert not topics, topics
 
 

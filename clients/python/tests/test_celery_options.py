@@ -143,6 +143,27 @@ class CeleryOptionsTest(BrokerTest):
             self.assertEqual(self.names(app), ["callback"])
             self.assertEqual(self.chord_topics(), [])
 
+    def test_a_callback_is_sent_once_beyond_the_deduplication_window(self):
+        self.broker = Broker(DELIVERY_DEDUP_WINDOW_MS="0")
+        self.addCleanup(self.broker.close)
+        app = self.app()
+        _, (part,) = self.send_chord(app, 1)
+        with mock.patch.object(app.backend._chords, "close", side_effect=SystemExit), self.assertRaises(SystemExit):
+            app.backend.mark_as_done(part.id, 0, part)
+        self.assertEqual(self.names(app), ["callback"])
+        app.backend.mark_as_done(part.id, 0, part)
+        self.assertEqual(self.names(app), [])
+
+    def test_a_generator_header_is_sent_while_it_is_consumed(self):
+        app, sent_early = self.app(), []
+
+        def header():
+            yield from (app.signature("part") for _ in range(4))
+            sent_early.extend(self.names(app))
+
+        chord(header(), app.signature("callback"), app=app)()
+        self.assertIn("part", sent_early)
+
     def test_a_chord_sent_without_the_option_is_left_to_the_polling_task(self):
         _, requests = self.send_chord(self.app(native_chords=False), 2)
         app = self.app()

@@ -13,10 +13,11 @@ from typing import NamedTuple
 
 from .._client import Client
 from .._errors import Refused, Reject
-from .._keyed import KeyedReader
+from .._keyed import KeyedReader, Query
 from .._payload import Message, encode
 from ._options import Options
 
+KEY = "binding"
 CACHE_SECONDS = 5.0
 RENEW_SECONDS = 24 * 3600.0
 
@@ -54,8 +55,10 @@ class SharedBindings:
 
     def _read(self, exchange: str) -> dict[Binding, float]:
         bindings: dict[Binding, float] = {}
+        reader, topic = KeyedReader(self._client()), self._options.topic("bindings", exchange)
         try:
-            for fields in KeyedReader(self._client()).read(self._options.topic("bindings", exchange)):
+            # Most exchanges have no such topic, and the broker would log each attempt to read it.
+            for fields in reader.read(topic) if reader.newest([Query(topic, KEY)])[0] else ():
                 with contextlib.suppress(Reject, KeyError, TypeError, ValueError):
                     change = Message(fields).data
                     if change["bound"]:
@@ -68,7 +71,7 @@ class SharedBindings:
         return bindings
 
     def _write(self, exchange: str, binding: Binding, *, bound: bool) -> None:
-        line = encode({"binding": binding, "bound": bound, "at": time.time()})
+        line = encode({"binding": binding, "bound": bound, "at": time.time()}, None, KEY)
         try:
             self._client().publish(self._options.topic("bindings", exchange), [line])
         except Refused:

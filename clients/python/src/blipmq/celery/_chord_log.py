@@ -29,8 +29,7 @@ from .._errors import Refused
 from .._keyed import MAX_PAGE, KeyedReader, Query, optional
 from .._payload import Json, Message, encode, set_times
 from ._options import Options
-from ._publishing import publish
-from ._results import TOO_LARGE, digest
+from ._publishing import LARGE_RESULT, digest, publish
 
 OPEN, SHAPE, SIZE, ADD = "open", "shape", "size", "add"
 GROUP = "open-chords"
@@ -43,6 +42,8 @@ class Completed(NamedTuple):
     token: str
     shape: list[Any] | None
     outcomes: list[bytes]
+    # Whether an earlier run of the last part may have sent the callback.
+    repeated: bool
 
 
 @dataclass
@@ -106,7 +107,7 @@ class ChordLog:
     def append(self, chord: str, key: str, value: object) -> None:
         line = encode(value, None, key)
         set_times(line, None, self._lifetime)
-        publish(self._client, self._topic(chord), line, TOO_LARGE)
+        publish(self._client, self._topic(chord), line, LARGE_RESULT)
 
     def finish_part(self, chord: str, task_id: str, outcome: bytes) -> Completed | None:
         """Records an outcome, and returns all of them if this part completes the chord."""
@@ -135,7 +136,7 @@ class ChordLog:
             # Another run of this part has sent the callback and deleted the topic.
             return None
         outcomes = [message.payload for each, message in first.items() if each in tally.finished]
-        return Completed(token, first[SHAPE].data if SHAPE in first else None, outcomes)
+        return Completed(token, first[SHAPE].data if SHAPE in first else None, outcomes, own["offset"] > tally.offset)
 
     def close(self, chord: str) -> None:
         try:

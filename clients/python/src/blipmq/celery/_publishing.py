@@ -2,30 +2,47 @@
 
 from __future__ import annotations
 
+import hashlib
 import time
 import uuid
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from kombu.exceptions import OperationalError
+from kombu.utils.encoding import ensure_bytes
 
 from .._client import Client
 from .._errors import Refused, Unavailable
+from .._keyed import KeyedReader, Query
 from .._leases import log
 from .._payload import GENERATED_ID_PREFIX, Json
 
 T = TypeVar("T")
 
-_scope: ContextVar[tuple[str, Counter[str]] | None] = ContextVar("blipmq_deduplication", default=None)
+LARGE_TASK = "set Celery's task_compression, or pass a reference to the data (encoding adds a third to a task's size)"
+LARGE_RESULT = "return a reference to the data"
+
+
+class Scope(NamedTuple):
+    name: str
+    repeated: bool
+    sent: Counter[str]
+
+
+_scope: ContextVar[Scope | None] = ContextVar("blipmq_deduplication", default=None)
 
 
 @contextmanager
-def deduplicated(name: str) -> Iterator[None]:
-    """Lets the broker discard the tasks that any process has already sent in a block with this name."""
-    previous = _scope.set((name, Counter()))
+def deduplicated(name: str, *, repeated: bool) -> Iterator[None]:
+    """Skips the tasks that any process has already sent in a block with this name.
+
+    The broker's deduplication stops concurrent senders, but its window is short. So these tasks
+    also have their id as a key, and a block that may be `repeated` looks for that key first.
+    """
+    previous = _scope.set(Scope(name, repeated, Counter()))
     try:
         yield
     finally:
@@ -36,9 +53,24 @@ def dedup_id(message: Json) -> str:
     scope, task_id = _scope.get(), message["properties"].get("correlation_id")
     if scope is None or not task_id:
         return GENERATED_ID_PREFIX + uuid.uuid4().hex
-    name, sent = scope
-    sent[task_id] += 1
-    return f"{GENERATED_ID_PREFIX}{name}-{task_id}-{sent[task_id]}"
+    scope.sent[task_id] += 1
+    return GENERATED_ID_PREFIX + digest(f"{scope.name} {task_id} {scope.sent[task_id]}")
+
+
+def digest(name: str | bytes) -> str:
+    """Returns a message key that needs no quoting in a filter."""
+    return hashlib.sha256(ensure_bytes(name)).hexdigest()[:32]
+
+
+def publish_task(client: Client, topic: str, line: Json, message_id: str) -> None:
+    line["headers"]["blip-dedup-id"] = message_id
+    if scope := _scope.get():
+        line["key"] = message_id
+        # A worker may be allowed to publish to the callback's queue, but not to read it.
+        with suppress(Refused):
+            if scope.repeated and KeyedReader(client).newest([Query(topic, message_id)])[0]:
+                return
+    publish(client, topic, line, LARGE_TASK)
 
 
 def publish(client: Client, topic: str, line: Json, advice: str) -> None:

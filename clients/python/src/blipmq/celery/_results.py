@@ -6,7 +6,6 @@ topics, so that a broker without an index of keys searches few of them.
 
 from __future__ import annotations
 
-import hashlib
 import time
 from collections.abc import Sequence
 from datetime import datetime
@@ -18,17 +17,11 @@ from .._client import Client, path
 from .._keyed import KeyedReader, Query, optional
 from .._payload import Json, encode, millis, set_times
 from ._options import Options
-from ._publishing import publish
+from ._publishing import LARGE_RESULT, digest, publish
 
 STATE = "celery-state"
 FORGOTTEN = "FORGOTTEN"
 FOREVER_SECONDS = 100 * 365 * 24 * 3600
-TOO_LARGE = "return a reference to the data"
-
-
-def digest(name: str | bytes) -> str:
-    """Returns a message key that needs no quoting in a filter."""
-    return hashlib.sha256(ensure_bytes(name)).hexdigest()[:32]
 
 
 def state_of(fields: Json) -> str:
@@ -51,7 +44,7 @@ class ResultStore:
         query = self.query(key)
         line = encode(ensure_bytes(value), headers, query.key)
         set_times(line, None, expires or None)
-        publish(self._client, query.topic, line, TOO_LARGE)
+        publish(self._client, query.topic, line, LARGE_RESULT)
 
     def effective(self, newest: Sequence[Json | None], expires: float | None) -> list[Json | None]:
         """Returns the state that counts, for each key's newest message.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import math
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -201,7 +202,7 @@ class Backend(KeyValueStoreBackend):
             return
         chord, results = header_result_args
         # Looking into a header that is a generator would keep its first parts from starting early.
-        lazy = hasattr(results, "fully_consumed")
+        lazy = type(results) not in (list, tuple)
         nested = not lazy and any(isinstance(each, ResultSet) for each in results)
         self._chords.open(chord, _shape(results) if nested else None)
 
@@ -228,8 +229,10 @@ class Backend(KeyValueStoreBackend):
             insist(what, lambda: self._chords.close(chord))
 
     def _end_chord(self, chord: str, completed: Completed, callback: Any) -> None:
+        attempts = itertools.count()
+
         def send() -> None:
-            with deduplicated(completed.token):
+            with deduplicated(completed.token, repeated=completed.repeated or next(attempts) > 0):
                 callback.delay(self._header_values(completed))
 
         try:

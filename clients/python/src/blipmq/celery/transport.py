@@ -36,7 +36,7 @@ from .._queue import create_group
 from ._bindings import Binding, SharedBindings
 from ._options import GROUP, Options, Source
 from ._prefetch import POLL_SECONDS, Feed, Prefetch
-from ._publishing import dedup_id, publish
+from ._publishing import LARGE_TASK, dedup_id, publish, publish_task
 from ._steps import prepare_worker
 from ._urls import client_for
 
@@ -47,7 +47,6 @@ PERSISTENT = 2
 LATEST = "latest"
 ANNOUNCE_SECONDS = 60.0
 FREE_SLOT_SECONDS = 0.02
-TOO_LARGE = "set Celery's task_compression, or pass a reference to the data (encoding adds a third to a task's size)"
 
 # Holds the deduplication id of a failed publish. Kombu passes the same properties when it retries.
 FAILED_ID = "blipmq_failed_id"
@@ -195,7 +194,7 @@ class Channel(virtual.Channel):
         for queue in stored:
             self._put(queue, message, message_id)
         if live or stored != queues:
-            publish(self._client, self._options.topic("exchanges", exchange), {**_line(message), "qos": 0}, TOO_LARGE)
+            publish(self._client, self._options.topic("exchanges", exchange), {**_line(message), "qos": 0}, LARGE_TASK)
         elif not stored:
             raise BlipError(
                 f"no queue is bound to exchange {exchange!r} with {routing_key!r};"
@@ -213,11 +212,11 @@ class Channel(virtual.Channel):
 
     def _put(self, queue: str, message: Json, message_id: str | None = None, **_: Any) -> None:
         line = _line(message)
-        line["headers"]["blip-dedup-id"] = message_id or dedup_id(message)
         with contextlib.suppress(KeyError, TypeError, ValueError):
             eta = datetime.fromisoformat(message["headers"]["eta"])
             set_times(line, eta if eta.tzinfo else eta.replace(tzinfo=timezone.utc), None)
-        publish(self._client, self._options.task_topic(queue, self._get_message_priority(message)), line, TOO_LARGE)
+        topic = self._options.task_topic(queue, self._get_message_priority(message))
+        publish_task(self._client, topic, line, message_id or dedup_id(message))
 
     # Consuming
 
@@ -380,6 +379,7 @@ class Transport(virtual.Transport):
         if self.options.publish_timeout is not None:
             self._producer = client_for(self.urls, client.ssl)
             self._producer.timeout = self.options.publish_timeout
+            self._producer._answer_seconds = min(max(self.options.publish_timeout, 1), self.broker._answer_seconds)
         self.bindings = SharedBindings(self.caller_client, self.options)
         #: Guards the inbox and the channels' leases.
         self.changed = threading.Condition()

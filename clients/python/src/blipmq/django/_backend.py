@@ -27,6 +27,7 @@ DEFAULTS: Json = {
     "ADDRESS": None,
     "API_KEY": None,
     "TLS": False,
+    "CERT": None,
     "NAMESPACE": "default",
     "MAX_ATTEMPTS": 1,
 }
@@ -37,8 +38,10 @@ PRIORITIES = [str(priority) for priority in range(100, -101, -1) if abs(priority
 
 # Django creates a backend for each thread and each async request. They share connections.
 @functools.cache
-def _client(address: str | None, api_key: str | None, tls: bool | ssl.SSLContext) -> Client:
-    return Client(address, api_key=api_key, tls=tls)
+def _client(
+    address: str | None, api_key: str | None, tls: bool | ssl.SSLContext, cert: tuple[str, str] | None
+) -> Client:
+    return Client(address, api_key=api_key, tls=tls, cert=cert)
 
 
 @functools.lru_cache(maxsize=1024)
@@ -61,7 +64,7 @@ class Backend(BaseTaskBackend):
             raise ImproperlyConfigured(f"TASKS[{alias!r}] has MAX_ATTEMPTS {attempts!r}; use a whole number from 1")
         address = options["ADDRESS"]
         address = ",".join(address) if isinstance(address, (list, tuple)) else address
-        self._client = _client(address, options["API_KEY"], options["TLS"])
+        self._client = _client(address, options["API_KEY"], options["TLS"], options["CERT"])
         self._reader = KeyedReader(self._client)
         self._root = f"django/{quote(options['NAMESPACE'], safe='')}"
         self._max_attempts = attempts

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import logging
 from argparse import ArgumentParser
+from typing import get_args
 
 from django.core.management.base import BaseCommand, CommandError
 from django.tasks import task_backends
 
 from ...._errors import BlipError
 from ...._queue import run
+from ...._worker import OnStuck
 from ..._backend import Backend
 from ..._runner import Runner
 
@@ -22,8 +24,16 @@ class Command(BaseCommand):
         parser.add_argument("--queue", action="append", help="a queue to work on; repeatable (default: all QUEUES)")
         parser.add_argument("--concurrency", type=int, default=1, help="threads for each queue (default: 1)")
         parser.add_argument("--timeout", type=float, default=3600, help="seconds for an attempt (default: 3600)")
+        parser.add_argument(
+            "--on-stuck",
+            choices=get_args(OnStuck),
+            default="replace",
+            help="what to do about a thread that outlasts its timeout (default: replace)",
+        )
 
-    def handle(self, *, backend: str, queue: list[str] | None, concurrency: int, timeout: float, **_: object) -> None:
+    def handle(
+        self, *, backend: str, queue: list[str] | None, concurrency: int, timeout: float, on_stuck: OnStuck, **_: object
+    ) -> None:
         tasks = task_backends[backend] if backend in task_backends.settings else None
         if not isinstance(tasks, Backend):
             raise CommandError(f"set TASKS[{backend!r}]['BACKEND'] to 'blipmq.django.Backend', or pass --backend")
@@ -36,7 +46,7 @@ class Command(BaseCommand):
             raise CommandError(f"--concurrency is {concurrency} and --timeout is {timeout}; both must be positive")
         runner = Runner(tasks)
         for name in names:
-            tasks._queue(name).worker(concurrency=concurrency, timeout=timeout)(runner.handle)
+            tasks._queue(name).worker(concurrency=concurrency, timeout=timeout, on_stuck=on_stuck)(runner.handle)
         logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
         self.stdout.write(f"working on {', '.join(names)}")
         try:
