@@ -125,6 +125,20 @@ tests:
               summary: "mailer of mail has dead letters: 3"
               description: blipmq dead-letters show prints the errors. Fix the cause, then resend or discard them.
       - {eval_time: 11m, alertname: BlipMQDeadLetters}
+  - interval: 1m
+    input_series:
+      - {series: 'blipmq_subscription_failed_attempts_total{pattern="mail",subscription="broken"}', values: '0+20x10'}
+      - {series: 'blipmq_subscription_successful_attempts_total{pattern="mail",subscription="broken"}', values: '0x10'}
+      - {series: 'blipmq_subscription_failed_attempts_total{pattern="mail",subscription="busy"}', values: '0+20x10'}
+      - {series: 'blipmq_subscription_successful_attempts_total{pattern="mail",subscription="busy"}', values: '0+900x10'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: BlipMQAttemptsFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, pattern: mail, subscription: broken}
+            exp_annotations:
+              summary: Most attempts of broken of mail fail
+              description: Find the error in a job's status or in the consumers' log.
   - interval: 5s
     input_series:
       - {series: 'blipmq_cluster_node_up{job="b",instance="n1",node="n2"}', values: '1x30'}

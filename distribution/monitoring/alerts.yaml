@@ -49,6 +49,17 @@ groups:
           summary: "{{ $labels.subscription }} of {{ $labels.pattern }} is {{ $value | humanizeDuration }} behind"
           description: "Its consumers are slow, stuck or gone: see blipmq_subscription_consumers and _lag."
 
+      - alert: BlipMQAttemptsFailing
+        expr: >-
+          increase(blipmq_subscription_failed_attempts_total[10m]) >= 10
+          and increase(blipmq_subscription_failed_attempts_total[10m])
+          > increase(blipmq_subscription_successful_attempts_total[10m])
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most attempts of {{ $labels.subscription }} of {{ $labels.pattern }} fail"
+          description: "Find the error in a job's status or in the consumers' log."
+
       - alert: BlipMQDeadLetters
         expr: blipmq_subscription_dead_letters > 0
         for: 5m

@@ -3,6 +3,7 @@ package io.blipmq.server.metrics;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.explain.AbsentSession;
+import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.gateway.connection.GatewayStats;
 import java.util.List;
@@ -21,4 +22,5 @@ record Figures(
     JournalFigures journal,
     List<ConnectorStats> connectors,
     List<AbsentSession> absentSessions,
-    List<PendingDeadLetters.Count> deadLetters) {}
+    List<PendingDeadLetters.Count> deadLetters,
+    List<GroupAttempts> attempts) {}

@@ -5,6 +5,7 @@ import io.blipmq.api.DedupStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.explain.AbsentSession;
+import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.gateway.connection.Cause;
@@ -48,6 +49,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     TopicMetrics.write(out, topics, maxTopics);
     subscriptions(out, topics);
     deadLetters(out, figures.deadLetters());
+    attempts(out, figures.attempts());
     new ConnectorMetrics(out, figures.connectors()).write();
     cluster.ifPresent(view -> ClusterMetrics.write(out, view));
     ProcessMetrics.write(out);
@@ -320,6 +322,29 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
         .limit(maxSubscriptions)
         .forEach(each ->
             out.sample(name, each.letters(), "topic", each.topic(), "subscription", each.group()));
+  }
+
+  private void attempts(Exposition out, List<GroupAttempts> all) {
+    List<GroupAttempts> shown =
+        all.stream()
+            .sorted(
+                Comparator.comparingLong(GroupAttempts::failed)
+                    .thenComparingLong(GroupAttempts::succeeded)
+                    .reversed())
+            .limit(maxSubscriptions)
+            .toList();
+    String failed = "blipmq_subscription_failed_attempts_total";
+    out.family(
+        failed,
+        Exposition.Type.COUNTER,
+        "Deliveries that failed, were rejected, timed out or lost their worker.");
+    shown.forEach(one ->
+        out.sample(failed, one.failed(), "pattern", one.pattern(), "subscription", one.group()));
+    String succeeded = "blipmq_subscription_successful_attempts_total";
+    out.family(succeeded, Exposition.Type.COUNTER, "Deliveries that were acknowledged.");
+    shown.forEach(one ->
+        out.sample(
+            succeeded, one.succeeded(), "pattern", one.pattern(), "subscription", one.group()));
   }
 
   /** Returns the rows with the largest values, up to the limit. */

@@ -63,7 +63,8 @@ public final class StatusPages {
               journal.map(Journal::syncLatency)),
           connectors.get(),
           broker.explainer().absentSessions(),
-          broker.pendingDeadLetters());
+          broker.pendingDeadLetters(),
+          broker.explainer().attempts());
     }
   }
 

@@ -13,6 +13,7 @@ import io.blipmq.cluster.Member;
 import io.blipmq.cluster.NodeStats;
 import io.blipmq.cluster.Standing;
 import io.blipmq.core.explain.AbsentSession;
+import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.PendingDeadLetters;
@@ -125,7 +126,11 @@ final class FixedStats {
         List.of(
             new PendingDeadLetters.Count("mail", "archive", 1),
             new PendingDeadLetters.Count("mail", "mailer", 70),
-            new PendingDeadLetters.Count("orders", "billing", 8)));
+            new PendingDeadLetters.Count("orders", "billing", 8)),
+        List.of(
+            new GroupAttempts("mail", "archive", 0, 1),
+            new GroupAttempts("mail", "mailer", 30, 2),
+            new GroupAttempts("orders", "billing", 0, 9)));
   }
 
   private static SyncLatency latency(long... counts) {

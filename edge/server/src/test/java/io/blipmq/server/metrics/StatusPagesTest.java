@@ -56,6 +56,17 @@ final class StatusPagesTest {
   }
 
   @Test
+  void countsAttemptsFromZeroForTheGroupsWithMost() {
+    String group = "blipmq_subscription_%s_attempts_total{pattern=\"%s\",subscription=\"%s\"}";
+
+    assertThat(samples())
+        .containsEntry(group.formatted("failed", "mail", "mailer"), 30.0)
+        .containsEntry(group.formatted("successful", "mail", "mailer"), 2.0)
+        .containsEntry(group.formatted("failed", "orders", "billing"), 0.0)
+        .doesNotContainKey(group.formatted("failed", "mail", "archive"));
+  }
+
+  @Test
   void showsTheFiguresUnderTheirFixedNames() {
     Map<String, Double> samples = samples();
 

@@ -80,6 +80,11 @@ public final class Attempts {
     return losses >= LOSSES_OF_A_SUSPECT;
   }
 
+  /** Returns whether no worker has been lost with the message since it became a suspect. */
+  public boolean isNewSuspect() {
+    return losses == LOSSES_OF_A_SUSPECT;
+  }
+
   /** Counts a worker that was lost with the message; {@code alone} if it ran as a suspect. */
   public void workerLost(boolean alone) {
     blames += alone ? 1 : 0;

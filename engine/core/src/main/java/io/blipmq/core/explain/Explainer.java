@@ -141,6 +141,16 @@ public final class Explainer {
     return new AbsentSessionCheck(engine).sessions();
   }
 
+  /** Counts the attempts of each group. MQTT sessions are left out. */
+  public List<GroupAttempts> attempts() {
+    return engine.subscriptions().stream()
+        .filter(one -> one.named() && !one.pattern().isEmpty())
+        .map(one ->
+            new GroupAttempts(
+                one.pattern(), one.name(), one.failedAttempts(), one.successfulAttempts()))
+        .toList();
+  }
+
   /** Explains what uses the memory. */
   public Report memory() {
     return Report.of("memory", new MemoryExplainer(engine).explain());

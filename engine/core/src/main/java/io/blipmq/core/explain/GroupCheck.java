@@ -17,6 +17,10 @@ record GroupCheck(EngineView engine) implements Check {
   /** A message that has failed this often would be a dead letter under the default settings. */
   private static final int MANY_FAILURES = 4;
 
+  static final String HUNG_WORKERS =
+      "If the workers are running, their handlers hang: look for timeouts in their log, and"
+          + " restart them.";
+
   @Override
   public String name() {
     return "groups";
@@ -36,7 +40,8 @@ record GroupCheck(EngineView engine) implements Check {
       } else if (isLeft(subscription, progress)) {
         found.accept(left(subscription, progress));
       } else {
-        retrying(subscription, progress)
+        new GroupObstacles(subscription, progress)
+            .find()
             .filter(finding -> finding.severity() == Severity.WARNING)
             .ifPresent(found);
       }
@@ -83,7 +88,7 @@ record GroupCheck(EngineView engine) implements Check {
   }
 
   /** Returns a finding if the group is mainly waiting for retries. */
-  static Optional<Finding> retrying(Subscription subscription, Progress progress) {
+  static Optional<Finding> mostlyRetrying(Subscription subscription, Progress progress) {
     if (progress.lag() == progress.inFlight()) {
       return Optional.empty();
     }
@@ -93,23 +98,37 @@ record GroupCheck(EngineView engine) implements Check {
     if (retries.messages() <= others) {
       return Optional.empty();
     }
-    return Optional.of(
-        new Finding(
-                "group-retrying",
-                retries.maxFailures() >= MANY_FAILURES ? Severity.WARNING : Severity.INFO,
-                Names.of(subscription) + " is retrying failed messages",
-                "%s. The group will retry %s, starting in %s, after %s."
-                    .formatted(
-                        waiting(progress),
-                        Amounts.count(retries.messages(), "message"),
-                        Amounts.duration(retries.next()),
-                        retries.maxFailures() == 1
-                            ? "one failed attempt"
-                            : "up to " + retries.maxFailures() + " failed attempts"),
-                "Find the error in the consumers' log. Messages that use up their retries become"
-                    + " dead letters.")
-            .about(subscription.pattern(), subscription.name())
-            .with(new Action.ExplainGroup(subscription.pattern(), subscription.name())));
+    return Optional.of(retrying(subscription, progress, retries));
+  }
+
+  static Finding retrying(Subscription subscription, Progress progress, Retries retries) {
+    return new Finding(
+            "group-retrying",
+            retries.maxFailures() >= MANY_FAILURES ? Severity.WARNING : Severity.INFO,
+            Names.of(subscription) + " is retrying failed messages",
+            "%s. The group will retry %s, starting in %s, after %s."
+                .formatted(
+                    waiting(progress),
+                    Amounts.count(retries.messages(), "message"),
+                    Amounts.duration(retries.next()),
+                    retries.maxFailures() == 1
+                        ? "one failed attempt"
+                        : "up to " + retries.maxFailures() + " failed attempts"),
+            "Find the error in the consumers' log. Messages that use up their retries become"
+                + " dead letters.")
+        .about(subscription.pattern(), subscription.name())
+        .with(new Action.ExplainGroup(subscription.pattern(), subscription.name()));
+  }
+
+  static Finding busy(Subscription subscription, Progress progress) {
+    return new Finding(
+        "group-busy",
+        Severity.INFO,
+        Names.of(subscription) + " is busy",
+        "%s. Its consumers hold %s and will receive no more until they acknowledge some."
+            .formatted(
+                waiting(progress), Amounts.count(progress.inFlight(), "unacknowledged message")),
+        "Add consumers if it does not catch up.");
   }
 
   static Finding left(Subscription subscription, Progress progress) {
@@ -121,7 +140,10 @@ record GroupCheck(EngineView engine) implements Check {
                 "%s, and no consumer has been connected for %s."
                     .formatted(waiting(progress), Amounts.duration(progress.alone())),
                 "Start its consumers, or find out why they cannot connect; the messages will"
-                    + " wait. Delete the group only if it is no longer needed.")
+                    + " wait. Delete the group only if it is no longer needed."
+                    + (progress.polled() && progress.recent().lastFailed()
+                        ? " " + HUNG_WORKERS
+                        : ""))
             .about(subscription.pattern(), subscription.name());
     // An MQTT session has no topic that a command could name.
     return subscription.pattern().isEmpty()

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Explains why a subscription makes progress or does not. */
@@ -121,27 +122,17 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
             .map(ConsumerState.Status::oldest)
             .max(Comparator.naturalOrder())
             .orElse(Duration.ZERO);
-    if (oldest.compareTo(GroupCheck.PATIENCE) >= 0) {
-      return slow(progress, oldest);
-    }
-    if (progress.polled() && progress.alone().compareTo(GroupCheck.PATIENCE) < 0) {
-      return GroupCheck.retrying(subscription, progress).orElseGet(() -> polled(progress));
-    }
-    if (progress.consumers() == 0) {
+    boolean polled = progress.polled() && progress.alone().compareTo(GroupCheck.PATIENCE) < 0;
+    if (!polled && progress.consumers() == 0) {
       return GroupCheck.left(subscription, progress);
     }
-    if (subscription.consumers().stream().allMatch(one -> one.credit() <= 0)) {
-      return new Finding(
-          "group-busy",
-          Severity.INFO,
-          Names.of(subscription) + " is busy",
-          "%s. Its consumers hold %s and will receive no more until they acknowledge some."
-              .formatted(
-                  GroupCheck.waiting(progress),
-                  Amounts.count(progress.inFlight(), "unacknowledged message")),
-          "Add consumers if it does not catch up.");
+    Optional<Finding> obstacle = new GroupObstacles(subscription, progress).find();
+    if (oldest.compareTo(GroupCheck.PATIENCE) >= 0) {
+      return obstacle
+          .filter(found -> found.severity() != Severity.INFO)
+          .orElseGet(() -> slow(progress, oldest));
     }
-    return GroupCheck.retrying(subscription, progress).orElseGet(() -> moving(progress));
+    return obstacle.orElseGet(() -> polled ? polled(progress) : moving(progress));
   }
 
   /**

@@ -71,12 +71,12 @@ final class AckDeadlines extends Timeout {
   /** Returns the ack deadline that applies to this consumer. */
   long deadlineNanos() {
     if (!consumer.subscription.hasOwnDeadline()) {
-      LeaseOwner owner = consumer.leaseOwner;
+
       if (disabled) {
         return NEVER_NANOS;
       }
-      if (owner != null && !owner.leases.terms().defaultDeadline().isZero()) {
-        return owner.leases.terms().defaultDeadline().toNanos();
+      if (!consumer.role.defaultDeadline().isZero()) {
+        return consumer.role.defaultDeadline().toNanos();
       }
     }
     return consumer.subscription.settings().ackDeadline().toNanos();

@@ -172,23 +172,18 @@ final class Backlog {
         break;
       }
       QoS qos = message.qos().min(consumer.qos);
-      String key = subscription.laneKey(message);
-      if (key != null && !cursor.taken.passes(key, consumer)) {
-        if (cursor.taken.isFull()) {
-          break;
-        }
-        cursor.taken.park(walker.offset++, message, deadline, key);
+      Refusal refusal =
+          subscription.admission.admit(
+              DeliveryAdmission.Source.BACKLOG, cursor, message, null, consumer);
+      if (refusal == Refusal.KEY_BUSY) {
+        cursor.taken.park(walker.offset++, message, deadline);
         continue;
       }
-      if (qos == QoS.AT_LEAST_ONCE && cursor.taken.isFull()) {
+      if (refusal != null || !sink.accept(cursor, walker.offset, 1, qos, message)) {
+        cursor.refused = refusal != Refusal.MEMORY && refusal != Refusal.KEY_LIMIT;
         break;
       }
-      if (!consumer.mayTake(message.size())
-          || !sink.accept(cursor, walker.offset, 1, qos, message)) {
-        cursor.refused = true;
-        break;
-      }
-      consumer.took(message.size(), qos);
+      consumer.role.took(message.size(), qos);
       if (qos == QoS.AT_LEAST_ONCE) {
         cursor.taken.deliveredFirst(walker.offset, message, deadline, consumer);
       } else {

@@ -7,23 +7,16 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.topic.Partition;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +41,7 @@ public final class ConsumerState implements AutoCloseable {
 
   final Subscription subscription;
   volatile QoS qos;
-  private final Runnable ready;
+
   final AckDeadlines inFlight = new AckDeadlines(this);
   final InFlightRuns runs = new InFlightRuns(this);
 
@@ -57,52 +50,19 @@ public final class ConsumerState implements AutoCloseable {
    */
   final Set<Cursor> owed = new LinkedHashSet<>();
 
-  /** The deliveries that the broker has taken back. Guarded by the subscription's lock. */
-  private final List<Revocation> revoked = new ArrayList<>(0);
+  final Poller poller;
+  final ConnectedConsumer connection;
 
-  private volatile boolean wasRevoked;
-  private final @Nullable BitSet partitions;
+  /** The connection, unless a lease owner has taken this consumer over before its first poll. */
+  ConsumerRole role;
 
-  /** The topics that this consumer prefers, the most urgent first. */
-  final List<String> priority;
-
-  /** The consumer that owns the messages polled here: this one, except in a {@link LeaseWaiter}. */
-  ConsumerState holder = this;
-
-  /** Null unless this consumer's deliveries are leases. */
-  @Nullable LeaseOwner leaseOwner;
-
-  /** Null unless this consumer belongs to a connection, and its group keeps leases on restart. */
-  @Nullable DeliveryGate gate;
-
-  /** The owner name under which {@link KeptLeases} records its deliveries; null until it does. */
-  @Nullable String keptName;
+  /** Null unless the loss of this consumer's worker counts against its messages. */
+  @Nullable Isolation isolation;
 
   private volatile Supplier<String> peer = () -> "";
-  boolean refills;
-  private @Nullable Worker worker;
-  private @Nullable Pace pace;
-
-  /** Whether this consumer holds a suspect (see {@link Attempts}), and so gets nothing else. */
-  boolean hasSuspect;
 
   /** Whether the last poll stopped at a suspect (see {@link Attempts}) that it could not take. */
   boolean refusedSuspect;
-
-  /**
-   * Whether this consumer let a suspect (see {@link Attempts}) expire, which suggests that it waits
-   * for a whole batch before it answers.
-   */
-  boolean answersInBatches;
-
-  /** Whether this consumer was refused a message because of those that it has in flight. */
-  private boolean throttled;
-
-  /** The latest message in flight that was followed by a delivery at QoS 0. */
-  private @Nullable UnackedMessage beforeAtMostOnce;
-
-  /** The number of in-flight messages that the journal must record before they may run. */
-  private final AtomicInteger watched = new AtomicInteger();
 
   /** Completes when this consumer's dead letters are stored; null if none is being stored. */
   private final AtomicReference<@Nullable CompletableFuture<?>> deadLetters =
@@ -112,11 +72,6 @@ public final class ConsumerState implements AutoCloseable {
   boolean wasOverdue;
 
   boolean oneRequest;
-  private boolean lacksProgress;
-
-  long credit;
-  long creditBytes;
-  boolean byBytes;
 
   /** Why the consumer ended; null while it is active. Written under the lock. */
   volatile @Nullable BlipException ended;
@@ -127,28 +82,13 @@ public final class ConsumerState implements AutoCloseable {
   /** For each cursor, a lower bound for the positions that this consumer held last. */
   private @Nullable Map<Cursor, Long> firstDeferred;
 
-  private record Revocation(Cursor cursor, long offset) {
-    /** The offset that reports the removal of the whole cursor. */
-    static final long GONE = -1;
-  }
-
   /** Creates a consumer without credit. */
   ConsumerState(Subscription subscription, SubscribeOptions options, Runnable ready) {
     this.subscription = subscription;
     this.qos = options.qos();
-    this.ready = ready;
-    this.priority = options.priority();
-    this.partitions = options.partitions().isEmpty() ? null : new BitSet();
-    options.partitions().forEach(number -> Objects.requireNonNull(this.partitions).set(number));
-  }
-
-  /** Returns whether this consumer reads only some partitions. */
-  boolean hasPartitionFilter() {
-    return partitions != null;
-  }
-
-  boolean reads(Partition partition) {
-    return partitions == null || partitions.get(partition.index());
+    this.poller = new Poller(this, options, ready);
+    this.connection = new ConnectedConsumer(this);
+    this.role = connection;
   }
 
   /**
@@ -156,24 +96,16 @@ public final class ConsumerState implements AutoCloseable {
    * return none. For receivers that take only as many messages as they are asked for.
    */
   public void refill() {
-    subscription.lock.run(() -> refills = true);
+    subscription.lock.run(() -> connection.refills = true);
   }
 
   /** Assigns this consumer to a worker. If the worker is lost, that counts against its messages. */
   public void join(Worker whose) {
     subscription.lock.run(() -> {
       if (ended == null) {
-        worker = whose;
-        if (whose.isEmbedded()) {
-          subscription.embeddedAttached();
-        }
+        connection.join(whose);
       }
     });
-  }
-
-  /** Whether this consumer runs in the broker's own process, and so does not outlive a restart. */
-  boolean isEmbedded() {
-    return worker != null && worker.isEmbedded();
   }
 
   /**
@@ -181,7 +113,7 @@ public final class ConsumerState implements AutoCloseable {
    * so silence is the only sign that its worker died.
    */
   boolean isLostAtDeadline() {
-    return leaseOwner != null && leaseOwner.process != null && subscription.countsLostWorkers();
+    return role != connection && isolation != null && subscription.countsLostWorkers();
   }
 
   /**
@@ -213,7 +145,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Limits the messages in flight by how quickly this consumer answers; see {@link Pace}. */
   public void pace(boolean strict) {
-    subscription.lock.run(() -> pace = new Pace(this, subscription, strict));
+    subscription.lock.run(() -> connection.pace = new Pace(this, subscription, strict));
   }
 
   /**
@@ -225,7 +157,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Notes, for reports, that this is a native client without the tag {@code progress}. */
   public void lacksProgress() {
-    subscription.lock.run(() -> lacksProgress = true);
+    subscription.lock.run(() -> connection.lacksProgress = true);
   }
 
   /** Notes a heartbeat from the client. */
@@ -275,7 +207,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Returns whether a polled message must not run until {@link #afterRecorded} has completed. */
   public boolean isWatched() {
-    return watched.get() > 0;
+    return connection.watched.get() > 0;
   }
 
   /**
@@ -284,18 +216,7 @@ public final class ConsumerState implements AutoCloseable {
    * would change the order.
    */
   public void release() {
-    subscription.lock.run(() -> {
-      if (gate != null) {
-        gate.cancel();
-      }
-      credit = 0;
-      subscription.stopWaiting(this);
-      UnackedMessage followed = beforeAtMostOnce;
-      if (followed != null && !followed.started) {
-        return;
-      }
-      giveBackBuffer(true);
-    });
+    subscription.lock.run(connection::release);
   }
 
   /** Returns whether its group keeps running jobs with their workers through a restart. */
@@ -320,7 +241,7 @@ public final class ConsumerState implements AutoCloseable {
    * @param bytes 0 in every call if bytes are not limited
    */
   public void addCredit(int messages, long bytes) {
-    subscription.addCredit(this, messages, bytes);
+    subscription.lock.run(() -> connection.addCredit(messages, bytes));
   }
 
   /** Sets the name that reports show for this consumer. */
@@ -340,7 +261,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Returns how many more messages this consumer may take. */
   public long credit() {
-    return subscription.lock.call(() -> credit);
+    return subscription.lock.call(() -> connection.credit);
   }
 
   /**
@@ -350,7 +271,7 @@ public final class ConsumerState implements AutoCloseable {
    * @return how many were taken
    */
   public int poll(DeliverySink sink, int max) {
-    return subscription.poll(this, sink, max, false);
+    return subscription.poll(poller, sink, max, false);
   }
 
   /**
@@ -358,7 +279,7 @@ public final class ConsumerState implements AutoCloseable {
    * for messages that arrive in between, which spares publishers a wake-up.
    */
   public int pollAndLinger(DeliverySink sink, int max) {
-    return subscription.poll(this, sink, max, true);
+    return subscription.poll(poller, sink, max, true);
   }
 
   /**
@@ -366,7 +287,7 @@ public final class ConsumerState implements AutoCloseable {
    * Takes no lock.
    */
   public boolean wasRevoked() {
-    return wasRevoked;
+    return connection.wasRevoked;
   }
 
   /** Acknowledges an inclusive range of offsets; returns how many were not in flight. */
@@ -485,14 +406,21 @@ public final class ConsumerState implements AutoCloseable {
                     .mapToLong(unacked -> unacked.sinceNanos)
                     .min()
                     .orElse(now));
-    boolean more = byBytes && creditBytes <= 0;
+    long credit = role == connection ? connection.usableCredit() : Long.MAX_VALUE;
     boolean lossUncounted =
-        lacksProgress && qos == QoS.AT_LEAST_ONCE && subscription.countsLostWorkers();
-    return new Status(peer(), more ? 0 : credit, inFlight.size(), since, lossUncounted);
+        connection.lacksProgress && qos == QoS.AT_LEAST_ONCE && subscription.countsLostWorkers();
+    return new Status(peer(), credit, inFlight.size(), since, lossUncounted);
   }
 
-  void signal() {
-    ready.run();
+  void signalPollers() {
+    role.pollers().forEach(Poller::signal);
+  }
+
+  /** Undoes the admission of a message that was not delivered after all. */
+  void cancelReservation() {
+    if (isolation != null) {
+      isolation.cancel();
+    }
   }
 
   /**
@@ -523,72 +451,10 @@ public final class ConsumerState implements AutoCloseable {
     return first;
   }
 
-  boolean mayTake(int bytes) {
-    if (leaseOwner != null) {
-      return leaseOwner.mayTake();
-    }
-    if (hasSuspect || (pace != null && !pace.admits(inFlight.size()))) {
-      throttled = true;
-      return false;
-    }
-    return credit > 0 && (!byBytes || creditBytes >= bytes);
-  }
-
-  /**
-   * Returns whether this consumer may take a suspect (see {@link Attempts}) now. If so, it gets
-   * nothing else while it holds the suspect.
-   */
-  boolean admitSuspect() {
-    if (leaseOwner != null) {
-      return leaseOwner.admitSuspect();
-    }
-    if (worker == null || answersInBatches) {
-      return true;
-    }
-    throttled |= inFlight.size() > 0;
-    hasSuspect = inFlight.size() == 0 && worker.admitSuspect(this);
-    refusedSuspect = !hasSuspect;
-    return hasSuspect;
-  }
-
-  void suspectLeft() {
-    if (hasSuspect && leaseOwner != null) {
-      leaseOwner.suspectLeft();
-    } else if (hasSuspect) {
-      hasSuspect = false;
-      Objects.requireNonNull(worker)
-          .suspectLeft()
-          .forEach(other -> subscription.lock.later(other::signal));
-    }
-  }
-
-  /** Takes back all unstarted messages, in order, because the deadline of one has passed. */
-  void bufferExpired(UnackedMessage first) {
-    // Count an attempt unless the consumer is known to be busy with other messages. It may have
-    // started on one of these, with the report still on its way.
-    giveBackBuffer(
-        inFlight.lastReportNanos > first.sinceNanos
-            || inFlight.all().stream().anyMatch(unacked -> unacked.started));
-  }
-
-  /** Takes back the unstarted messages; counts no attempt if they are {@code untouched}. */
-  private void giveBackBuffer(boolean untouched) {
-    List<UnackedMessage> buffer = inFlight.all();
-    buffer.removeIf(unacked -> unacked.started);
-    for (UnackedMessage unacked : buffer) {
-      unacked.attempt -= untouched ? 1 : 0;
-      unacked.released = untouched;
-    }
-    buffer.forEach(unacked -> unacked.cursor.taken.giveBackIfInFlight(unacked));
-  }
-
   /** Returns the in-flight messages to the subscription, after this consumer has ended. */
   void leave() {
-    if (gate != null) {
-      gate.cancel();
-    }
-    Worker whose = worker;
-    boolean lost = whose != null && whose.isLost() && subscription.countsLostWorkers();
+    connection.cancelUnsent();
+    boolean lost = connection.isLost() && subscription.countsLostWorkers();
     List<UnackedMessage> all = inFlight.all();
     // Fail a key's last message first. Failing an earlier one would take the later ones back
     // without counting the loss against them.
@@ -600,25 +466,11 @@ public final class ConsumerState implements AutoCloseable {
         unacked.cursor.taken.giveBackIfInFlight(unacked);
       }
     }
-    if (leaseOwner != null) {
-      leaseOwner.ended();
+    assert inFlight.size() == 0 : "a consumer has left with messages in flight";
+    if (isolation != null) {
+      isolation.leave(this);
     }
-    if (whose != null) {
-      whose.forget(this);
-      if (whose.isEmbedded()) {
-        subscription.embeddedLeft();
-      }
-    }
-  }
-
-  /** Whether deliveries may go into {@link InFlightRuns}: none needs its own timer or record. */
-  boolean takesRuns() {
-    AttemptStore store = subscription.attempts();
-    return leaseOwner == null
-        && gate == null
-        && pace == null
-        && !subscription.keepsLeases()
-        && !(isEmbedded() && store != null && store.isWatching());
+    role.ended();
   }
 
   /** Adds a delivered message, and starts its deadline. */
@@ -627,30 +479,10 @@ public final class ConsumerState implements AutoCloseable {
     unacked.sinceNanos = subscription.services().nanos();
     unacked.ackDeadlineNanos = unacked.sinceNanos + inFlight.deadlineNanos();
     inFlight.add(unacked);
-    if (leaseOwner != null) {
-      leaseOwner.added(unacked);
-    } else if (gate != null) {
-      gate.added(unacked);
+    if (isolation != null) {
+      isolation.added(unacked);
     }
-    AttemptStore store = subscription.attempts();
-    if (store != null
-        && worker != null
-        && worker.isEmbedded()
-        && subscription.countsLostWorkers()
-        && (hasSuspect || !unacked.isSuspect())
-        && store.watches(unacked.history)) {
-      unacked.running = true;
-      watched.incrementAndGet();
-      unacked.storeDelivery(null);
-    }
-  }
-
-  void took(int bytes, QoS at) {
-    if (at == QoS.AT_MOST_ONCE && inFlight.reported) {
-      beforeAtMostOnce = inFlight.youngest();
-    }
-    credit--;
-    creditBytes -= bytes;
+    role.added(unacked);
   }
 
   void throwIfEnded() {
@@ -663,42 +495,11 @@ public final class ConsumerState implements AutoCloseable {
   /** Removes an in-flight message, and reports it as revoked unless this consumer settled it. */
   void removeInFlight(UnackedMessage unacked, boolean byItself) {
     inFlight.remove(unacked);
-    if (unacked == beforeAtMostOnce) {
-      beforeAtMostOnce = null;
+    unacked.extendedToNanos = null;
+    if (isolation != null) {
+      isolation.removed(unacked);
     }
-    attemptOver(unacked);
-    if (leaseOwner != null) {
-      leaseOwner.removed(unacked, byItself);
-      return;
-    }
-    if ((gate != null && gate.withdraw(unacked)) || ended != null) {
-      return;
-    }
-    if (pace != null && byItself) {
-      pace.answered(unacked, inFlight.size());
-    }
-    leftFlight(1);
-    if (!byItself) {
-      revoke(unacked.cursor, unacked.offset);
-    }
-  }
-
-  /** Returns the credit of messages that are no longer in flight, so that more can be taken. */
-  void leftFlight(int count) {
-    boolean hadCredit = credit > 0;
-    credit += refills ? count : 0;
-    if (credit > 0 && (!hadCredit || throttled)) {
-      throttled = false;
-      subscription.refilled(this);
-    }
-  }
-
-  private void revoke(Cursor cursor, long offset) {
-    revoked.add(new Revocation(cursor, offset));
-    if (!wasRevoked) {
-      wasRevoked = true;
-      subscription.lock.later(this::signal);
-    }
+    role.removed(unacked, byItself);
   }
 
   /** Forgets a cursor whose topic is gone. */
@@ -707,37 +508,13 @@ public final class ConsumerState implements AutoCloseable {
     if (firstDeferred != null) {
       firstDeferred.remove(cursor);
     }
-    if (inFlight.reported && cursor.counters.delivered > 0) {
-      revoke(cursor, Revocation.GONE);
-    }
-  }
-
-  private void attemptOver(UnackedMessage unacked) {
-    if (unacked.history != null) {
-      suspectLeft();
-    }
-    unacked.extendedToNanos = null;
-    if (unacked.running) {
-      unacked.running = false;
-      watched.decrementAndGet();
-      unacked.storeWait(0);
-    }
+    connection.cursorGone(cursor);
   }
 
   /** Reports revoked deliveries to the sink, without waiting for the next poll. */
   public void showRevoked(DeliverySink sink) {
-    if (wasRevoked) {
-      subscription.lock.run(() -> {
-        for (Revocation one : revoked) {
-          if (one.offset() == Revocation.GONE) {
-            sink.gone(one.cursor());
-          } else {
-            sink.revoked(one.cursor(), one.offset());
-          }
-        }
-        revoked.clear();
-        wasRevoked = false;
-      });
+    if (connection.wasRevoked) {
+      subscription.lock.run(() -> connection.showRevoked(sink));
     }
   }
 
@@ -752,34 +529,6 @@ public final class ConsumerState implements AutoCloseable {
    */
   public record Status(
       String peer, long credit, int inFlight, Duration oldest, boolean lossUncounted) {}
-
-  /** An action on deliveries. */
-  sealed interface Disposition {
-    Disposition ACCEPT = new Accept(false);
-    Disposition ACCEPT_THROUGH = new Accept(true);
-    Disposition START = new Start(false);
-    Disposition RESTART = new Start(true);
-
-    record Accept(boolean through) implements Disposition {}
-
-    record GiveBack(boolean untouched) implements Disposition {}
-
-    record Reject(String reason) implements Disposition {}
-
-    record Retry(long delayMillis, String reason) implements Disposition {}
-
-    record Start(boolean endsExtension) implements Disposition {}
-
-    record Extend(long millis) implements Disposition {
-      static Extend by(Duration time) {
-        if (!time.isPositive()) {
-          throw new BlipException.InvalidRequest(
-              "an extension of " + time + "; use more than zero");
-        }
-        return new Extend(TimeUnit.MILLISECONDS.convert(time));
-      }
-    }
-  }
 
   /** Is told whether settlements were recorded. Called once, by any thread, and must not block. */
   public interface RecordedListener {

@@ -239,6 +239,7 @@ public final class Cursor extends PartitionReader {
 
   void countAcknowledged(long messages) {
     subscription.answered();
+    subscription.stalls.succeeded(messages);
     counters.acknowledged += messages;
   }
 
@@ -595,6 +596,7 @@ public final class Cursor extends PartitionReader {
 
   /** Settles all existing messages before an offset. */
   void commit(long offset) {
+    subscription.stalls.succeeded(1);
     subscription.answered();
     settleAllBefore(Math.min(offset, partition.visible()), true, Outcome.ACKNOWLEDGED);
   }

@@ -170,23 +170,20 @@ final class Cursors {
   /** Carries out a settlement; returns how many of its deliveries were not in flight. */
   int settle(ConsumerState consumer, Settlement settlement, String reason) {
     return switch (settlement) {
-      case Settlement.Accept accept ->
-          settle(consumer, accept.deliveries(), ConsumerState.Disposition.ACCEPT);
+      case Settlement.Accept accept -> settle(consumer, accept.deliveries(), Disposition.ACCEPT);
       case Settlement.AcceptThrough(Delivery last) -> {
         Cursor cursor = of(last.topic(), last.partition());
         if (cursor != null) {
-          cursor.taken.dispose(
-              consumer, 0, last.offset(), ConsumerState.Disposition.ACCEPT_THROUGH);
+          cursor.taken.dispose(consumer, 0, last.offset(), Disposition.ACCEPT_THROUGH);
         }
         yield 0;
       }
       case Settlement.Retry retry -> {
         long delayMillis = retry.delay().map(Duration::toMillis).orElse(-1L);
-        yield settle(
-            consumer, retry.deliveries(), new ConsumerState.Disposition.Retry(delayMillis, reason));
+        yield settle(consumer, retry.deliveries(), new Disposition.Retry(delayMillis, reason));
       }
       case Settlement.Reject reject ->
-          settle(consumer, reject.deliveries(), new ConsumerState.Disposition.Reject(reason));
+          settle(consumer, reject.deliveries(), new Disposition.Reject(reason));
       case Settlement.Commit commit -> {
         consumer.throwIfEnded();
         of(commit).commit(commit.offset());
@@ -195,7 +192,7 @@ final class Cursors {
     };
   }
 
-  int settle(ConsumerState consumer, List<Delivery> deliveries, ConsumerState.Disposition how) {
+  int settle(ConsumerState consumer, List<Delivery> deliveries, Disposition how) {
     int missed = 0;
     Cursor cursor = null;
     long from = 0;
@@ -215,11 +212,7 @@ final class Cursors {
   }
 
   private static int settle(
-      ConsumerState consumer,
-      @Nullable Cursor cursor,
-      long from,
-      int count,
-      ConsumerState.Disposition how) {
+      ConsumerState consumer, @Nullable Cursor cursor, long from, int count, Disposition how) {
     return count
         - (cursor == null ? 0 : cursor.taken.dispose(consumer, from, from + count - 1, how));
   }

@@ -59,7 +59,7 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
    */
   private void refused() {
     round = Math.max(1, sent);
-    subscription.stopWaiting(consumer);
+    subscription.dispatcher.stopWaiting(consumer.poller);
     cancel();
   }
 
@@ -67,7 +67,7 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     taking = true;
     try {
       subscription.dispatch(
-          consumer,
+          consumer.poller,
           (Cursor cursor, long offset, int attempt, QoS qos, Message message) -> {
             if (qos == QoS.AT_LEAST_ONCE) {
               return unsent.size() < round;
@@ -100,10 +100,10 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     if (unsent.isEmpty() || !unsent.remove(unacked)) {
       return false;
     }
-    consumer.credit++;
-    consumer.creditBytes += unacked.message.size();
+    consumer.connection.credit++;
+    consumer.connection.creditBytes += unacked.message.size();
     if (!cancelling) {
-      subscription.lock.later(consumer::signal);
+      consumer.poller.signal();
     }
     return true;
   }
@@ -128,7 +128,7 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
   public void recorded() {
     subscription.lock.run(() -> {
       recording = false;
-      subscription.lock.later(consumer::signal);
+      consumer.poller.signal();
     });
   }
 

@@ -29,27 +29,25 @@ final class Dispatcher extends Timeout {
   private static final long PATIENCE_NANOS = 1_000_000;
 
   private final Subscription subscription;
-  private final DeferringLock lock;
+
   private final ArrayDeque<Cursor> ready = new ArrayDeque<>(1);
-  private final Set<ConsumerState> waiting = new LinkedHashSet<>();
+  private final Set<Poller> waiting = new LinkedHashSet<>();
 
   /** Consumers that take nothing until the next page of a more urgent topic has been read. */
-  private final Set<ConsumerState> awaitingPage = new LinkedHashSet<>();
+  private final Set<Poller> awaitingPage = new LinkedHashSet<>();
 
   /** Replaces {@code ready} if the cursors deliver in the order of arrival. */
   private @Nullable ArrivalMerge merge;
 
   private boolean lingers;
-  private boolean paused;
 
   private boolean timed;
 
   /** How many consumers the timer signals next. */
   private int burst = 1;
 
-  Dispatcher(Subscription subscription, DeferringLock lock) {
+  Dispatcher(Subscription subscription) {
     this.subscription = subscription;
-    this.lock = lock;
   }
 
   /**
@@ -66,49 +64,50 @@ final class Dispatcher extends Timeout {
     ready.clear();
   }
 
-  boolean isPaused() {
-    return paused;
+  private boolean isHalted() {
+    return subscription.admission.ofGroup() != null;
   }
 
-  /** Pauses delivery, or resumes it and signals the waiting consumers. */
-  void pause(boolean pause) {
-    paused = pause;
-    if (!pause) {
-      waiting.forEach(consumer -> lock.later(consumer::signal));
-      waiting.clear();
-    }
+  /** Signals all waiting consumers, because something other than a cursor has changed. */
+  void signalAll() {
+    waiting.forEach(Poller::signal);
+    waiting.clear();
   }
 
   /** Delivers the messages that a consumer may take now. */
-  int poll(ConsumerState consumer, DeliverySink sink, int max) {
-    if (paused) {
-      await(consumer);
+  int poll(Poller poller, DeliverySink sink, int max) {
+    if (isHalted()) {
+      await(poller);
       return 0;
     }
-    ConsumerState holder = consumer.holder;
-    waiting.remove(consumer);
+    ConsumerState holder = poller.consumer;
+    waiting.remove(poller);
     holder.refusedSuspect = false;
     int taken = 0;
     // A suspect (see Attempts) runs alone, so skip lower priorities until nothing is in flight.
-    for (int i = 0; i < consumer.priority.size() && !holder.refusedSuspect; i++) {
-      String topic = consumer.priority.get(i);
-      taken += pollReady(consumer, sink, max - taken, topic);
+    for (int i = 0; i < poller.priority.size() && !holder.refusedSuspect; i++) {
+      String topic = poller.priority.get(i);
+      taken += subscription.suspects.deliver(poller, sink, max - taken, topic);
+      taken += holder.refusedSuspect ? 0 : pollReady(poller, sink, max - taken, topic);
       if (taken < max && subscription.backlogs().expedite(topic)) {
-        awaitingPage.add(consumer);
+        awaitingPage.add(poller);
         tellNext();
         return taken;
       }
     }
     if (!holder.refusedSuspect) {
+      taken += subscription.suspects.deliver(poller, sink, max - taken, null);
+    }
+    if (!holder.refusedSuspect) {
       taken += pollOwed(holder, sink, max - taken);
-      taken += pollReady(consumer, sink, max - taken, null);
+      taken += pollReady(poller, sink, max - taken, null);
     }
     if (!holder.owed.isEmpty()) {
       // A returned message may already have been redelivered with the rest of its key.
       holder.owed.removeIf(cursor -> !cursor.taken.hasOwned(holder));
     }
-    if (taken < max && consumer.credit > 0 && holder.owed.isEmpty() && !isReadyFor(consumer)) {
-      enlist(consumer);
+    if (taken < max && holder.owed.isEmpty() && !isReadyFor(poller)) {
+      enlist(poller);
     }
     tellNext();
     return taken;
@@ -131,42 +130,41 @@ final class Dispatcher extends Timeout {
    *
    * @param topic the only topic to take from; null for all
    */
-  private int pollReady(
-      ConsumerState consumer, DeliverySink sink, int max, @Nullable String topic) {
+  private int pollReady(Poller poller, DeliverySink sink, int max, @Nullable String topic) {
     if (merge != null) {
-      return merge.deliver(consumer, sink, max);
+      return merge.deliver(poller.consumer, sink, max);
     }
-    if (!consumer.hasPartitionFilter() && topic == null) {
-      return pollReady(consumer, sink, max, null, List.of());
+    if (!poller.hasPartitionFilter() && topic == null) {
+      return pollReady(poller, sink, max, null, List.of());
     }
     List<Cursor> others = new ArrayList<>();
-    int taken = pollReady(consumer, sink, max, topic, others);
+    int taken = pollReady(poller, sink, max, topic, others);
     ready.addAll(others);
     return taken;
   }
 
   /** Does the polling, and moves the cursors that the consumer does not read to {@code others}. */
   private int pollReady(
-      ConsumerState consumer,
-      DeliverySink sink,
-      int max,
-      @Nullable String topic,
-      List<Cursor> others) {
+      Poller poller, DeliverySink sink, int max, @Nullable String topic, List<Cursor> others) {
     int taken = 0;
     int turns = ready.size();
     // If the consumer will poll again soon (lingers), its empty cursors stay in the ready queue.
     // The loop then has to end once every cursor has been tried.
     while (taken < max && !ready.isEmpty() && (turns > 0 || !lingers)) {
       Cursor cursor = ready.removeFirst();
-      if (!consumer.reads(cursor.partition()) || (topic != null && !topic.equals(cursor.topic()))) {
+      if (!poller.reads(cursor, topic)) {
         others.add(cursor);
         continue;
       }
       cursor.ready = false;
       cursor.ignored = false;
-      int got = cursor.deliver(consumer.holder, sink, max - taken);
+      int got = cursor.deliver(poller.consumer, sink, max - taken);
       taken += got;
       boolean more = cursor.hasMore() || (!lingers && cursor.awaitMore());
+      if (!more && poller.consumer.refusedSuspect) {
+        look(cursor);
+        return taken;
+      }
       if (more && cursor.refused) {
         if (cursor.ready) {
           ready.remove(cursor);
@@ -202,50 +200,46 @@ final class Dispatcher extends Timeout {
 
   /** Notes that a cursor has messages whose key binds them to this consumer, and signals it. */
   void owes(ConsumerState consumer, Cursor cursor) {
-    if (consumer.owed.add(cursor) && !paused) {
-      signalIfWaiting(consumer);
-      if (consumer.leaseOwner != null) {
-        consumer.leaseOwner.waiters.forEach(this::signalIfWaiting);
-      }
+    if (consumer.owed.add(cursor) && !isHalted()) {
+      consumer.role.pollers().forEach(this::signalIfWaiting);
     }
   }
 
-  private void signalIfWaiting(ConsumerState consumer) {
-    if (waiting.remove(consumer)) {
-      lock.later(consumer::signal);
+  private void signalIfWaiting(Poller poller) {
+    if (waiting.remove(poller)) {
+      poller.signal();
     }
   }
 
-  /**
-   * Adds a consumer to {@code waiting}, unless it is a lease owner. Nobody would hear an owner's
-   * signal; its {@link LeaseWaiter}s wait instead.
-   */
-  private void enlist(ConsumerState consumer) {
-    if (consumer.leaseOwner == null) {
-      waiting.add(consumer);
+  private void enlist(Poller poller) {
+    if (poller.listens()) {
+      waiting.add(poller);
     }
   }
 
   /** Signals a consumer with credit when there may be a message for it, which may be at once. */
-  void await(ConsumerState consumer) {
-    if (paused || (consumer.holder.owed.isEmpty() && !isReadyFor(consumer))) {
-      enlist(consumer);
+  void await(Poller poller) {
+    if (isHalted()
+        || (poller.consumer.owed.isEmpty()
+            && !isReadyFor(poller)
+            && !subscription.suspects.concern(poller.consumer))) {
+      enlist(poller);
     } else {
-      waiting.remove(consumer);
-      lock.later(consumer::signal);
+      waiting.remove(poller);
+      poller.signal();
     }
   }
 
   /** Signals the consumers that wait for a page, because a read has finished or failed. */
   void pageSettled() {
-    awaitingPage.forEach(consumer -> lock.later(consumer::signal));
+    awaitingPage.forEach(Poller::signal);
     awaitingPage.clear();
   }
 
   /** Stops signalling a consumer that has no credit or has left. */
-  void stopWaiting(ConsumerState consumer) {
-    awaitingPage.remove(consumer);
-    waiting.remove(consumer);
+  void stopWaiting(Poller poller) {
+    awaitingPage.remove(poller);
+    waiting.remove(poller);
     tellNext();
   }
 
@@ -260,15 +254,15 @@ final class Dispatcher extends Timeout {
   }
 
   /** Whether any cursor that the consumer reads is ready. */
-  private boolean isReadyFor(ConsumerState consumer) {
+  private boolean isReadyFor(Poller poller) {
     if (merge != null) {
       return merge.isReady();
     }
-    if (!consumer.hasPartitionFilter()) {
+    if (!poller.hasPartitionFilter()) {
       return !ready.isEmpty();
     }
     for (Cursor cursor : ready) {
-      if (consumer.reads(cursor.partition())) {
+      if (poller.reads(cursor.partition())) {
         return true;
       }
     }
@@ -276,7 +270,7 @@ final class Dispatcher extends Timeout {
   }
 
   private void tellNext() {
-    if ((ready.isEmpty() && merge == null) || waiting.isEmpty() || paused) {
+    if ((ready.isEmpty() && merge == null) || waiting.isEmpty() || isHalted()) {
       return;
     }
     signal(this::isReadyFor, 1);
@@ -284,24 +278,24 @@ final class Dispatcher extends Timeout {
   }
 
   /** Signals the first waiting consumers that the predicate accepts. */
-  private void signal(Predicate<ConsumerState> wanted, int count) {
+  private void signal(Predicate<Poller> wanted, int count) {
     // With a manual clock the timer does not run, and an embedded consumer may ignore its signal.
     // So embedded consumers do not use up the count.
     boolean standing = subscription.services().environment().manual();
     int left = count;
-    for (Iterator<ConsumerState> each = waiting.iterator(); left > 0 && each.hasNext(); ) {
-      ConsumerState next = each.next();
+    for (Iterator<Poller> each = waiting.iterator(); left > 0 && each.hasNext(); ) {
+      Poller next = each.next();
       if (wanted.test(next)) {
         each.remove();
-        lock.later(next::signal);
-        left -= standing && next.refills ? 0 : 1;
+        next.signal();
+        left -= standing && next.consumer.connection.refills ? 0 : 1;
       }
     }
   }
 
   /** Keeps the timer running while there may be a message for a waiting consumer. */
   private void watch() {
-    if (!timed && !paused && !ready.isEmpty() && waiting.stream().anyMatch(this::isReadyFor)) {
+    if (!timed && !isHalted() && !ready.isEmpty() && waiting.stream().anyMatch(this::isReadyFor)) {
       timed = true;
       ready.forEach(cursor -> cursor.ignored = true);
       subscription
@@ -316,13 +310,12 @@ final class Dispatcher extends Timeout {
     subscription.lock.run(() -> {
       timed = false;
       List<Cursor> ignored =
-          paused ? List.of() : ready.stream().filter(cursor -> cursor.ignored).toList();
+          isHalted() ? List.of() : ready.stream().filter(cursor -> cursor.ignored).toList();
       if (ignored.isEmpty()) {
         burst = 1;
       } else {
         signal(
-            consumer -> ignored.stream().anyMatch(cursor -> consumer.reads(cursor.partition())),
-            burst);
+            poller -> ignored.stream().anyMatch(cursor -> poller.reads(cursor.partition())), burst);
         burst = Math.min(2 * burst, waiting.size() + 1);
       }
       watch();

@@ -1,7 +1,6 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.ConsumerState.Disposition;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -162,7 +161,7 @@ final class InFlightRuns {
       link(previous, run.next);
       newest = newest == run ? previous : newest;
     }
-    consumer.leftFlight(count);
+    consumer.connection.runAccepted(count);
     run.cursor.taken.runAccepted(run.from - count, run.from, bytes);
     return empty ? previous : run;
   }

@@ -69,8 +69,8 @@ final class KeptLeases {
   /** Whether a consumer belongs to a network connection, whose worker may outlive the broker. */
   boolean isConnection(ConsumerState consumer) {
     return subscription.attempts() != null
-        && consumer.holder.leaseOwner == null
-        && !consumer.isEmbedded();
+        && consumer.role == consumer.connection
+        && !consumer.connection.isEmbedded();
   }
 
   /** Records the holder of a message that was delivered or transferred to another consumer. */
@@ -80,15 +80,15 @@ final class KeptLeases {
     }
     AttemptStore store = subscription.attempts();
     ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
-    if (store == null || consumer.isEmbedded()) {
+    if (store == null || consumer.connection.isEmbedded()) {
       return;
     }
-    LeaseOwner owner = consumer.leaseOwner;
+    ConsumerRole.Owner owner = consumer.role.owner();
     long extension = extensionNanos(unacked);
     var holder =
         new Holder(
-            owner == null ? CONNECTIONS : owner.leases.terms().peer(),
-            owner == null ? name(consumer) : owner.name,
+            owner == null ? CONNECTIONS : owner.peer(),
+            owner == null ? name(consumer) : owner.name(),
             TimeUnit.NANOSECONDS.toMillis(deadlineNanos(consumer)),
             extension <= 0
                 ? 0
@@ -110,11 +110,9 @@ final class KeptLeases {
     ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
     AttemptTable table = unacked.cursor.attempts;
     boolean mayStillRun =
-        subscription.hasEnded() || (consumer.ended != null && consumer.leaseOwner == null);
+        subscription.hasEnded() || (consumer.ended != null && consumer.role.owner() == null);
     if (table != null && !mayStillRun && table.isHeld(unacked.offset)) {
-      if (consumer.leaseOwner != null) {
-        unacked.attempts().returnedBy(consumer.leaseOwner.name);
-      }
+      unacked.useReceipt();
       unacked.storeWait(0);
     }
   }
@@ -124,10 +122,11 @@ final class KeptLeases {
    * share a connection, and each claims its own deliveries after a restart.
    */
   private String name(ConsumerState consumer) {
-    if (consumer.keptName == null) {
-      consumer.keptName = consumer.peer() + " " + subscription.services().millis() + " " + ++named;
+    if (consumer.connection.keptName == null) {
+      consumer.connection.keptName =
+          consumer.peer() + " " + subscription.services().millis() + " " + ++named;
     }
-    return consumer.keptName;
+    return consumer.connection.keptName;
   }
 
   /** Records an extension if it exceeds the ack deadline, which a restart renews anyway. */
@@ -145,7 +144,7 @@ final class KeptLeases {
     // worker that is gone after a restart would block the job's key for a month.
     boolean untilStarted =
         nanos > WorkTracker.UNTIL_STARTED.minusDays(1).toNanos()
-            && Objects.requireNonNull(unacked.consumer).leaseOwner == null;
+            && Objects.requireNonNull(unacked.consumer).role.owner() == null;
     return untilStarted ? 0 : nanos;
   }
 
@@ -339,9 +338,9 @@ final class KeptLeases {
     if (unacked == null) {
       return !cursor.isSettled(offset);
     }
-    LeaseOwner last = unacked.consumer == null ? null : unacked.consumer.leaseOwner;
+    ConsumerRole.Owner last = unacked.consumer == null ? null : unacked.consumer.role.owner();
     return unacked.state != UnackedMessage.State.IN_FLIGHT
-        && (last == null || !last.name.equals(owner));
+        && (last == null || !last.name().equals(owner));
   }
 
   /**

@@ -4,7 +4,9 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.MemoryBudget;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -17,35 +19,17 @@ import org.jspecify.annotations.Nullable;
  * order apply as for any consumer. That consumer never waits: its {@link LeaseWaiter}s do, and they
  * poll on its behalf. Guarded by the subscription's lock.
  */
-final class LeaseOwner {
+final class LeaseOwner implements ConsumerRole {
   final Leases leases;
   final String name;
   final ConsumerState consumer;
-  final Set<ConsumerState> waiters = new LinkedHashSet<>();
+  final Set<Poller> waiters = new LinkedHashSet<>();
 
   /** Whether this owner has been used since the last sweep for idle owners. */
   boolean used = true;
 
-  /** Null unless this owner is a request whose worker counts as lost when a lease expires. */
-  @Nullable WorkerProcess process;
-
-  /**
-   * The requests of one worker, which die together. As with a {@link Worker}, a suspect (see {@link
-   * Attempts}) goes only to a process that holds nothing, and that process then gets nothing else.
-   */
-  static final class WorkerProcess {
-    final String name;
-    final Set<LeaseOwner> requests = new LinkedHashSet<>();
-    private int held;
-    private boolean hasSuspect;
-
-    /** Whether one of the requests was refused a message because of what the process holds. */
-    private boolean blocked;
-
-    WorkerProcess(String name) {
-      this.name = name;
-    }
-  }
+  /** The name of the process that sent this request; empty if it has none, or is not counted. */
+  String process = "";
 
   Runnable whenEnded = () -> {};
 
@@ -56,8 +40,7 @@ final class LeaseOwner {
     this.leases = leases;
     this.name = name;
     this.consumer = consumer;
-    consumer.leaseOwner = this;
-    consumer.credit = Long.MAX_VALUE;
+    consumer.role = this;
     budget().take(MemoryBudget.textBytes(name));
   }
 
@@ -69,45 +52,37 @@ final class LeaseOwner {
     return consumer.inFlight.size() == 0 && waiters.isEmpty();
   }
 
-  void join(WorkerProcess whose) {
-    process = whose;
-    whose.requests.add(this);
-    budget().take(MemoryBudget.textBytes(whose.name));
+  /** Makes this request part of a worker, which counts as lost when a lease expires. */
+  void join(String processName, Isolation worker) {
+    process = processName;
+    worker.join(consumer);
+    budget().take(MemoryBudget.textBytes(process));
   }
 
-  boolean mayTake() {
-    if (process == null || !process.hasSuspect) {
-      return true;
-    }
-    process.blocked = true;
-    return false;
+  @Override
+  public Owner owner() {
+    return new Owner(leases.terms().peer(), name);
   }
 
-  boolean admitSuspect() {
-    if (process == null) {
-      return true;
-    }
-    boolean alone = process.held == 0;
-    process.blocked |= !alone;
-    process.hasSuspect = alone;
-    consumer.hasSuspect = alone;
-    consumer.refusedSuspect = !alone;
-    return alone;
+  @Override
+  public Collection<Poller> pollers() {
+    return waiters;
   }
 
-  void suspectLeft() {
-    consumer.hasSuspect = false;
-    Objects.requireNonNull(process).hasSuspect = false;
+  @Override
+  public boolean listens(Poller poller) {
+    return waiters.contains(poller);
   }
 
-  void signalWaiters() {
-    waiters.forEach(waiter -> consumer.subscription.lock.later(waiter::signal));
+  @Override
+  public Duration defaultDeadline() {
+    return leases.terms().defaultDeadline();
   }
 
-  /** Takes leases by polling a consumer: either this owner's or one of its waiters'. */
-  List<Lease> take(ConsumerState poller, int max, Predicate<Lease> wanted) {
+  /** Takes leases for the consumer's own poller, or for a waiter. */
+  List<Lease> take(Poller poller, int max, Predicate<Lease> wanted) {
     List<Lease> taken = new ArrayList<>(Math.min(max, 8));
-    poller.poll(sink(wanted, taken), max);
+    consumer.subscription.poll(poller, sink(wanted, taken), max, false);
     return taken;
   }
 
@@ -155,8 +130,8 @@ final class LeaseOwner {
     unacked.cursor.taken.transfer(unacked, consumer);
   }
 
-  /** Notes that a message is now in flight with this owner's consumer. */
-  void added(UnackedMessage unacked) {
+  @Override
+  public void added(UnackedMessage unacked) {
     Lease lease = Objects.requireNonNull(next);
     next = null;
     lease.unacked = unacked;
@@ -165,13 +140,10 @@ final class LeaseOwner {
     unacked.lease = lease;
     budget().take(Lease.BYTES);
     leases.added(lease);
-    if (process != null) {
-      process.held++;
-    }
   }
 
-  /** Notes that a message is no longer in flight with this owner's consumer. */
-  void removed(UnackedMessage unacked, boolean byOwner) {
+  @Override
+  public void removed(UnackedMessage unacked, boolean byOwner) {
     Lease lease = Objects.requireNonNull(unacked.lease);
     unacked.lease = null;
     if (lease.owner == this) {
@@ -179,10 +151,7 @@ final class LeaseOwner {
     }
     budget().release(Lease.BYTES);
     leases.removed(lease, byOwner);
-    if (process != null && --process.held == 0 && process.blocked) {
-      process.blocked = false;
-      process.requests.forEach(LeaseOwner::signalWaiters);
-    }
+
     endIfDone();
   }
 
@@ -206,33 +175,30 @@ final class LeaseOwner {
   }
 
   /** Ends this owner's waiters, because its consumer has been detached. */
-  void ended() {
+  @Override
+  public void ended() {
     budget().release(MemoryBudget.textBytes(name));
-    for (ConsumerState waiter : List.copyOf(waiters)) {
+    for (Poller waiter : List.copyOf(waiters)) {
       remove(waiter);
-      consumer.subscription.lock.later(waiter::signal);
+      waiter.signal();
     }
-    if (process != null) {
-      process.requests.remove(this);
-      budget().release(MemoryBudget.textBytes(process.name));
+    if (consumer.isolation != null) {
+      budget().release(MemoryBudget.textBytes(process));
     }
     leases.ended(this);
     whenEnded.run();
   }
 
   LeaseWaiter waiter(SubscribeOptions options, Runnable ready) {
-    var waiter = new ConsumerState(consumer.subscription, options, ready);
-    waiter.holder = consumer;
-    waiter.credit = Long.MAX_VALUE;
+    var waiter = new Poller(consumer, options, ready);
     waiters.add(waiter);
     budget().take(Subscription.CONSUMER_BYTES);
     return new LeaseWaiter(this, waiter);
   }
 
-  void remove(ConsumerState waiter) {
+  void remove(Poller waiter) {
     if (waiters.remove(waiter)) {
-      waiter.credit = 0;
-      consumer.subscription.stopWaiting(waiter);
+      consumer.subscription.dispatcher.stopWaiting(waiter);
       budget().release(Subscription.CONSUMER_BYTES);
       endIfDone();
     }

@@ -10,9 +10,9 @@ import java.util.function.Predicate;
  */
 public final class LeaseWaiter implements AutoCloseable {
   private final LeaseOwner owner;
-  private final ConsumerState poller;
+  private final Poller poller;
 
-  LeaseWaiter(LeaseOwner owner, ConsumerState poller) {
+  LeaseWaiter(LeaseOwner owner, Poller poller) {
     this.owner = owner;
     this.poller = poller;
   }
@@ -27,7 +27,7 @@ public final class LeaseWaiter implements AutoCloseable {
 
   /** Like {@link #take}, but the filter sees each lease before it is granted. */
   public List<Lease> takeWhile(int max, Predicate<Lease> filter) {
-    return poller.subscription.lock.call(() -> {
+    return owner.leases.subscription.lock.call(() -> {
       owner.consumer.throwIfEnded();
       return owner.waiters.contains(poller) ? owner.take(poller, max, filter) : List.of();
     });
@@ -35,18 +35,18 @@ public final class LeaseWaiter implements AutoCloseable {
 
   /** Takes nothing, and signals the waiter as soon as there may be something; perhaps at once. */
   public void await() {
-    poller.subscription.lock.run(() -> {
+    owner.leases.subscription.lock.run(() -> {
       // Take nothing, but move past the messages that cannot be delivered.
       take(1, (offset, message) -> false);
-      if (poller.credit > 0) {
-        poller.subscription.refilled(poller);
+      if (poller.listens()) {
+        owner.leases.subscription.dispatcher.await(poller);
       }
     });
   }
 
   /** Runs an action under the subscription's lock once the owner has ended; maybe at once. */
   public void whenOwnerEnds(Runnable action) {
-    poller.subscription.lock.run(() -> {
+    owner.leases.subscription.lock.run(() -> {
       if (owner.consumer.ended == null) {
         owner.whenEnded = action;
       } else {
@@ -58,6 +58,6 @@ public final class LeaseWaiter implements AutoCloseable {
   /** Stops waiting; the owner keeps its leases. Idempotent. */
   @Override
   public void close() {
-    poller.subscription.lock.run(() -> owner.remove(poller));
+    owner.leases.subscription.lock.run(() -> owner.remove(poller));
   }
 }

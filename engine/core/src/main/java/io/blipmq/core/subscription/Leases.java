@@ -3,7 +3,6 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.subscription.ConsumerState.Disposition;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.Partition;
 import java.time.Duration;
@@ -18,6 +17,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +78,7 @@ public final class Leases {
 
   final Subscription subscription;
   private final Map<String, LeaseOwner> owners = new HashMap<>();
-  private final Map<String, LeaseOwner.WorkerProcess> processes = new HashMap<>(0);
+  private final Map<String, Isolation> processes = new HashMap<>(0);
   private final Sweep sweep = new Sweep();
   private Terms terms;
   private Supplier<SubscriptionSettings> defaults;
@@ -129,7 +129,7 @@ public final class Leases {
   public List<Lease> take(String owner, int max, Filter filter) {
     return subscription.lock.call(() -> {
       LeaseOwner taker = owner(owner);
-      return taker.take(taker.consumer, max, LeaseOwner.wanted(filter));
+      return taker.take(taker.consumer.poller, max, LeaseOwner.wanted(filter));
     });
   }
 
@@ -144,9 +144,11 @@ public final class Leases {
   public @Nullable Lease takeAt(String owner, long offset, Message message) {
     return subscription.lock.call(() -> {
       LeaseOwner taker = owner(owner);
-      for (Cursor cursor : subscription.isPaused() ? List.<Cursor>of() : subscription.cursors()) {
+      for (Cursor cursor : subscription.cursors()) {
         if (cursor.partitionIndex() == 0
-            && !(cursor.taken.isFull() && cursor.taken.isBeyondShare())) {
+            && subscription.admission.admit(
+                    DeliveryAdmission.Source.PICKED, cursor, message, null, taker.consumer)
+                == null) {
           return taker.takeAt(cursor, offset, message);
         }
       }
@@ -209,10 +211,11 @@ public final class Leases {
       consumer.forOneRequest();
       LeaseOwner request = add(owner, consumer);
       if (areKept()) {
+        Function<String, Isolation> create =
+            ignored -> new Isolation(subscription, Worker.remote());
         request.join(
-            worker.isEmpty()
-                ? new LeaseOwner.WorkerProcess("")
-                : processes.computeIfAbsent(worker, LeaseOwner.WorkerProcess::new));
+            worker,
+            worker.isEmpty() ? create.apply(worker) : processes.computeIfAbsent(worker, create));
       }
       return request.waiter(options, ready);
     });
@@ -220,26 +223,14 @@ public final class Leases {
 
   /** Returns why the last take returned fewer messages than requested. */
   public Stall stall() {
-    return subscription.lock.call(() -> {
-      Stall found = Stall.NONE;
-      for (Cursor cursor : subscription.isPaused() ? List.<Cursor>of() : subscription.cursors()) {
-        subscription.look(cursor);
-        if (cursor.hasMore()) {
-          return Stall.READY;
-        }
-        DeferredMessages deferred = cursor.taken.deferred();
-        if (deferred != null && deferred.isReading()) {
-          found = Stall.JOURNAL;
-        } else if (cursor.position() < cursor.partition().visible()) {
-          if (!cursor.taken.isFull()) {
-            found = Stall.JOURNAL;
-          } else if (found == Stall.NONE && cursor.taken.isBeyondShare()) {
-            found = Stall.MEMORY;
-          }
-        }
-      }
-      return found;
-    });
+    return subscription.lock.call(() ->
+        switch (subscription.admission.ofMessages()) {
+          case null -> Stall.READY;
+          case JOURNAL -> Stall.JOURNAL;
+          case MEMORY -> Stall.MEMORY;
+          case PAUSED, KEY_LIMIT, SUSPECT, ISOLATED, NO_CREDIT, KEY_BUSY, BACKOFF, EMPTY ->
+              Stall.NONE;
+        });
   }
 
   /** Returns the owner of that name; creates it if it is missing. */
@@ -515,8 +506,8 @@ public final class Leases {
 
   void ended(LeaseOwner owner) {
     owners.remove(owner.name);
-    if (owner.process != null && owner.process.requests.isEmpty()) {
-      processes.remove(owner.process.name);
+    if (owner.consumer.isolation != null && !owner.consumer.isolation.hasConsumers()) {
+      processes.remove(owner.process);
     }
     if (owners.isEmpty()) {
       subscription.services().timers().cancel(sweep);

@@ -52,17 +52,20 @@ final class Pace extends Timeout {
 
   /** Returns whether a consumer with this many messages in flight may take another. */
   boolean admits(int inFlight) {
+    return inFlight < window;
+  }
+
+  /** Notes that a message is there for a consumer with this many in flight. */
+  void offered(int inFlight) {
     this.inFlight = inFlight;
     if (inFlight == 0 && window > 1 && habit != Habit.IN_BATCHES && silentNanos() > IDLE_NANOS) {
       window = 1;
       limiting = false;
     }
-    if (inFlight < window) {
-      return true;
+    if (!admits(inFlight)) {
+      limiting = true;
+      watch();
     }
-    limiting = true;
-    watch();
-    return false;
   }
 
   /** Adjusts the window after the consumer has settled or returned a delivery. */
@@ -104,7 +107,7 @@ final class Pace extends Timeout {
       }
       if (silentNanos() >= IDLE_NANOS) {
         window += 1 + window / GROWTH_DIVISOR;
-        subscription.refilled(consumer);
+        subscription.dispatcher.await(consumer.poller);
       } else {
         watch();
       }

@@ -12,5 +12,20 @@ import java.time.Duration;
  * @param stuck how long no consumer has settled a message although one is overdue; otherwise zero
  * @param polled whether its consumers are single requests, which come and go
  */
+// style: one consistent snapshot
 public record Progress(
-    int consumers, long lag, long inFlight, Duration alone, Duration stuck, boolean polled) {}
+    int consumers,
+    long lag,
+    long inFlight,
+    Duration alone,
+    Duration stuck,
+    boolean polled,
+    Recent recent) {
+
+  /**
+   * How the last attempts ended; all zero if none has failed lately.
+   *
+   * @param lastFailed whether the very last attempt failed
+   */
+  public record Recent(int attempts, int failed, boolean lastFailed) {}
+}

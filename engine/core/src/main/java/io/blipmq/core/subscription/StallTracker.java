@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * Tracks how long a subscription has made no progress, because it has no consumer or none that
- * settles messages. Guarded by the subscription's lock.
+ * settles messages, and how its last attempts ended. Guarded by the subscription's lock.
  */
 final class StallTracker {
   /** A consumer without a deadline, as in MQTT, counts as stalled after this much silence. */
@@ -13,12 +13,21 @@ final class StallTracker {
 
   private static final long GRACE_NANOS = 10_000_000_000L;
 
+  private static final long RECENT_NANOS = Duration.ofMinutes(10).toNanos();
+
   private final Subscription subscription;
   private long aloneSinceNanos;
   private long stuckSinceNanos;
   private boolean stuck;
   private long shownFromNanos;
   private boolean answered;
+
+  /** A bit for each of the last attempts, which is set if it failed; the newest is the lowest. */
+  private long failures;
+
+  long succeeded;
+  long failed;
+  private long failedNanos;
 
   /** Whether the consumers are single requests, so that briefly having none is normal. */
   boolean polled;
@@ -32,6 +41,26 @@ final class StallTracker {
   void end() {
     stuck = false;
     answered = true;
+  }
+
+  void succeeded(long count) {
+    failures = count < Long.SIZE ? failures << count : 0;
+    succeeded += count;
+  }
+
+  void failed() {
+    failures = (failures << 1) | 1;
+    failed++;
+    failedNanos = subscription.services().nanos();
+  }
+
+  private Progress.Recent recent(long now) {
+    return failures == 0 || now - failedNanos > RECENT_NANOS
+        ? new Progress.Recent(0, 0, false)
+        : new Progress.Recent(
+            (int) Math.min(succeeded + failed, Long.SIZE),
+            Long.bitCount(failures),
+            (failures & 1) != 0);
   }
 
   /** Notes that a consumer has left. */
@@ -75,7 +104,8 @@ final class StallTracker {
         inFlight,
         consumers.isEmpty() ? Duration.ofNanos(now - aloneSinceNanos) : Duration.ZERO,
         abandoned ? Duration.ZERO : stuck(now, lag > inFlight, consumers),
-        polled);
+        polled,
+        recent(now));
   }
 
   private Duration stuck(long now, boolean moreWaits, List<ConsumerState> consumers) {

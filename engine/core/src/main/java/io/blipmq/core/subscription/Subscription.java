@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,13 +56,15 @@ public final class Subscription {
   private final EngineServices services;
   private final DeadLetterPublisher deadLetters;
   final DeferringLock lock = new DeferringLock(this::flush);
-  private final Dispatcher dispatcher = new Dispatcher(this, lock);
+  final Dispatcher dispatcher = new Dispatcher(this);
+  final DeliveryAdmission admission = new DeliveryAdmission(this);
+  final WaitingSuspects suspects = new WaitingSuspects(this);
   private final BacklogScheduler backlogs = new BacklogScheduler(this);
   private final Cursors cursors = new Cursors(this);
   private final List<ConsumerState> consumers = new ArrayList<>();
   private final Map<String, Leases> leases = new HashMap<>(0);
   private final KeptLeases keptLeases = new KeptLeases(this);
-  private final StallTracker stalls;
+  final StallTracker stalls;
   private final @Nullable SettlementRecorder recorder;
   private @Nullable AttemptStore attempts;
   private @Nullable FailureLog failureLog;
@@ -364,43 +367,27 @@ public final class Subscription {
     return lock.call(() -> !consumers.isEmpty());
   }
 
-  void addCredit(ConsumerState consumer, int messages, long bytes) {
-    lock.run(() -> credit(consumer, messages, bytes));
-  }
-
-  /** Adds credit. A consumer that already had credit is already registered for signals. */
-  private void credit(ConsumerState consumer, int messages, long bytes) {
-    boolean told = consumer.credit > 0 && !consumer.byBytes;
-    consumer.credit += messages;
-    consumer.creditBytes += bytes;
-    consumer.byBytes |= bytes > 0;
-    if (!told && consumer.ended == null && consumer.credit > 0) {
-      dispatcher.await(consumer);
-    }
-  }
-
-  /** Registers a consumer for signals, because it may take messages again. The lock is held. */
-  void refilled(ConsumerState consumer) {
-    dispatcher.await(consumer);
-  }
-
-  int poll(ConsumerState consumer, DeliverySink sink, int max, boolean lingers) {
+  int poll(Poller poller, DeliverySink sink, int max, boolean lingers) {
+    ConsumerState consumer = poller.consumer;
+    ConnectedConsumer connection = consumer.connection;
     return lock.call(() -> {
       consumer.showRevoked(sink);
       dispatcher.linger(lingers && consumers.size() == 1 && cursors.all().size() <= MAX_LINGERING);
       if (consumer.ended != null) {
         return 0;
       }
-      if (keepsLeases && consumer.gate == null && keptLeases.isConnection(consumer)) {
-        consumer.gate = new DeliveryGate(consumer);
+      if (keepsLeases && connection.gate == null && keptLeases.isConnection(consumer)) {
+        connection.gate = new DeliveryGate(consumer);
       }
-      return consumer.gate == null ? dispatch(consumer, sink, max) : consumer.gate.poll(sink, max);
+      return connection.gate == null
+          ? dispatch(poller, sink, max)
+          : connection.gate.poll(sink, max);
     });
   }
 
   /** Delivers the messages that a consumer may take now. The lock is held. */
-  int dispatch(ConsumerState consumer, DeliverySink sink, int max) {
-    int taken = dispatcher.poll(consumer, sink, max);
+  int dispatch(Poller poller, DeliverySink sink, int max) {
+    int taken = dispatcher.poll(poller, sink, max);
     if (taken > 0) {
       services.tally().delivered(taken - deliveredAgain);
       deliveredAgain = 0;
@@ -427,10 +414,7 @@ public final class Subscription {
     for (ConsumerState consumer : consumers) {
       if (consumer.refusedSuspect) {
         consumer.refusedSuspect = false;
-        lock.later(consumer::signal);
-        if (consumer.leaseOwner != null) {
-          consumer.leaseOwner.signalWaiters();
-        }
+        consumer.signalPollers();
       }
     }
   }
@@ -441,10 +425,6 @@ public final class Subscription {
 
   int nextConsumerNumber() {
     return ++lastConsumerNumber;
-  }
-
-  void stopWaiting(ConsumerState consumer) {
-    dispatcher.stopWaiting(consumer);
   }
 
   /** Returns the lag divided by the number of consumers. Requires the lock. */
@@ -464,14 +444,14 @@ public final class Subscription {
       stalls.left(consumers.isEmpty());
       polled(consumer.oneRequest);
       services.budget().release(CONSUMER_BYTES);
-      dispatcher.stopWaiting(consumer);
+      dispatcher.stopWaiting(consumer.poller);
       services.timers().cancel(consumer.inFlight);
       consumer.leave();
       consumer.owed.clear();
       if (consumers.isEmpty()) {
-        backlogs.abandoned(consumer.leaseOwner != null && named() && ended == null);
+        backlogs.abandoned(consumer.role.owner() != null && named() && ended == null);
       }
-      lock.later(consumer::signal);
+      consumer.poller.signal();
     });
   }
 
@@ -494,12 +474,17 @@ public final class Subscription {
   }
 
   public boolean isPaused() {
-    return lock.call(dispatcher::isPaused);
+    return lock.call(admission::isPaused);
   }
 
   /** Pauses or resumes delivery to all consumers. */
   public void pause(boolean pause) {
-    lock.run(() -> dispatcher.pause(pause));
+    lock.run(() -> {
+      admission.pause(pause);
+      if (!pause) {
+        dispatcher.signalAll();
+      }
+    });
   }
 
   // ---- settling
@@ -507,15 +492,14 @@ public final class Subscription {
   /**
    * Settles an inclusive range of offsets; returns how many the consumer did not have in flight.
    */
-  int settle(
-      ConsumerState consumer, int cursorId, long from, long to, ConsumerState.Disposition how) {
+  int settle(ConsumerState consumer, int cursorId, long from, long to, Disposition how) {
     return lock.call(() -> {
       Cursor cursor = cursors.byId(cursorId);
       int done = cursor == null ? 0 : cursor.taken.dispose(consumer, from, to, how);
       long span = to - from;
       long asked = span < 0 || span >= Integer.MAX_VALUE ? Integer.MAX_VALUE : span + 1;
       int missed = (int) (Math.max(asked, done) - done);
-      return ConsumerState.Disposition.ACCEPT.equals(how) ? missedAcks(consumer, missed) : missed;
+      return Disposition.ACCEPT.equals(how) ? missedAcks(consumer, missed) : missed;
     });
   }
 
@@ -526,7 +510,7 @@ public final class Subscription {
     });
   }
 
-  int settle(ConsumerState consumer, List<Delivery> deliveries, ConsumerState.Disposition how) {
+  int settle(ConsumerState consumer, List<Delivery> deliveries, Disposition how) {
     return lock.call(() -> cursors.settle(consumer, deliveries, how));
   }
 
@@ -549,7 +533,7 @@ public final class Subscription {
   List<Position> positions(ConsumerState consumer) {
     return lock.call(() -> {
       consumer.throwIfEnded();
-      return SubscriptionReport.positions(this, cursors.all(), consumer::reads);
+      return SubscriptionReport.positions(this, cursors.all(), consumer.poller::reads);
     });
   }
 
@@ -567,7 +551,7 @@ public final class Subscription {
             unacked.cursor.taken.fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
           }
         } else {
-          consumer.bufferExpired(unacked);
+          consumer.connection.bufferExpired(unacked);
         }
         unacked = consumer.inFlight.overdue(now);
       }
@@ -875,6 +859,30 @@ public final class Subscription {
   /** Returns the failed messages that wait for another attempt. */
   public Retries retries() {
     return lock.call(() -> Retries.of(cursors.all(), services().nanos()));
+  }
+
+  /** Returns why no consumer gets a message now; empty if a message is ready for one. */
+  public Optional<Refusal> refusal() {
+    return lock.call(() -> Optional.ofNullable(admission.ofAll(consumers)));
+  }
+
+  /** Returns how many attempts have failed since the broker started. */
+  public long failedAttempts() {
+    return lock.call(() -> stalls.failed);
+  }
+
+  /** Returns how many attempts have succeeded since the broker started. */
+  public long successfulAttempts() {
+    return lock.call(() -> stalls.succeeded);
+  }
+
+  /** Returns the delivered, unsettled messages in memory before an offset, by offset. */
+  public Map<Long, Message> heldBefore(Partition partition, long end) {
+    return lock.call(() ->
+        Optional.ofNullable(cursors.of(partition)).stream()
+            .flatMap(cursor -> cursor.taken.delivered().stream())
+            .filter(one -> one.offset < end)
+            .collect(Collectors.toMap(one -> one.offset, one -> one.message)));
   }
 
   /** Returns the status of each consumer. */

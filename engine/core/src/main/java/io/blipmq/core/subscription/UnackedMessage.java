@@ -7,6 +7,7 @@ import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.timer.Timeout;
 import java.util.Comparator;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +68,9 @@ final class UnackedMessage extends Timeout {
   /** Whether the journal says that an embedded consumer is running the message. */
   boolean running;
 
+  /** Whether the timer for its backoff is set. */
+  boolean timed;
+
   /** The consumer that holds the message, or held it last. */
   @Nullable ConsumerState consumer;
 
@@ -121,6 +125,14 @@ final class UnackedMessage extends Timeout {
     Attempts counts = history == null ? new Attempts(offset) : history;
     counts.deliveries = attempt;
     return cursor.requireAttempts().delivered(counts, holder);
+  }
+
+  /** Notes that the owner of the message's last lease, if it was one, has returned it. */
+  void useReceipt() {
+    ConsumerRole.Owner owner = Objects.requireNonNull(consumer).role.owner();
+    if (owner != null) {
+      attempts().returnedBy(owner.name());
+    }
   }
 
   int failures() {

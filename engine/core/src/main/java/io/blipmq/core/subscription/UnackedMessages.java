@@ -63,6 +63,9 @@ final class UnackedMessages {
   /** How many messages are in the consumers' {@link InFlightRuns}. */
   private int inRuns;
 
+  /** How many entries have a timer for their backoff. */
+  private int retrying;
+
   private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
   private final PriorityQueue<UnackedMessage> returned =
       new PriorityQueue<>(1, UnackedMessage.BY_OFFSET);
@@ -84,7 +87,7 @@ final class UnackedMessages {
     boolean samePoll = memory.hasUnchargedRuns();
     if (deadlineNanos == 0
         && subscription.laneKey(message) == null
-        && (samePoll || consumer.takesRuns())
+        && (samePoll || consumer.connection.takesRuns())
         && memory.addToRun(message)) {
       consumer.runs.add(cursor, offset, message, samePoll);
       inRuns++;
@@ -148,26 +151,37 @@ final class UnackedMessages {
    * memory.
    */
   boolean isFull() {
-    return memory.isBeyondShare() || parkedWithinLimit() >= MAX_PARKED;
+    return subscription.admission.ofReading(cursor) != null;
   }
 
-  /** Returns how many of the messages behind busy keys count against {@link #MAX_PARKED}. */
-  private long parkedWithinLimit() {
-    long parked = lanes.pending() + (deferred == null ? 0 : deferred.parked());
+  /** Returns how many messages wait behind their keys. */
+  long behindKeys() {
+    return lanes.pending() + (deferred == null ? 0 : deferred.parked());
+  }
+
+  /** Returns whether no further message can wait behind its key. */
+  boolean isAtKeyLimit() {
     // Publishers are held back by the cursor's position, which must not run away from the
     // consumers.
-    return parked == 0 || !hasPositions() || cursor.holdsPublishersBack()
-        ? parked
-        : lanes.pendingAtMostOnce();
+    return behindKeys() >= MAX_PARKED
+        && (!hasPositions()
+            || cursor.holdsPublishersBack()
+            || lanes.pendingAtMostOnce() >= MAX_PARKED);
   }
 
-  /** Whether the last {@link #isFull} was for lack of memory. */
+  /** Returns whether any message waits for a retry. */
+  boolean hasRetries() {
+    return retrying > 0 || (deferred != null && deferred.retries().size() > 0);
+  }
+
+  /** Returns whether the messages fill the cursor's share of memory. */
   boolean isBeyondShare() {
-    return memory.wasBeyondShare();
+    return memory.isBeyondShare();
   }
 
   /** Queues a new message behind its busy key. */
-  void park(long offset, Message message, long deadlineNanos, String key) {
+  void park(long offset, Message message, long deadlineNanos) {
+    String key = Objects.requireNonNull(message.keyOrNull());
     KeyLanes.Lane lane = Objects.requireNonNull(lanes.find(key));
     boolean far =
         lane.waitsLong()
@@ -243,7 +257,17 @@ final class UnackedMessages {
       if (unacked == null) {
         break;
       }
-      if (!offer(unacked, consumer, sink)) {
+      Refusal refusal =
+          subscription.admission.admit(
+              DeliveryAdmission.Source.PENDING, cursor, unacked.message, unacked, consumer);
+      if (refusal == Refusal.SUSPECT && subscription.keepsLeases()) {
+        setAside(unacked);
+        if (!subscription.suspects.volunteers(consumer)) {
+          continue;
+        }
+      }
+      if (refusal != null || !offer(unacked, consumer, sink)) {
+        consumer.refusedSuspect |= refusal == Refusal.SUSPECT;
         cursor.refused = true;
         break;
       }
@@ -254,6 +278,18 @@ final class UnackedMessages {
       deferred.read();
     }
     return count;
+  }
+
+  /** Moves a pending suspect out of the way of other keys. */
+  private void setAside(UnackedMessage suspect) {
+    if (suspect.lane == null) {
+      remove(suspect);
+    } else {
+      lanes.leave(suspect, true);
+    }
+    suspect.state = UnackedMessage.State.WAITING;
+    suspect.ackDeadlineNanos = subscription.services().nanos();
+    subscription.suspects.add(suspect);
   }
 
   private @Nullable UnackedMessage next(ConsumerState consumer) {
@@ -293,19 +329,16 @@ final class UnackedMessages {
         : unacked.expired(subscription.services().nanos());
   }
 
+  /** Delivers an admitted entry; returns false if the sink refuses it. */
   private boolean offer(UnackedMessage unacked, ConsumerState consumer, DeliverySink sink) {
     QoS qos = unacked.message.qos().min(consumer.qos);
-    boolean suspect =
-        qos == QoS.AT_LEAST_ONCE && unacked.isSuspect() && subscription.countsLostWorkers();
-    if (!consumer.mayTake(unacked.message.size()) || (suspect && !consumer.admitSuspect())) {
-      return false;
-    }
+
     if (!sink.accept(cursor, unacked.offset, unacked.attempt + 1, qos, unacked.message)) {
-      consumer.suspectLeft();
+      consumer.cancelReservation();
       return false;
     }
     remove(unacked);
-    consumer.took(unacked.message.size(), qos);
+    consumer.role.took(unacked.message.size(), qos);
     if (unacked.isSuspect()) {
       subscription.suspectLeftQueue();
     }
@@ -520,6 +553,10 @@ final class UnackedMessages {
   }
 
   void markInFlight(UnackedMessage unacked, ConsumerState consumer) {
+    assert subscription.lock.isHeld() && consumer.ended == null;
+    assert unacked.state == UnackedMessage.State.PENDING
+            || unacked.state == UnackedMessage.State.WAITING
+        : unacked.state;
     unacked.attempt++;
     if (!unacked.delivered) {
       enter(unacked);
@@ -591,20 +628,17 @@ final class UnackedMessages {
   // ---- settling and taking back
 
   /** Applies an action to a consumer's deliveries in an inclusive range; returns their number. */
-  int dispose(ConsumerState consumer, long from, long to, ConsumerState.Disposition disposition) {
+  int dispose(ConsumerState consumer, long from, long to, Disposition disposition) {
     int done = disposeEntries(consumer, from, to, disposition);
     boolean all = done > 0 && done - 1 == to - from;
-    if (all
-        || deferred == null
-        || !(disposition instanceof ConsumerState.Disposition.Accept(boolean through))) {
+    if (all || deferred == null || !(disposition instanceof Disposition.Accept(boolean through))) {
       return done;
     }
     long first = through ? consumer.takeFirstDeferred(cursor, to) : from;
     return done + deferred.acceptLate(consumer, first, to, !through);
   }
 
-  private int disposeEntries(
-      ConsumerState consumer, long from, long to, ConsumerState.Disposition disposition) {
+  private int disposeEntries(ConsumerState consumer, long from, long to, Disposition disposition) {
     boolean oneEntry = from == to && unsettled.get(from) != null;
     int done = oneEntry ? 0 : consumer.runs.dispose(cursor, from, to, disposition);
     if (unsettled.size() == 0 || (done > 0 && done - 1 == to - from)) {
@@ -623,20 +657,19 @@ final class UnackedMessages {
     return done;
   }
 
-  private boolean dispose(
-      UnackedMessage unacked, ConsumerState consumer, ConsumerState.Disposition disposition) {
+  private boolean dispose(UnackedMessage unacked, ConsumerState consumer, Disposition disposition) {
     boolean own =
         unacked.consumer == null
             ? unacked.history != null && consumer.heldLast(unacked.history)
             : unacked.consumer == consumer;
     if (!own || unacked.state != UnackedMessage.State.IN_FLIGHT) {
-      return disposition instanceof ConsumerState.Disposition.Accept accept
+      return disposition instanceof Disposition.Accept accept
           && (own || !accept.through())
           && acceptLate(unacked, own);
     }
     switch (disposition) {
-      case ConsumerState.Disposition.Accept ignored -> accept(unacked);
-      case ConsumerState.Disposition.Retry retry -> {
+      case Disposition.Accept ignored -> accept(unacked);
+      case Disposition.Retry retry -> {
         subscription.answered();
         long delay =
             retry.delayMillis() < 0
@@ -644,17 +677,18 @@ final class UnackedMessages {
                 : TimeUnit.MILLISECONDS.toNanos(Math.min(retry.delayMillis(), MAX_WAIT_MILLIS));
         fail(unacked, DeadLetters.Cause.FAILED, retry.reason(), delay);
       }
-      case ConsumerState.Disposition.GiveBack back -> {
+      case Disposition.GiveBack back -> {
         unacked.attempt -= back.untouched() ? 1 : 0;
         unacked.released = back.untouched();
         giveBackIfInFlight(unacked);
       }
-      case ConsumerState.Disposition.Reject reject -> {
+      case Disposition.Reject reject -> {
         subscription.answered();
+        subscription.stalls.failed();
         leaveFlight(unacked, true, true);
         bury(unacked, DeadLetters.Cause.REJECTED, reject.reason(), consumer);
       }
-      case ConsumerState.Disposition.Start start -> {
+      case Disposition.Start start -> {
         if (start.endsExtension()) {
           unacked.extendedToNanos = null;
         }
@@ -662,7 +696,7 @@ final class UnackedMessages {
         unacked.sinceNanos = subscription.services().nanos();
         consumer.inFlight.lastStartNanos = unacked.sinceNanos;
       }
-      case ConsumerState.Disposition.Extend extend -> {
+      case Disposition.Extend extend -> {
         long wanted =
             subscription.services().nanos()
                 + TimeUnit.MILLISECONDS.toNanos(Math.min(extend.millis(), MAX_WAIT_MILLIS));
@@ -719,7 +753,6 @@ final class UnackedMessages {
     switch (unacked.state) {
       case IN_FLIGHT -> leaveFlight(unacked, false, byConsumer);
       case WAITING -> {
-        subscription.services().timers().cancel(unacked);
         waitOver(unacked);
       }
       case PENDING -> {
@@ -738,7 +771,17 @@ final class UnackedMessages {
     }
   }
 
+  private void stopWaiting(UnackedMessage unacked) {
+    subscription.suspects.remove(unacked);
+    if (unacked.timed) {
+      unacked.timed = false;
+      retrying--;
+      subscription.services().timers().cancel(unacked);
+    }
+  }
+
   private void waitOver(UnackedMessage unacked) {
+    stopWaiting(unacked);
     if (unacked.lane != null) {
       lanes.waitOver(unacked.lane, unacked.offset);
     }
@@ -773,8 +816,9 @@ final class UnackedMessages {
    */
   void fail(UnackedMessage unacked, DeadLetters.Cause cause, String detail, long delayNanos) {
     ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
-    boolean alone = consumer.hasSuspect;
-    consumer.answersInBatches |= alone && cause == DeadLetters.Cause.DEADLINE;
+    assert unacked.state == UnackedMessage.State.IN_FLIGHT : unacked.state;
+    boolean alone = consumer.isolation != null && consumer.isolation.failed(unacked, cause);
+    subscription.stalls.failed();
     rewind(unacked);
     leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
     unacked.state = UnackedMessage.State.WAITING;
@@ -800,8 +844,8 @@ final class UnackedMessages {
       return;
     }
     long delay = delayNanos < 0 ? subscription.backoffNanos(attempts.failures) : delayNanos;
-    if (cause == DeadLetters.Cause.FAILED && consumer.leaseOwner != null) {
-      attempts.returnedBy(consumer.leaseOwner.name);
+    if (cause == DeadLetters.Cause.FAILED) {
+      unacked.useReceipt();
     }
     keepFailure(unacked, cause, detail);
     unacked.storeWait(delay);
@@ -838,6 +882,8 @@ final class UnackedMessages {
       resumeIfFull();
     } else {
       subscription.services().timers().schedule(unacked, unacked.ackDeadlineNanos);
+      unacked.timed = true;
+      retrying++;
     }
   }
 
@@ -1044,7 +1090,7 @@ final class UnackedMessages {
       if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
         Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, false);
       } else {
-        subscription.services().timers().cancel(unacked);
+        stopWaiting(unacked);
       }
       forget(unacked, UnackedMessage.State.SETTLED);
     }

@@ -6,11 +6,12 @@ import java.util.Set;
 
 /**
  * The consumers that die together: those of one connection, or those of a program with an embedded
- * broker. A worker has at most one suspect at a time, see {@link Attempts}. Any thread.
+ * broker. A worker has at most one suspect at a time, in all its groups; see {@link Isolation}. Any
+ * thread.
  */
 public final class Worker {
   private final boolean embedded;
-  private final Set<ConsumerState> waiting = new HashSet<>();
+  private final Set<Isolation> waiting = new HashSet<>();
   private boolean hasSuspect;
   private volatile boolean lost;
 
@@ -45,7 +46,7 @@ public final class Worker {
    * Returns whether a consumer may take a suspect. If the worker already holds one, the consumer is
    * signalled when that one is gone.
    */
-  synchronized boolean admitSuspect(ConsumerState consumer) {
+  synchronized boolean admitSuspect(Isolation consumer) {
     if (hasSuspect) {
       waiting.add(consumer);
       return false;
@@ -55,14 +56,14 @@ public final class Worker {
   }
 
   /** Notes that the worker no longer holds a suspect; returns the consumers to signal. */
-  synchronized List<ConsumerState> suspectLeft() {
+  synchronized List<Isolation> suspectLeft() {
     hasSuspect = false;
-    List<ConsumerState> all = List.copyOf(waiting);
+    List<Isolation> all = List.copyOf(waiting);
     waiting.clear();
     return all;
   }
 
-  synchronized void forget(ConsumerState consumer) {
+  synchronized void forget(Isolation consumer) {
     waiting.remove(consumer);
   }
 }

@@ -1,0 +1,157 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a message may go to a consumer, and says why not. Every delivery passes through
+ * {@link #admit}. Blocked pops and reports ask the same checks, so they cannot disagree with it. A
+ * null result means that nothing is in the way. Guarded by the subscription's lock.
+ */
+final class DeliveryAdmission {
+  /** How a message was chosen, which decides the checks that apply. */
+  enum Source {
+    /** It is the next unread message. */
+    BACKLOG,
+    /** It is a pending entry, so its key is free and its memory is counted. */
+    PENDING,
+    /** A client has picked it regardless of order, as a stack's pop does. */
+    PICKED
+  }
+
+  private final Subscription subscription;
+  private boolean paused;
+
+  DeliveryAdmission(Subscription subscription) {
+    this.subscription = subscription;
+  }
+
+  boolean isPaused() {
+    return paused;
+  }
+
+  void pause(boolean pause) {
+    paused = pause;
+  }
+
+  /**
+   * Admits a delivery. If the consumer's sink then refuses a suspect, call {@link
+   * Isolation#cancel}.
+   *
+   * @param entry the message's entry, if it is pending
+   */
+  @Nullable Refusal admit(
+      Source source,
+      Cursor cursor,
+      Message message,
+      @Nullable UnackedMessage entry,
+      ConsumerState consumer) {
+    Refusal refusal = ofGroup();
+    if (refusal == null && source == Source.BACKLOG) {
+      refusal = ofUnread(cursor, message, consumer);
+    }
+    if (refusal == null && source == Source.PICKED && ofReading(cursor) == Refusal.MEMORY) {
+      refusal = Refusal.MEMORY;
+    }
+    if (refusal == null) {
+      consumer.role.offered();
+      refusal = ofConsumer(consumer, message.size());
+    }
+    Isolation worker = consumer.isolation;
+    if (refusal == null
+        && entry != null
+        && worker != null
+        && isSuspect(entry, consumer)
+        && !worker.reserve(entry)) {
+      return Refusal.SUSPECT;
+    }
+    return refusal;
+  }
+
+  /** Checks the limits of the whole group. Whoever lifts one calls {@link Dispatcher#signalAll}. */
+  @Nullable Refusal ofGroup() {
+    return paused ? Refusal.PAUSED : null;
+  }
+
+  /** Checks whether a cursor may hold another message. */
+  @Nullable Refusal ofReading(Cursor cursor) {
+    if (cursor.taken.isBeyondShare()) {
+      return Refusal.MEMORY;
+    }
+    return cursor.taken.isAtKeyLimit() ? Refusal.KEY_LIMIT : null;
+  }
+
+  private @Nullable Refusal ofUnread(Cursor cursor, Message message, ConsumerState consumer) {
+    String key = subscription.laneKey(message);
+    if (key != null && !cursor.taken.passes(key, consumer)) {
+      return Objects.requireNonNullElse(ofReading(cursor), Refusal.KEY_BUSY);
+    }
+    return message.qos().min(consumer.qos) == QoS.AT_LEAST_ONCE ? ofReading(cursor) : null;
+  }
+
+  /** Checks whether a consumer may take a message of this size. */
+  @Nullable Refusal ofConsumer(ConsumerState consumer, int bytes) {
+    if (consumer.isolation != null && consumer.isolation.refusesOthers()) {
+      return Refusal.ISOLATED;
+    }
+    return consumer.role.hasCredit(bytes) ? null : Refusal.NO_CREDIT;
+  }
+
+  /** Returns whether an entry must run alone with this consumer. */
+  boolean isSuspect(UnackedMessage entry, ConsumerState consumer) {
+    return entry.isSuspect()
+        && consumer.qos == QoS.AT_LEAST_ONCE
+        && subscription.countsLostWorkers();
+  }
+
+  /** Returns why an idle consumer with credit would get nothing. Visits no message. */
+  @Nullable Refusal ofMessages() {
+    if (ofGroup() != null) {
+      return ofGroup();
+    }
+    Refusal found = subscription.suspects.isEmpty() ? Refusal.EMPTY : Refusal.SUSPECT;
+    for (Cursor cursor : subscription.cursors()) {
+      subscription.look(cursor);
+      if (cursor.hasMore()) {
+        return null;
+      }
+      found = weightier(found, ofIdle(cursor));
+    }
+    return found;
+  }
+
+  private Refusal ofIdle(Cursor cursor) {
+    DeferredMessages deferred = cursor.taken.deferred();
+    if (deferred != null && (deferred.isReading() || deferred.hasDue())) {
+      return deferred.isReading() ? Refusal.JOURNAL : Refusal.MEMORY;
+    }
+    if (cursor.position() < cursor.partition().visible()) {
+      return Objects.requireNonNullElse(ofReading(cursor), Refusal.JOURNAL);
+    }
+    if (cursor.taken.behindKeys() > 0) {
+      return Refusal.KEY_BUSY;
+    }
+    return cursor.taken.hasRetries() ? Refusal.BACKOFF : Refusal.EMPTY;
+  }
+
+  /** Returns why none of these consumers gets a message; null too if there is only no consumer. */
+  @Nullable Refusal ofAll(List<ConsumerState> consumers) {
+    Refusal ofMessages = ofMessages();
+    Refusal found = null;
+    for (ConsumerState consumer : consumers) {
+      Refusal own = consumer.refusedSuspect ? Refusal.SUSPECT : ofConsumer(consumer, 1);
+      if (own == null) {
+        return ofMessages;
+      }
+      found = found == null ? own : weightier(found, own);
+    }
+    return found == null || ofGroup() != null ? ofMessages : found;
+  }
+
+  private static Refusal weightier(Refusal a, Refusal b) {
+    return a.compareTo(b) <= 0 ? a : b;
+  }
+}
