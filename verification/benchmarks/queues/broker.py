@@ -116,8 +116,8 @@ class Broker:
         answer = self.request("POST", f"/topics/{quote(topic, safe='')}/messages?ids=true", messages)
         return [job_id for run in answer["results"] for job_id in run["ids"]]
 
-    def receive(self, topic: str) -> list[Json]:
-        jobs = self.request("POST", f"/topics/{topic}/receive?group=workers&max=1000&wait=60s")["messages"]
+    def receive(self, topic: str, most: int = 1000) -> list[Json]:
+        jobs = self.request("POST", f"/topics/{topic}/receive?group=workers&max={most}&wait=60s")["messages"]
         check(jobs, f"no job of {topic} arrived within a minute")
         return jobs
 

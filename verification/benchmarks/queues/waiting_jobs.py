@@ -40,11 +40,8 @@ def fill(broker: Broker, third: int, size: int, due: float) -> None:
         fail(broker, len(batch), due)
     for batch in batches("keyed", third, size):
         broker.publish("jobs", [{**job, "key": "failing"} for job in batch])
-    # A receive can return a run of one key. Only its first job fails.
-    first, *rest = broker.receive("jobs")
-    broker.settle("jobs", "nack", [first], delay_ms=millis_until(due))
-    if rest:
-        broker.settle("jobs", "nack", rest, release=True)
+    # A larger receive would deliver a run of the key, and so change the other jobs' counts.
+    broker.settle("jobs", "nack", broker.receive("jobs", 1), delay_ms=millis_until(due))
 
 
 def healthy_rate(broker: Broker, topic: str, count: int) -> float:
