@@ -280,4 +280,24 @@ class JobFactsTest {
     purge();
     assertThat(states(discarded, resent)).containsExactly(State.DEAD, State.UNKNOWN);
   }
+
+  @Test
+  void aDelayedJobIsRunningUntilItsWorkerAnswersEvenIfItIsPurged() {
+    String id = enqueue(job("a").delay(Duration.ofSeconds(1)));
+    engine.advance(Duration.ofSeconds(2));
+    take();
+    purge();
+    assertThat(states(id)).containsExactly(State.RUNNING);
+  }
+
+  @Test
+  void aDuplicateDoesNotLeadToTheNextJobWithItsDeduplicationId() {
+    enqueue(job("first").dedupId("report"));
+    engine.advance(engine.config.dedupWindow().minusSeconds(2));
+    String duplicate = enqueue(job("first").dedupId("report"));
+    purge();
+    engine.advance(Duration.ofSeconds(4));
+    enqueue(job("second").dedupId("report"));
+    assertThat(states(duplicate)).containsExactly(State.UNKNOWN);
+  }
 }

@@ -64,6 +64,7 @@ export function jobLookup(app, topic) {
           <dt>Id</dt><dd class="mono">${job.id}</dd>
           ${job.attempts ? html`<dt>Attempts</dt><dd>${job.attempts}</dd>` : ''}
           ${job.due ? html`<dt>Due</dt><dd>${time(job.due)}, ${ago(job.due)}</dd>` : ''}
+          ${job.last_error ? html`<dt>Last error</dt><dd>${job.last_error}</dd>` : ''}
           ${job.detail ? html`<dt>${job.status === 'dead' ? 'Error' : 'Detail'}</dt><dd>${job.detail}</dd>` : ''}
         </dl>
         ${job.result ? html`<h3>Result</h3>${payload(job.result, format(job.result))}` : ''}

@@ -240,7 +240,10 @@ record JobLookup(
       case ACKNOWLEDGED -> JobStatus.of(State.DONE);
       case REJECTED, RETRIES ->
           dead(group, partition, offset, message, follow)
-              .orElse(JobStatus.of(State.DEAD).withDetail("its dead letter is not stored"));
+              .orElse(
+                  message == null && group.keepsDeadLetters()
+                      ? unknown("it failed, may have been resent, and is no longer stored")
+                      : JobStatus.of(State.DEAD).withDetail("its dead letter is not stored"));
       case FORGOTTEN ->
           dead(group, partition, offset, message, follow)
               .orElse(unknown("it has ended, but the broker no longer knows how"));

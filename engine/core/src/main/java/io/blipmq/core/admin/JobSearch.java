@@ -33,12 +33,19 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
   /** Clients set creation times, so a result can look this much older than its job. */
   private static final long CLOCK_SKEW_MILLIS = 3_600_000;
 
+  /**
+   * Of two concurrent publishes with one deduplication id, the later one can become the original.
+   */
+  private static final long RACE_MILLIS = 1_000;
+
   /** How a message's creation time relates to the id's, from the best match to the worst. */
   enum Match {
     SAME_TIME,
     /** The id is that of a duplicate. */
     EARLIER_IN_WINDOW,
-    /** The id is that of a duplicate which was overtaken, or whose publisher's clock is behind. */
+    /**
+     * The id is that of a duplicate which was overtaken, or published after a jump of the clock.
+     */
     LATER_IN_WINDOW,
     /** The broker has replaced the message's creation time. */
     STAMPED
@@ -81,11 +88,13 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
     return switch (match) {
       case SAME_TIME -> earlier == 0;
       case EARLIER_IN_WINDOW -> earlier > 0 && earlier < window;
-      case LATER_IN_WINDOW ->
-          Math.abs(earlier) < window
-              || (clock.hasJumped()
-                  && Math.abs(clock.ageMillis(createdMillis) - clock.ageMillis(id.createdMillis()))
-                      < window);
+      case LATER_IN_WINDOW -> {
+        long older =
+            clock.hasJumped()
+                ? clock.ageMillis(createdMillis) - clock.ageMillis(id.createdMillis())
+                : earlier;
+        yield older > -Math.min(RACE_MILLIS, window) && older < window;
+      }
       case STAMPED -> false;
     };
   }
@@ -191,8 +200,27 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
     List<Subscription> groups = groups(in.name(), "");
     return in.partitions().stream()
         .flatMap(partition ->
-            finder.newestFrom(partition, firstStored(partition, groups), kind, hash, test).stream())
+            finder
+                .newestFrom(partition, firstStored(partition, groups), kind, hash, test)
+                .or(() ->
+                    held(
+                        partition,
+                        groups,
+                        message -> kind.hash().applyAsLong(message) == hash && test.test(message)))
+                .stream())
         .toList();
+  }
+
+  /** A worker can hold a message that was purged, or has left a topic without a journal. */
+  private static Optional<Found> held(
+      Partition partition, List<Subscription> groups, Predicate<Message> test) {
+    long readable = partition.resume(0).offset();
+    return groups.stream()
+        .filter(group -> readable > 0)
+        .flatMap(group -> group.heldBefore(partition, readable).entrySet().stream())
+        .filter(one -> test.test(one.getValue()))
+        .map(one -> new Found(partition, one.getKey(), one.getValue()))
+        .max(Comparator.comparingLong(Found::offset));
   }
 
   /** The log keeps unsettled messages even before the topic's history. */

@@ -27,7 +27,8 @@ public final class MessageFinder {
     KEY,
     DEAD_LETTER;
 
-    ToLongFunction<Message> hash() {
+    /** Returns the hash function. */
+    public ToLongFunction<Message> hash() {
       return switch (this) {
         case JOB ->
             job ->

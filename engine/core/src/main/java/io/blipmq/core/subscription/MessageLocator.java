@@ -26,12 +26,6 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     if (cursor.taken.isDeferred(offset)) {
       return deferred();
     }
-    if (message != null && !cursor.subscription.wants(cursor, message)) {
-      return new MessageStatus.Passed(Outcome.FILTERED);
-    }
-    if (message != null && cursor.brokerTopic().isExpired(message)) {
-      return new MessageStatus.Passed(Outcome.EXPIRED);
-    }
     Attempts restored = cursor.storedAttempts(offset);
     if (restored != null) {
       Holder holder = cursor.requireAttempts().holders().get(offset);
@@ -42,10 +36,16 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
       if (held != null) {
         return held;
       }
-      if (restored.failures > 0) {
-        long left = restored.waitMillis(cursor.subscription.services().clock());
-        return new MessageStatus.Waiting(restored.deliveries, Duration.ofMillis(left));
-      }
+    }
+    if (message != null && !cursor.subscription.wants(cursor, message)) {
+      return new MessageStatus.Passed(Outcome.FILTERED);
+    }
+    if (message != null && cursor.brokerTopic().isExpired(message)) {
+      return new MessageStatus.Passed(Outcome.EXPIRED);
+    }
+    if (restored != null && restored.failures > 0) {
+      long left = restored.waitMillis(cursor.subscription.services().clock());
+      return new MessageStatus.Waiting(restored.deliveries, Duration.ofMillis(left));
     }
     long before = offset - cursor.position();
     return before == 0 ? new MessageStatus.Ready(0, false) : new MessageStatus.Unread(before);
