@@ -9,8 +9,8 @@ import java.util.UUID;
 
 /**
  * Turns the request for a kept result into an ordinary request for a reply. The reply goes to a
- * topic without subscribers, so it is history: it gives way when memory or disk space is short, and
- * never causes a job to be refused. Stateless.
+ * topic without subscribers, so it is history: it gives way when memory or disk space is short.
+ * Stateless.
  */
 public final class KeptResults {
   /** The prefix of the topics that hold results. */
