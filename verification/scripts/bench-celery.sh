@@ -31,7 +31,7 @@ await_port "$valkey" Valkey
 # RabbitMQ would otherwise start a port mapper that listens everywhere and outlives this script.
 export ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT
 ERL_EPMD_PORT=$(free_port)
-"$peers/bin/epmd" &
+"$peers/bin/epmd" 2>epmd.err &
 started+=($!)
 await_port "$ERL_EPMD_PORT" epmd
 

@@ -90,8 +90,8 @@ def insist(what: str, call: Callable[[], T]) -> T:
         try:
             return call()
         except (Unavailable, OperationalError) as error:
-            # Kombu wraps a transport's refusals as well as its connection errors.
-            if isinstance(error.__cause__, Refused) and error.__cause__.code not in (429, 507):
+            # Kombu also wraps refusals. A worker must not wait for room, which only workers can make.
+            if isinstance(error, OperationalError) and isinstance(error.__cause__, Refused):
                 raise
             log.warning("cannot %s yet: %s", what, error)
             time.sleep(1)
