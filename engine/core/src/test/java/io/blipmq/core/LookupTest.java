@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The index behind lookups, and the memory that it and the waiters take. */
@@ -71,6 +72,26 @@ final class LookupTest {
     check("missing");
     check("oldest");
     assertThat(engine.log.reads() - before).isOne();
+  }
+
+  @Test
+  void theFirstLookupOfAResultReadsOnlyItsMessage() {
+    for (int first = 0; first < 70_000; first += 100) {
+      engine.publish(
+          "results/t",
+          IntStream.range(first, first + 100)
+              .mapToObj(i -> Message.builder("").key("k" + i).build())
+              .toArray(Message[]::new));
+    }
+    int before = engine.log.reads();
+    for (long offset : List.of(0L, 65_535L, 65_536L)) {
+      assertThat(
+              finder
+                  .withKey(engine.broker.topic("results/t"), 0, "k" + offset, message -> true)
+                  .map(MessageFinder.Found::offset))
+          .hasValue(offset);
+    }
+    assertThat(engine.log.reads() - before).isEqualTo(3);
   }
 
   @Test

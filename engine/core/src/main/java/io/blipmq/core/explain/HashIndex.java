@@ -1,6 +1,7 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.Requester;
 import io.blipmq.core.explain.MessageFinder.Kind;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
@@ -18,9 +19,9 @@ import java.util.function.ToLongFunction;
 /**
  * Maps hashes of messages to their offsets. For any thread that may wait for the log.
  *
- * <p>Publishing pays nothing for the index, and nothing is stored. A search indexes the messages
- * that it passes, from the newest backwards, in one {@link HashBlock} for each 65,536 offsets.
- * Later searches read only new messages.
+ * <p>Nothing is stored. Results are indexed before they leave memory. Otherwise, a search indexes
+ * the messages that it passes, from the newest backwards, in one {@link HashBlock} for each 65,536
+ * offsets. Later searches read only new messages.
  *
  * <p>The blocks take at most an eighth of the memory limit. A block that does not fit displaces an
  * idle one, or one that is further from the end of its partition; otherwise it is discarded after
@@ -93,6 +94,55 @@ final class HashIndex {
     return Optional.empty();
   }
 
+  /**
+   * Indexes the results that are in memory, so that no search has to read them back. Never waits.
+   */
+  void addResults(Partition partition) {
+    if (partition.count() < MIN_READ_OFFSETS) {
+      return;
+    }
+    long end = partition.visible();
+    Kind[] kind = {Kind.RESULT};
+    var ignored =
+        MessageScan.runInMemory(
+            partition,
+            Math.max(0, end - 1),
+            end,
+            (offset, last) -> {
+              kind[0] =
+                  last.headers().getOrNull(Requester.CORRELATION_DATA) == null
+                      ? Kind.KEY
+                      : Kind.RESULT;
+              return false;
+            });
+    for (long from = partition.firstInMemory(); from < end; ) {
+      long base = from & -HashBlock.MAX_OFFSETS;
+      long to = Math.min(end, base + HashBlock.MAX_OFFSETS);
+      Key key = new Key(partition.topic().id(), partition.index(), base, kind[0]);
+      extend(use(key, from, to < end ? 1 : 0, nanos.getAsLong()), partition, from, to);
+      from = to;
+    }
+  }
+
+  /** Leaves a block alone if a search is using it, or if it ends before the messages in memory. */
+  private void extend(Entry entry, Partition partition, long firstInMemory, long to) {
+    if (!entry.lock.tryLock()) {
+      return;
+    }
+    try {
+      long from = entry.block.end();
+      if (from >= firstInMemory && from < to) {
+        int[] hashes = new int[(int) (to - from)];
+        if (MessageScan.runInMemory(partition, from, to, hashing(entry.key.kind(), from, hashes))) {
+          entry.block.append(hashes);
+        }
+      }
+    } finally {
+      charge(entry, entry.block.bytes() + ENTRY_BYTES);
+      entry.lock.unlock();
+    }
+  }
+
   private long previous(Entry entry, Partition partition, int hash, long lowest, long before) {
     HashBlock block = entry.block;
     entry.lock.lock();
@@ -117,17 +167,16 @@ final class HashIndex {
 
   private static int[] hashes(Partition partition, Kind kind, long from, long to) {
     int[] hashes = new int[(int) (to - from)];
-    ToLongFunction<Message> hash = kind.hash();
-    var ignored =
-        MessageScan.run(
-            partition,
-            from,
-            to,
-            (offset, message) -> {
-              hashes[(int) (offset - from)] = fold(hash.applyAsLong(message));
-              return true;
-            });
+    var ignored = MessageScan.run(partition, from, to, hashing(kind, from, hashes));
     return hashes;
+  }
+
+  private static MessageScan.Visitor hashing(Kind kind, long from, int[] hashes) {
+    ToLongFunction<Message> hash = kind.hash();
+    return (offset, message) -> {
+      hashes[(int) (offset - from)] = fold(hash.applyAsLong(message));
+      return true;
+    };
   }
 
   private static int fold(long hash) {

@@ -51,6 +51,7 @@ public final class MessageFinder {
 
   MessageFinder(EngineServices services) {
     this.index = new HashIndex(services.budget(), services::nanos);
+    services.observers().indexResultsWith(index::addResults);
   }
 
   /** Returns the id that a resent job has kept. */

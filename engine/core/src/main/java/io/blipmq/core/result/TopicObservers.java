@@ -2,6 +2,7 @@ package io.blipmq.core.result;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * Reports appends and settlements to the callers that wait for them. Topics are observed by name,
@@ -11,6 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class TopicObservers<P> {
   private final Map<String, Observer<P>> observers = new ConcurrentHashMap<>();
+
+  private volatile Consumer<P> resultIndexer = partition -> {};
 
   /** Called on any thread, possibly under a subscription's lock. Must not block. */
   public interface Observer<P> {
@@ -24,6 +27,16 @@ public final class TopicObservers<P> {
   /** Sets a topic's only observer. */
   public void put(String topic, Observer<P> observer) {
     observers.put(topic, observer);
+  }
+
+  /** Sets the action for {@link #resultsAccumulated}. It must not block. */
+  public void indexResultsWith(Consumer<P> indexer) {
+    resultIndexer = indexer;
+  }
+
+  /** Reports that a partition has results that may soon leave memory. */
+  public void resultsAccumulated(P partition) {
+    resultIndexer.accept(partition);
   }
 
   public void remove(String topic) {

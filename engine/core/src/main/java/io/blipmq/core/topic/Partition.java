@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.api.PartitionStats;
 import io.blipmq.api.QoS;
@@ -447,6 +448,11 @@ public final class Partition {
   }
 
   private void tend(MemoryPressure pressure, boolean retireTail) {
+    if (pressure != MemoryPressure.OUT
+        && chain.rolled()
+        && topic.name().startsWith(KeptResults.PREFIX)) {
+      services.observers().resultsAccumulated(this);
+    }
     List<PartitionReader> all;
     lock.lock();
     try {
