@@ -21,7 +21,7 @@ class Relay:
     def __init__(self, ports: list[int], server: ssl.SSLContext | None, client: ssl.SSLContext | None) -> None:
         #: Seconds by which all data is delayed.
         self.delay = 0.0
-        #: Discards all data, like a host that has vanished.
+        #: Holds all data back, like a broken network.
         self.silent = False
         #: What the next requests get in place of the broker's answer, before their connection is cut.
         self.answers: deque[bytes] = deque()
@@ -46,14 +46,10 @@ class Relay:
     async def _pump(
         self, source: asyncio.StreamReader, target: asyncio.StreamWriter, asker: asyncio.StreamWriter | None
     ) -> None:
-        has_gap = False
         with suppress(OSError):
             while data := await source.read(1 << 20):
-                if self.silent:
-                    has_gap = True
-                    continue
-                if has_gap:
-                    break
+                while self.silent:
+                    await asyncio.sleep(0.05)
                 if asker and self.answers:
                     asker.write(self.answers.popleft())
                     break

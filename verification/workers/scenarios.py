@@ -57,7 +57,8 @@ def an_outcome_outlasts_a_cut(stage: Stage) -> None:
     jobs = stage.begin("hold")
     stage.relay.answers.extend([b"", b"", b""])
     stage.finish(jobs[0])
-    same(stage.runs(jobs), [1])
+    # Java's lease ends with its connection.
+    same(stage.runs(jobs), [2 if stage.kind == "java" else 1])
     stage.until("the cuts", lambda: not stage.relay.answers)
 
 
@@ -74,9 +75,12 @@ def wrong_answers_end_no_worker(stage: Stage) -> None:
 def a_worker_that_is_cut_off_starts_nothing(stage: Stage) -> None:
     stage.start()
     jobs = stage.begin("hold", "ok", "ok", key="k")
+    # Lets the worker fetch the successors.
+    same(stage.rival(1, 0.2), 0)
     stage.relay.silent = True
     same(stage.rival(3, PATIENCE), 3)
     stage.finish(jobs[0])
+    same(stage.rival(1, 0.2), 0)
     stage.relay.silent = False
     same(stage.runs(jobs + stage.add("ok", key="k")), [1, 0, 0, 1])
 

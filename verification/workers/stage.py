@@ -80,7 +80,8 @@ class Stage:
             for job in jobs:
                 self._celery.send_task("perform", [job])
             return jobs
-        headers = {"content-type": "text/plain", "blip-keep-result": "true"}
+        # Jobs with a key have no result, so that nothing but the contract holds their successors back.
+        headers = {"content-type": "text/plain", **({} if key else {"blip-keep-result": "true"})}
         lines = [{"payload": job, "key": key, "ttl_ms": ttl_ms, "headers": dict(headers)} for job in jobs]
         ids = self._client.publish(self._topic, lines)
         self.handles.update(zip(jobs, map(Queue(self._topic, self._client).job, ids)))

@@ -231,6 +231,7 @@ export class Worker {
         this.#release([held, ...held.successors]);
       } else if (this.#oneSlotPerJob && inHandlers.has(held.identity)) {
         this.#release(held.successors.splice(0));
+        this.#leases.keeper.drop([held.receipt]);
         this.#repeats.push(held);
       } else {
         void this.#run(held);

@@ -175,13 +175,23 @@ class Queue:
         return declare if handler is None else declare(handler)
 
     def work(
-        self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck | None = None
+        self,
+        handler: Handler,
+        *,
+        concurrency: int = 1,
+        timeout: Duration | None = 3600,
+        on_stuck: OnStuck | None = None,
     ) -> Worker:
         """Starts a worker in the background, for programs that do other things as well."""
         return self._worker(handler, concurrency, timeout, on_stuck).start()
 
     def awork(
-        self, handler: Handler, *, concurrency: int = 1, timeout: Duration | None = 3600, on_stuck: OnStuck | None = None
+        self,
+        handler: Handler,
+        *,
+        concurrency: int = 1,
+        timeout: Duration | None = 3600,
+        on_stuck: OnStuck | None = None,
     ) -> Worker:
         """Like `work`, but an async handler runs on the caller's event loop. Use it with `async with`."""
         worker = self._worker(handler, concurrency, timeout, on_stuck)

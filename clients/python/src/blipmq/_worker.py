@@ -262,6 +262,7 @@ class Worker:
                 self._release(held)
             elif self._one_slot_per_job and _in_handlers.get().setdefault(held.identity, held) is not held:
                 self._release_successors(held)
+                self._leases.keeper.drop([held.receipt])
                 self._repeats.append(held)
             else:
                 self._launch(held)

@@ -12,12 +12,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
+// style: one state machine under one lock
 /**
  * A running listener, as returned by {@link Consumer#listen}. It runs until it is closed or its
  * consumer ends. Instances are thread-safe.
@@ -53,6 +55,11 @@ public final class Listening implements AutoCloseable {
   private final Map<Object, Lane> busy = new HashMap<>();
 
   private final Set<Thread> handlers = new HashSet<>();
+
+  /** The deliveries that wait for the broker to confirm their lease. Closing ends the waits. */
+  private final Set<CompletableFuture<Void>> confirmations = ConcurrentHashMap.newKeySet();
+
+  private volatile boolean closing;
   private int running;
   private int waiting;
   private boolean over;
@@ -108,6 +115,8 @@ public final class Listening implements AutoCloseable {
   @Override
   public void close() {
     intake.stop();
+    closing = true;
+    confirmations.forEach(each -> each.complete(null));
     lock.lock();
     try {
       while (!(over && running == 0) && !handlers.contains(Thread.currentThread())) {
@@ -313,6 +322,7 @@ public final class Listening implements AutoCloseable {
     enter(true);
     Delivery delivery = first;
     long restartedNanos = tracker == null || options.concurrency() == 1 ? 0 : System.nanoTime();
+    long beganNanos = restartedNanos;
     while (delivery != null) {
       CompletableFuture<Void> givenBack = isVoid(delivery) ? null : call(delivery);
       if (givenBack != null && !givenBack.isDone()) {
@@ -327,11 +337,33 @@ public final class Listening implements AutoCloseable {
           && (System.nanoTime() - restartedNanos >= RESTART_NANOS || hasExtended(delivery))) {
         restartedNanos = System.nanoTime();
         restart(delivery);
+        if (restartedNanos - beganNanos >= SLOW_NANOS && grouped && consumer.options().isForJobs()) {
+          enter(false);
+          startOnceConfirmed(delivery);
+          return;
+        }
       }
     }
     enter(false);
     completeIfIdle();
     intake.pull();
+  }
+
+  /**
+   * Starts a job that has waited long only after an answer from the broker. A worker that is cut
+   * off would not have heard that the job has gone to another.
+   */
+  private void startOnceConfirmed(Delivery next) {
+    var answered = new CompletableFuture<Void>();
+    confirmations.add(answered);
+    var unused = consumer.extend(next, Duration.ofMillis(1)).whenComplete((done, failure) -> answered.complete(null));
+    if (closing) {
+      answered.complete(null);
+    }
+    var ignored = answered.thenRun(() -> {
+      confirmations.remove(answered);
+      start(next);
+    });
   }
 
   private void resume(Delivery failed) {
@@ -406,16 +438,10 @@ public final class Listening implements AutoCloseable {
       if (takesBackKey && tracker == null && options.order() == ListenOptions.Order.KEY) {
         removeWaiting(delivery);
       }
-      var answer = consumer.settle(Settlement.Retry.withBackoff(List.of(delivery)), reason(e));
+      var answer = consumer.settle(Settlement.Retry.withBackoff(List.of(delivery)), UncaughtExceptions.describe(e));
       tell(delivery, e);
       return takesBackKey ? answer : null;
     }
-  }
-
-  private static String reason(Throwable thrown) {
-    Throwable cause = thrown.getCause();
-    String text = thrown.toString();
-    return cause == null || text.contains(cause.toString()) ? text : text + ", caused by " + cause;
   }
 
   private void tell(Delivery delivery, Throwable thrown) {

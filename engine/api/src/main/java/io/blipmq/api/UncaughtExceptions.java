@@ -1,5 +1,7 @@
 package io.blipmq.api;
 
+import java.util.Objects;
+
 /** Reports exceptions from application callbacks that have no caller to catch them. */
 final class UncaughtExceptions {
   private UncaughtExceptions() {}
@@ -7,6 +9,21 @@ final class UncaughtExceptions {
   /** Passes an exception to the thread's uncaught-exception handler, without ending the thread. */
   static void report(Throwable thrown) {
     Thread thread = Thread.currentThread();
-    thread.getUncaughtExceptionHandler().uncaughtException(thread, thrown);
+    try {
+      thread.getUncaughtExceptionHandler().uncaughtException(thread, thrown);
+    } catch (RuntimeException | Error ignored) {
+      // The JVM ignores a handler's own failure too. Printing a broken exception causes one.
+    }
+  }
+
+  /** Returns the text of an exception and its cause, even if their methods throw. */
+  static String describe(Throwable thrown) {
+    try {
+      Throwable cause = thrown.getCause();
+      String text = Objects.requireNonNull(thrown.toString());
+      return cause == null || text.contains(cause.toString()) ? text : text + ", caused by " + cause;
+    } catch (RuntimeException | Error e) {
+      return thrown.getClass().getName() + ": (no printable text)";
+    }
   }
 }

@@ -32,7 +32,7 @@ final class ContractWorker {
                 ListenOptions.concurrent(Integer.parseInt(System.getenv("CONCURRENCY"))),
                 job -> {
                   perform(job.text());
-                  broker.reply(job, Message.of(job.text())).join();
+                  if (job.message().key().isEmpty()) { broker.reply(job, Message.of(job.text())).join(); }
                 });
     Runnable stop =
         () -> {
