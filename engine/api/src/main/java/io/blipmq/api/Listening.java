@@ -337,7 +337,9 @@ public final class Listening implements AutoCloseable {
           && (System.nanoTime() - restartedNanos >= RESTART_NANOS || hasExtended(delivery))) {
         restartedNanos = System.nanoTime();
         restart(delivery);
-        if (restartedNanos - beganNanos >= SLOW_NANOS && grouped && consumer.options().isForJobs()) {
+        if (restartedNanos - beganNanos >= SLOW_NANOS
+            && grouped
+            && consumer.options().isForJobs()) {
           enter(false);
           startOnceConfirmed(delivery);
           return;
@@ -356,14 +358,18 @@ public final class Listening implements AutoCloseable {
   private void startOnceConfirmed(Delivery next) {
     var answered = new CompletableFuture<Void>();
     confirmations.add(answered);
-    var unused = consumer.extend(next, Duration.ofMillis(1)).whenComplete((done, failure) -> answered.complete(null));
+    var unused =
+        consumer
+            .extend(next, Duration.ofMillis(1))
+            .whenComplete((done, failure) -> answered.complete(null));
     if (closing) {
       answered.complete(null);
     }
-    var ignored = answered.thenRun(() -> {
-      confirmations.remove(answered);
-      start(next);
-    });
+    var ignored =
+        answered.thenRun(() -> {
+          confirmations.remove(answered);
+          start(next);
+        });
   }
 
   private void resume(Delivery failed) {
@@ -438,7 +444,9 @@ public final class Listening implements AutoCloseable {
       if (takesBackKey && tracker == null && options.order() == ListenOptions.Order.KEY) {
         removeWaiting(delivery);
       }
-      var answer = consumer.settle(Settlement.Retry.withBackoff(List.of(delivery)), UncaughtExceptions.describe(e));
+      var answer =
+          consumer.settle(
+              Settlement.Retry.withBackoff(List.of(delivery)), UncaughtExceptions.describe(e));
       tell(delivery, e);
       return takesBackKey ? answer : null;
     }

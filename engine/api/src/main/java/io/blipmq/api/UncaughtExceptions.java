@@ -21,7 +21,9 @@ final class UncaughtExceptions {
     try {
       Throwable cause = thrown.getCause();
       String text = Objects.requireNonNull(thrown.toString());
-      return cause == null || text.contains(cause.toString()) ? text : text + ", caused by " + cause;
+      return cause == null || text.contains(cause.toString())
+          ? text
+          : text + ", caused by " + cause;
     } catch (RuntimeException | Error e) {
       return thrown.getClass().getName() + ": (no printable text)";
     }

@@ -32,7 +32,9 @@ final class ContractWorker {
                 ListenOptions.concurrent(Integer.parseInt(System.getenv("CONCURRENCY"))),
                 job -> {
                   perform(job.text());
-                  if (job.message().key().isEmpty()) { broker.reply(job, Message.of(job.text())).join(); }
+                  if (job.message().key().isEmpty()) {
+                    broker.reply(job, Message.of(job.text())).join();
+                  }
                 });
     Runnable stop =
         () -> {

@@ -36,6 +36,9 @@ final class AckDeadlines extends Timeout {
   /** How long the deadline of a started message is extended automatically; 0 for not at all. */
   long extendUpToNanos;
 
+  /** Whether a listener has missed its heartbeats and a deadline. It then gets no messages. */
+  boolean silent;
+
   long lastStartNanos = Long.MIN_VALUE;
   long lastReportNanos = Long.MIN_VALUE;
 
@@ -105,6 +108,7 @@ final class AckDeadlines extends Timeout {
     while (unacked != null && unacked.ackDeadlineNanos <= now) {
       long due = dueNanos(unacked);
       if (due <= now) {
+        silent = reported && extendUpToNanos > 0 && lastReportNanos <= now - MIN_SILENCE_NANOS;
         return unacked;
       }
       remove(unacked);

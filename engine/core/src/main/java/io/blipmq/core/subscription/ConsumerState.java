@@ -162,7 +162,13 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Notes a heartbeat from the client. */
   public void alive() {
-    subscription.lock.run(() -> inFlight.lastReportNanos = subscription.services().nanos());
+    subscription.lock.run(() -> {
+      inFlight.lastReportNanos = subscription.services().nanos();
+      if (inFlight.silent) {
+        inFlight.silent = false;
+        signalPollers();
+      }
+    });
   }
 
   /** Extends the deadline of each started message up to this limit, while the consumer is alive. */

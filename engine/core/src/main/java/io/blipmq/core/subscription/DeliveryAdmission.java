@@ -97,7 +97,7 @@ final class DeliveryAdmission {
     if (consumer.isolation != null && consumer.isolation.refusesOthers()) {
       return Refusal.ISOLATED;
     }
-    return consumer.role.hasCredit(bytes) ? null : Refusal.NO_CREDIT;
+    return !consumer.inFlight.silent && consumer.role.hasCredit(bytes) ? null : Refusal.NO_CREDIT;
   }
 
   /** Returns whether an entry must run alone with this consumer. */
