@@ -57,7 +57,7 @@ public final class Listening implements AutoCloseable {
   private final Set<Thread> handlers = new HashSet<>();
 
   /** The deliveries that wait for the broker to confirm their lease. Closing ends the waits. */
-  private final Set<CompletableFuture<Void>> confirmations = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> confirmations = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closing;
   private int running;
@@ -116,7 +116,7 @@ public final class Listening implements AutoCloseable {
   public void close() {
     intake.stop();
     closing = true;
-    confirmations.forEach(each -> each.complete(null));
+    confirmations.forEach(Runnable::run);
     lock.lock();
     try {
       while (!(over && running == 0) && !handlers.contains(Thread.currentThread())) {
@@ -357,17 +357,16 @@ public final class Listening implements AutoCloseable {
    */
   private void startOnceConfirmed(Delivery next) {
     var answered = new CompletableFuture<Void>();
-    confirmations.add(answered);
+    Runnable proceed = () -> answered.complete(null);
+    confirmations.add(proceed);
     var unused =
-        consumer
-            .extend(next, Duration.ofMillis(1))
-            .whenComplete((done, failure) -> answered.complete(null));
+        consumer.extend(next, Duration.ofMillis(1)).whenComplete((done, failure) -> proceed.run());
     if (closing) {
-      answered.complete(null);
+      proceed.run();
     }
     var ignored =
         answered.thenRun(() -> {
-          confirmations.remove(answered);
+          confirmations.remove(proceed);
           start(next);
         });
   }

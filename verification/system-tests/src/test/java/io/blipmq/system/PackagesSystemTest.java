@@ -71,6 +71,25 @@ final class PackagesSystemTest {
   }
 
   @Test
+  @Tag("slow")
+  void pythonInApplications() throws Exception {
+    expectSuccess(
+        start("python/tests", "", pythonWith("sys"), "-m", "unittest", "test_applications"));
+  }
+
+  @Test
+  @Tag("slow")
+  void everyWorkerKeepsTheContract() throws Exception {
+    runContract("--deadline=4");
+  }
+
+  @Test
+  @Tag("campaign")
+  void everyWorkerKeepsTheContractInAClusterWithTls() throws Exception {
+    runContract("--cluster", "--deadline=10");
+  }
+
+  @Test
   void node() throws Exception {
     runNodeTests();
   }
@@ -137,11 +156,23 @@ final class PackagesSystemTest {
     expectSuccess(start("python/tests", "", pythonWith("celery"), "-m", "unittest", "test_celery"));
   }
 
+  private void runContract(String... options) throws IOException, InterruptedException {
+    assumeNode();
+    expectSuccess(start("node", "", "node_modules/.bin/tsc", "--noCheck"));
+    Stream<String> command =
+        Stream.concat(Stream.of(pythonWith("celery"), "contract.py"), Stream.of(options));
+    expectSuccess(start("../verification/workers", "", command.toArray(String[]::new)));
+  }
+
   private void runNodeTests() throws IOException, InterruptedException {
+    assumeNode();
+    expectSuccess(start("node", "", "npm", "test"));
+  }
+
+  private static void assumeNode() {
     assumeTrue(
         Programs.runs("npm", "--version") && Files.exists(CLIENTS.resolve("node/node_modules")),
         "run npm ci in clients/node");
-    expectSuccess(start("node", "", "npm", "test"));
   }
 
   static List<Arguments> releases() throws IOException {
@@ -204,6 +235,7 @@ final class PackagesSystemTest {
             .redirectOutput(folder.resolve("output").toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("BLIPMQ_"));
     builder.environment().put("BLIPMQ_LAUNCHER", launcher.toString());
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     builder.environment().put("PYTHONPATH", clients.resolve("python/src").toString());
     builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
     if (!address.isEmpty()) {
