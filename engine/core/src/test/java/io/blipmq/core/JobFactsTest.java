@@ -265,6 +265,10 @@ class JobFactsTest {
     }
     engine = Engine.on(log.crashAfterCheckpoint());
     assertThat(states(old, done)).containsExactly(State.UNKNOWN, State.DONE);
+    Message beforeTheClockWentBack =
+        job("old").createdMillis(engine.broker.clock().millis() + 86_400_000).build();
+    assertThat(states(JobId.of(beforeTheClockWentBack, 0, 0).text()))
+        .containsExactly(State.UNKNOWN);
   }
 
   @Test

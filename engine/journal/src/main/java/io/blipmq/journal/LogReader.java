@@ -32,6 +32,7 @@ final class LogReader {
   private final ReadDamage damage;
   private final SegmentReader reading = new SegmentReader();
   private final RecordView view = new RecordView();
+  private final ReadHints hints = new ReadHints();
 
   /** Whether a message at or after the end of the requested range has been seen. */
   private boolean beyond;
@@ -49,7 +50,9 @@ final class LogReader {
   LogPage read(ReadRequest request) throws IOException {
     var page = new PageBuilder(request.maxBytes());
     long next = request.from();
-    long id = segments.view(request.place()) == null ? segments.after(0) : request.place();
+    long known = request.place() == 0 ? hints.segment(request) : request.place();
+    long id = segments.view(known) == null ? segments.after(0) : known;
+    long firstFound = 0;
     long place = id;
     beyond = false;
     damage.begin(request, page);
@@ -58,11 +61,17 @@ final class LogReader {
       if (segment != null) {
         place = id;
         next = readSegment(segment, request, next, page);
+        firstFound = firstFound == 0 && next > request.from() ? id : firstFound;
       }
       id = segments.after(id);
     }
     damage.end(request.to());
-    return page.toPage(page.isFull() ? next : Math.max(request.to(), next), place);
+    LogPage read = page.toPage(page.isFull() ? next : Math.max(request.to(), next), place);
+    // Later reads must come across damage too, to report it.
+    if (request.place() == 0 && read.size() > 0 && read.lost().isEmpty()) {
+      hints.found(request, firstFound);
+    }
+    return read;
   }
 
   /** Adds a segment's messages to the page; returns the next offset to read. */

@@ -17,6 +17,7 @@ import io.blipmq.core.registry.Registry;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import java.time.Instant;
@@ -41,6 +42,9 @@ record JobLookup(
     String topic,
     JobId id,
     ObjLongConsumer<Partition> located) {
+
+  /** An id that is further in the future comes from before a change of the clock. */
+  private static final long MAX_AHEAD_MILLIS = 3_600_000;
 
   /** If groups are in different states, the job reports the one that comes first in this list. */
   private static final List<State> PRECEDENCE =
@@ -79,7 +83,15 @@ record JobLookup(
     if (message == null ? older : !search().isAtPosition(jobs, message)) {
       return missing(jobs, group, "another message has taken this position");
     }
-    return stored(partition, id.offset(), message, group);
+    JobStatus status = stored(partition, id.offset(), message, group);
+    // After the clock was set back, the times no longer show that.
+    EngineClock clock = registry.services().clock();
+    boolean unproven =
+        message == null
+            && id.createdMillis() > clock.millis() + (clock.hasJumped() ? 0 : MAX_AHEAD_MILLIS);
+    return unproven && status.state() == State.DONE
+        ? missing(jobs, group, "it is no longer stored")
+        : status;
   }
 
   private JobSearch search() {

@@ -1,0 +1,49 @@
+package io.blipmq.journal;
+
+import io.blipmq.core.port.ReadRequest;
+import io.blipmq.journal.format.IndexDescriptor;
+import java.util.Comparator;
+import java.util.TreeSet;
+
+/**
+ * Remembers the segments in which reads found their first message, so that a read of a single
+ * message need not consult the index of every earlier segment. Reading thread only.
+ */
+final class ReadHints {
+  private static final int MAX_HINTS = 4_096;
+
+  /** No earlier segment has a message of the partition at or after the offset. */
+  private record Hint(long partition, long offset, long segment) {}
+
+  private final TreeSet<Hint> hints =
+      new TreeSet<>(Comparator.comparingLong(Hint::partition).thenComparingLong(Hint::offset));
+
+  /** Returns a segment at which a read may begin, if it still exists; 0 if none is known. */
+  long segment(ReadRequest request) {
+    Hint wanted = hint(request, 0);
+    Hint known = hints.floor(wanted);
+    return known != null && known.partition() == wanted.partition() ? known.segment() : 0;
+  }
+
+  /** Notes the segment of a read's first message. Keeps the lowest offset for each segment. */
+  void found(ReadRequest request, long segment) {
+    if (segment(request) == segment) {
+      return;
+    }
+    if (hints.size() == MAX_HINTS) {
+      hints.clear();
+    }
+    Hint hint = hint(request, segment);
+    Hint next = hints.higher(hint);
+    if (next != null && next.partition() == hint.partition() && next.segment() == segment) {
+      hints.remove(next);
+    }
+    hints.remove(hint);
+    hints.add(hint);
+  }
+
+  private static Hint hint(ReadRequest request, long segment) {
+    return new Hint(
+        IndexDescriptor.key(request.topic(), request.partition()), request.from(), segment);
+  }
+}
