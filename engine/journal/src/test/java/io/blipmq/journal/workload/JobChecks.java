@@ -6,6 +6,7 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.core.access.Receipt;
+import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
@@ -27,6 +28,18 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
         world.broker().admin().jobStatus(job.topic, id, random.nextBoolean() ? "" : JobQueue.GROUP);
     SimulationTrace.say("status of %s by %s: %s", job, id, status);
     evidence(job, status);
+    if (isIndistinct(job, JobId.parse(id))) {
+      return;
+    }
+    world.check(
+        status.state() != State.DONE || job.acknowledged || job.replied,
+        "%s reads done, but no worker has finished it",
+        job);
+    world.check(
+        !status.lastError().orElse("").contains("error of")
+            || status.lastError().orElseThrow().equals(job.error()),
+        "%s has another job's last error",
+        job);
     if (job.untracked) {
       return;
     }
@@ -38,6 +51,14 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     }
   }
 
+  /** A documented limit: a position has had two jobs, and neither message is left to compare. */
+  private boolean isIndistinct(ModelJob job, JobId id) {
+    boolean reused = job.displaced || (job.untracked && world.time().changedSince(job.sentMillis));
+    return reused
+        && id.hasPosition()
+        && MessageFinder.at(queue.partition(job.topic, id.partition()), id.offset()).isEmpty();
+  }
+
   /** Checks what holds for every job, even if its topic is gone. */
   private void evidence(ModelJob job, JobStatus status) {
     status
@@ -45,10 +66,6 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
         .ifPresent(result ->
             world.check(
                 result.text().equals(job.result()), "%s returns the %s", job, result.text()));
-    world.check(
-        status.state() != State.DONE || job.acknowledged || job.replied,
-        "%s reads done, but no worker has finished it",
-        job);
     world.check(
         !status.detail().contains("error of") || status.detail().contains(job.error()),
         "%s has another job's error: %s",
@@ -79,7 +96,7 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     JobCopy original = job.copies.getFirst();
     return isWithoutRecord(job, status.state())
         && !JobId.parse(id).hasPosition()
-        && !(original.isOpen() && !original.doomed)
+        && !original.isOpen()
         && isGone(original);
   }
 
@@ -117,6 +134,13 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
           job,
           copy.minFailures,
           status.attempts());
+      world.check(
+          state != State.RETRYING
+              || copy.minFailures == 0
+              || status.lastError().isPresent()
+              || !world.hasRoom(),
+          "%s is retrying without a last error",
+          job);
     }
   }
 
@@ -181,6 +205,20 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     }
   }
 
+  /** Returns whether each open job certainly waits for its own retry, or for one of its key. */
+  private boolean isOnlyRetrying() {
+    long soon = world.time().millis() + JobQueue.SLACK_MILLIS;
+    return queue.copies.stream()
+        .filter(JobCopy::mayBeOpen)
+        .allMatch(copy ->
+            copy.is(Phase.READY)
+                && copy.lane.stream()
+                    .anyMatch(one ->
+                        one.offset <= copy.offset
+                            && one.is(Phase.READY)
+                            && one.earliestRetryMillis > soon));
+  }
+
   /** Checks the reason that {@code explain} gives for an idle worker. */
   private void explanation() {
     // The lag includes jobs that are not stored yet.
@@ -196,6 +234,19 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
         cause);
     if (queue.copies.stream().anyMatch(JobCopy::isOpen)) {
       world.check(!code.equals("group-up-to-date"), "jobs are open, but explain says %s", cause);
+      world.check(
+          !code.equals("group-moving") || !isOnlyRetrying(),
+          "all jobs wait for a retry, but explain says %s",
+          cause);
+      world.check(
+          !code.equals("group-waiting-for-keys") || queue.plan.keys() > 0,
+          "no job has a key, but explain says %s",
+          cause);
+      world.check(
+          !(code.equals("group-key-limit") || code.equals("group-out-of-memory"))
+              || !world.hasRoom(),
+          "the broker has room, but explain says %s",
+          cause);
     } else if (!queue.paused && queue.copies.stream().noneMatch(JobCopy::mayBeOpen)) {
       world.check(
           code.equals("group-up-to-date"), "all jobs have ended, but explain says %s", cause);

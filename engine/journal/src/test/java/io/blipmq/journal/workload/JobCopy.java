@@ -41,6 +41,9 @@ final class JobCopy {
   int maxFailures;
   int maxLosses;
 
+  /** Whether its lease is from an earlier broker. */
+  boolean restored;
+
   /** Whether the expiry of the current lease has been counted. */
   boolean expiryCounted;
 

@@ -178,6 +178,12 @@ final class JobQueue {
         copy.possible.remove(Phase.HELD);
       }
     }
+    if (copy.restored
+        && copy.may(Phase.HELD)
+        && (copy.offset < partition(copy).purged() || isBeyondRetention(copy))) {
+      // A lease can be restored only while the topic has its message.
+      copy.allow(Phase.DROPPED);
+    }
     if (copy.may(Phase.DYING)) {
       copy.allow(Phase.DEAD);
       // A job whose dead letter is refused waits for the longest backoff.
@@ -225,6 +231,7 @@ final class JobQueue {
 
   void restarted(boolean lossy) {
     for (ModelJob job : lossy ? jobs : List.<ModelJob>of()) {
+      job.displaced |= job.copies.isEmpty();
       job.stored = false;
       job.forbidden = false;
       job.resultOffset = -1;
@@ -236,6 +243,7 @@ final class JobQueue {
     for (JobCopy copy : List.copyOf(copies)) {
       if (copy.offset >= partition(copy).visible()) {
         world.check(lossy, "%s was lost in a restart", copy.job);
+        copy.job.displaced = true;
         List.of(copies, copy.lane, copy.job.copies).forEach(list -> list.remove(copy));
       } else {
         restarted(copy, lossy);
@@ -247,11 +255,7 @@ final class JobQueue {
 
   private void restarted(JobCopy copy, boolean lossy) {
     copy.restarted(lossy);
-    if (copy.may(Phase.HELD)
-        && (copy.offset < partition(copy).purged() || isBeyondRetention(copy))) {
-      // Only the broker's memory still had this job.
-      copy.allow(Phase.DROPPED);
-    }
+    copy.restored = true;
     if (!plan.keepsLeases()) {
       if (copy.may(Phase.HELD)) {
         applyTime(copy);

@@ -160,6 +160,7 @@ final class JobWorkers {
     JobCopy copy = checks.delivery(job, lease, receipt);
     var grant = new Grant(copy, receipt, worker, lease.message());
     copy.become(Phase.HELD);
+    copy.restored = false;
     copy.earliestRetryMillis = 0;
     leased(grant);
     String id = JobId.of(lease.message(), lease.partition(), lease.offset()).text();
@@ -268,6 +269,10 @@ final class JobWorkers {
     boolean holds = copy.is(Phase.HELD) && grant.equals(copy.holder);
     if (certain) {
       copy.possible.clear();
+    }
+    if (!queue.plan.keepsLeases()) {
+      // Such a group records no deliveries, and only the last worker that returned a job.
+      former.forEach(earlier -> earlier.used &= !earlier.copy.equals(copy));
     }
     copy.earliestRetryMillis = 0;
     switch (verdict) {

@@ -37,6 +37,9 @@ final class ModelJob {
   /** Whether only one of the filters that the group has had since matches the job. */
   boolean filterChanged;
 
+  /** Whether a power cut may have given its offset to another job. */
+  boolean displaced;
+
   boolean acknowledged;
   boolean replied;
   boolean resent;
