@@ -52,6 +52,16 @@ def a_blocked_worker_keeps_its_job(stage: Stage) -> None:
         same(stage.handles[jobs[0]].result(0), jobs[0])
 
 
+def a_blocked_worker_returns_its_prefetched_jobs(stage: Stage) -> None:
+    stage.start(concurrency=1)
+    stage.runs(stage.add(*["ok"] * 50))
+    jobs = stage.add("ok", "block", "ok", "ok")
+    stage.noted("start", jobs[1])
+    same(stage.rival(3, stage.block), 2)
+    stage.finish(jobs[1])
+    same(stage.runs(jobs), [1, 1, 0, 0])
+
+
 def an_outcome_outlasts_a_cut(stage: Stage) -> None:
     stage.start()
     jobs = stage.begin("hold")
@@ -183,6 +193,7 @@ TABLE = [
     ],
     [
         (a_worker_that_is_cut_off_starts_nothing, KEYED),
+        (a_blocked_worker_returns_its_prefetched_jobs, PACKAGES),
         (a_hung_job_is_retried_in_another_slot, KEYED),
         (a_stuck_slot_is_replaced_for_other_jobs, PACKAGES),
         (a_stuck_worker_exits, PACKAGES),

@@ -14,11 +14,11 @@ interface Settings extends Connection {
 
 export type KeeperMessage =
   | [verb: 'group', name: string, settings: Settings]
-  | [verb: 'keep' | 'park' | 'drop' | 'close', name: string, receipts: string[]];
+  | [verb: 'keep' | 'park' | 'drop' | 'close', name: string, receipts: string[], started?: Uint8Array];
 
 interface Group extends Settings {
-  /** For each lease: since when it is held and, if it is parked, for how many ticks. */
-  leases: Map<string, { since: number; ticks: number | undefined }>;
+  /** For each lease: since when it is held and, if it is parked, where its start is flagged. */
+  leases: Map<string, { since: number; started: Uint8Array | undefined; index: number }>;
   leader?: string | undefined;
   interval: number;
   settingsRead: number;
@@ -29,11 +29,10 @@ interface Group extends Settings {
 /* istanbul ignore next */
 export function keepLeases(threads: typeof Threads, http: typeof Http, https: typeof Https, fs: typeof Fs): void {
   const TICK_MILLIS = 100;
-  // A worker starts a parked job within a second, or never. Counting ticks, and not time, ensures that
-  // its message has been read even if the whole process was frozen.
-  const PARKED_TICKS = 20;
+  // A worker starts a parked job within a second, or never.
+  const PARKED_MILLIS = 2_000;
   // A worker that is not blocked has reported a timeout by then.
-  const TIMEOUT_GRACE_MILLIS = 1_000;
+  const TIMEOUT_GRACE_MILLIS = 2_000;
   const ANSWER_MILLIS = 5_000;
   const SETTINGS_MILLIS = 30_000;
   const MAX_INTERVAL_MILLIS = 10_000;
@@ -89,8 +88,8 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
     let oldest = now;
     for (const [receipt, lease] of group.leases) {
       oldest = Math.min(oldest, lease.since);
-      if (lease.ticks !== undefined) {
-        if (++lease.ticks > PARKED_TICKS) unstarted.push(receipt);
+      if (lease.started && Atomics.load(lease.started, lease.index) === 0) {
+        if (now - lease.since > PARKED_MILLIS) unstarted.push(receipt);
       } else if (now - lease.since > group.limit + TIMEOUT_GRACE_MILLIS) {
         group.leases.delete(receipt);
         // The console would wait for the blocked thread.
@@ -112,7 +111,7 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
     timer = busy.length > 0 ? setTimeout(tick, TICK_MILLIS) : undefined;
   }
 
-  threads.parentPort?.on('message', ([verb, name, argument]: KeeperMessage) => {
+  threads.parentPort?.on('message', ([verb, name, argument, started]: KeeperMessage) => {
     if (verb === 'group') {
       const times = { interval: MAX_INTERVAL_MILLIS, settingsRead: -Infinity, extended: 0, nextAttempt: 0 };
       groups.set(name, { ...argument, ...times, leases: new Map() });
@@ -120,9 +119,9 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
     }
     if (verb === 'close') groups.delete(name);
     const leases = groups.get(name)?.leases;
-    for (const receipt of argument) {
+    for (const [index, receipt] of argument.entries()) {
       if (verb === 'drop') leases?.delete(receipt);
-      else leases?.set(receipt, { since: performance.now(), ticks: verb === 'park' ? 0 : undefined });
+      else leases?.set(receipt, { since: performance.now(), started, index });
     }
     timer ??= setTimeout(tick, TICK_MILLIS);
   });

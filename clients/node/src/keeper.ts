@@ -31,6 +31,8 @@ function start(): Thread {
 /** Tells the keeper of one group's leases. */
 export class KeptGroup {
   readonly #name = randomUUID();
+  /** A parked job is started by a flag in shared memory, which is much cheaper than a message. */
+  readonly #parked = new Map<string, [flags: Uint8Array, index: number]>();
 
   /** The keeper extends a lease for up to `limit` milliseconds. */
   constructor({ client, pattern, group }: Source, limit: number) {
@@ -46,15 +48,21 @@ export class KeptGroup {
 
   /** Has a lease extended, for up to the limit from now. */
   keep(receipt: string): void {
-    if (receipt) this.#tell(['keep', this.#name, [receipt]]);
+    const parked = this.#parked.get(receipt);
+    if (parked) Atomics.store(...parked, 1);
+    else if (receipt) this.#tell(['keep', this.#name, [receipt]]);
   }
 
   /** Has the leases returned to the broker, unless `keep` or `drop` follows within two seconds. */
   park(receipts: string[]): void {
-    if (receipts.length > 0) this.#tell(['park', this.#name, receipts]);
+    if (receipts.length === 0) return;
+    const flags = new Uint8Array(new SharedArrayBuffer(receipts.length));
+    receipts.forEach((receipt, index) => this.#parked.set(receipt, [flags, index]));
+    this.#tell(['park', this.#name, receipts, flags]);
   }
 
   drop(receipts: string[]): void {
+    for (const receipt of receipts) this.#parked.delete(receipt);
     if (receipts.length > 0) this.#tell(['drop', this.#name, receipts]);
   }
 
