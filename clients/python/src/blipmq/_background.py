@@ -64,8 +64,17 @@ class Pool:
             self._unfinished += 1
             self._tasks.put(task)
             if self._threads < min(self._unfinished, self._limit):
-                threading.Thread(target=self._serve, name=self._name, daemon=True).start()
-                self._threads += 1
+                self._start_thread()
+
+    def _start_thread(self) -> None:
+        try:
+            threading.Thread(target=self._serve, name=self._name, daemon=True).start()
+            self._threads += 1
+        except RuntimeError:
+            # Python is exiting, or has no thread left. The last outcomes must still go out.
+            if not self._threads:
+                self._unfinished -= 1
+                reactor.get().later(0, self._tasks.get())
 
     def call(self, function: Callable[[], T]) -> Future[T]:
         future: Future[T] = Future()

@@ -175,6 +175,8 @@ class Worker:
                 reactor.get().later(TICK_SECONDS, lambda: self._tick(ended))
                 self._return_overdue()
                 self._check_timeouts()
+                if _exiting.get().is_set():
+                    self._stopping = True
                 self._advance()
 
     def _received(self, answer: list[Json] | Exception) -> None:
@@ -208,8 +210,6 @@ class Worker:
         with self._lock:
             if self._ended is None or self._ended.done():
                 return
-            if _exiting.get().is_set():
-                self._stopping = True
             self._start_jobs()
             if self._stopping:
                 self._return_overdue()
@@ -429,7 +429,8 @@ class Worker:
             self._job_seconds = max(self._last_finished - held.since, 0.75 * self._job_seconds, 1e-6)
             self._running.discard(held)
             self._stuck.discard(held)
-            _in_handlers.get().pop(held.identity, None)
+            if self._one_slot_per_job:
+                del _in_handlers.get()[held.identity]
             self._advance()
 
     def _warn_of_stranded_jobs(self) -> None:
