@@ -2,6 +2,8 @@ package io.blipmq.core;
 
 import io.blipmq.api.PartitionStats;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.LogStats;
+import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.recovery.Checkpoint;
 import io.blipmq.core.recovery.EngineNeeds;
 import io.blipmq.core.recovery.LeaderNeeds;
@@ -42,6 +44,7 @@ final class Maintenance extends Timeout {
 
   private long lastUsedBytes;
   private final TopicRounds rounds = new TopicRounds();
+  private final BusyLog busyLog = new BusyLog();
   private long failures;
   private long lastFailureLogNanos;
 
@@ -80,10 +83,55 @@ final class Maintenance extends Timeout {
       attempt(registry.expiry()::round);
       attempt(registry.deadLetters()::round);
       attempt(noteActivity);
-      attempt(() -> registry.services().log().ifPresent(log -> log.reclaim(needs)));
-      attempt(this::beginCheckpoint);
+      freeSpace();
+      attempt(busyLog::nextPeriod);
     } finally {
       schedule();
+    }
+  }
+
+  private void freeSpace() {
+    attempt(() -> registry.services().log().ifPresent(log -> log.reclaim(needs)));
+    attempt(this::beginCheckpoint);
+  }
+
+  /**
+   * Frees space between two rounds too, while the log grows fast for its limit: freeing a segment
+   * takes several steps.
+   */
+  private final class BusyLog extends Timeout {
+    private static final int STEPS = 8;
+
+    /** The log is busy if it takes this fraction of its limit in a period. */
+    private static final int LIMIT_FRACTION = 32;
+
+    private long lastBytes;
+    private int stepsLeft;
+
+    void nextPeriod() {
+      LogStats stats = registry.services().log().map(MessageLog::stats).orElse(LogStats.NONE);
+      if (stats.maxBytes() > 0 && stats.bytes() - lastBytes > stats.maxBytes() / LIMIT_FRACTION) {
+        if (stepsLeft == 0) {
+          scheduleStep();
+        }
+        stepsLeft = STEPS;
+      }
+      lastBytes = stats.bytes();
+    }
+
+    private void scheduleStep() {
+      registry
+          .services()
+          .timers()
+          .schedule(this, registry.services().nanos() + PERIOD_NANOS / STEPS);
+    }
+
+    @Override
+    protected void fire() {
+      freeSpace();
+      if (--stepsLeft > 0) {
+        scheduleStep();
+      }
     }
   }
 

@@ -8,7 +8,7 @@ import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.segment.Checkpoints;
 import io.blipmq.journal.segment.LogSegments;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 
 /**
  * Enforces the log's disk space limit, and decides when a checkpoint is due. Thread-safe; checking
@@ -21,13 +21,14 @@ final class SpaceLimit {
   /** History is evicted if the log would otherwise use more than this share of its space. */
   private static final double MAX_SHARE_WITH_HISTORY = 0.75;
 
-  /** For this many reclaim rounds, about a minute, the results of a full log are spared. */
-  private static final int RESULT_ROUNDS = 60;
+  /** For this long, the results of a full log are spared. */
+  private static final long RESULT_NANOS = 60_000_000_000L;
 
   /** They may take a sixteenth of the limit, which leaves half of the margin for newer results. */
   private static final int RESULT_SHARE = 16;
 
-  private final AtomicInteger resultRounds = new AtomicInteger();
+  private final LongSupplier nanos;
+  private volatile long sparedUntilNanos;
   private final long maxBytes;
   private final int historyPercent;
   private final long segmentBytes;
@@ -43,6 +44,8 @@ final class SpaceLimit {
   private volatile String heldBy = "";
 
   SpaceLimit(JournalConfig config, LogSegments log, Checkpoints checkpoints, Reserve reserve) {
+    nanos = config.nanos();
+    sparedUntilNanos = nanos.getAsLong();
     maxBytes = config.maxBytes();
     historyPercent = config.historyPercent();
     segmentBytes = config.segmentBytes();
@@ -64,7 +67,7 @@ final class SpaceLimit {
     if (results
         && maxBytes > 0
         && (refuses() || log.usedBytes() + waitingBytes + payload > maxBytes)) {
-      resultRounds.set(RESULT_ROUNDS);
+      sparedUntilNanos = nanos.getAsLong() + RESULT_NANOS;
     }
     return stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record, results));
   }
@@ -176,7 +179,6 @@ final class SpaceLimit {
   void found(long unneeded, long history) {
     unneededBytes = unneeded;
     historyBytes = history;
-    resultRounds.updateAndGet(left -> Math.max(0, left - 1));
   }
 
   /**
@@ -191,7 +193,7 @@ final class SpaceLimit {
   }
 
   private long sparedBytes() {
-    return resultRounds.get() > 0 ? maxBytes / RESULT_SHARE : 0;
+    return sparedUntilNanos - nanos.getAsLong() > 0 ? maxBytes / RESULT_SHARE : 0;
   }
 
   /**
