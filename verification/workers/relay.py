@@ -56,4 +56,8 @@ class Relay:
                 await asyncio.sleep(self.delay)
                 target.write(data)
                 await target.drain()
-        target.close()
+        if asker:
+            # Closing TLS in an orderly way would wait for the broker.
+            target.transport.abort()
+        else:
+            target.close()

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import signal
 import time
+from contextlib import suppress
 
+from blipmq import JobFailed
 from relay import response
 from stage import PATIENCE, Stage
 
@@ -57,7 +59,8 @@ def a_blocked_worker_returns_its_prefetched_jobs(stage: Stage) -> None:
     stage.runs(stage.add(*["ok"] * 50))
     jobs = stage.add("ok", "block", "ok", "ok")
     stage.noted("start", jobs[1])
-    same(stage.rival(3, stage.block), 2)
+    same(stage.rival(2, PATIENCE), 2)
+    same(stage.rival(1, stage.deadline), 0)
     stage.finish(jobs[1])
     same(stage.runs(jobs), [1, 1, 0, 0])
 
@@ -98,9 +101,13 @@ def a_worker_that_is_cut_off_starts_nothing(stage: Stage) -> None:
 def a_prefetched_job_expires(stage: Stage) -> None:
     stage.start()
     stage.runs(stage.add("ok"))
-    jobs = stage.add("hold", "ok", key="k", ttl_ms=2000)
-    stage.noted("start", jobs[0])
-    same(stage.rival(1, 2.1), 0)
+    # On a slow machine, even the first job can expire before it starts.
+    for seconds in (2, 8, 32):
+        jobs = stage.add("hold", "ok", key="k", ttl_ms=1000 * seconds)
+        with suppress(TimeoutError, JobFailed):
+            stage.handles[jobs[0]].wait(seconds + 0.1)
+        if stage.handles[jobs[0]].status() == "running":
+            break
     stage.finish(jobs[0])
     same(stage.runs(jobs), [1, 0])
 

@@ -19,6 +19,9 @@ from ._payload import Json
 
 TICK_SECONDS = 0.1
 
+# Half of the usual time, so that one lost request leaves time for another within the deadline.
+ANSWER_SECONDS = 5.0
+
 # Reading in batches spares a busy worker a context switch for each job.
 READ_PAUSE_SECONDS = 0.01
 
@@ -104,7 +107,9 @@ def _client(description: str) -> Client:
         if given["trusted"]:
             context.load_verify_locations(cadata=given["trusted"])
     urls = [Node(*each).url for each in given["nodes"]]
-    return Client(urls, api_key=given["key"], tls=context or False, cert=given["cert"])
+    client = Client(urls, api_key=given["key"], tls=context or False, cert=given["cert"])
+    client._answer_seconds = ANSWER_SECONDS
+    return client
 
 
 def _is_running(pid: int) -> bool:
