@@ -48,6 +48,29 @@ exports io.blipmq.core.port to
   exports io.blipmq.core.topic to
       io.blipmq.gateway;
 
+  // The parts of a subscription, which appear in its signatures.
+  exports io.blipmq.core.backlog to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.filter to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.lease to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.lock to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.outcome to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.report to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.waiting to
+      io.blipmq.gateway,
+      io.blipmq.server;
+
   uses io.blipmq.core.port.MessageLogProvider;
 
   provides io.blipmq.api.spi.BrokerProvider with

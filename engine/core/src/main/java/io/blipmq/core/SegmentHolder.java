@@ -2,6 +2,7 @@ package io.blipmq.core;
 
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.recovery.EngineNeeds;
+import io.blipmq.core.report.SubscriptionReport;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +33,7 @@ public record SegmentHolder(long segment, String topic, Optional<String> group) 
           .ifPresent(topic -> {
             List<SegmentHolder> groups =
                 needs.subscriptions().reading(topic.name()).stream()
-                    .filter(one -> one.pins(pin))
+                    .filter(one -> new SubscriptionReport(one).pins(pin))
                     .limit(MAX_GROUPS)
                     .map(one ->
                         new SegmentHolder(pin.segment(), topic.name(), Optional.of(one.name())))

@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
@@ -99,7 +100,7 @@ final class InFlightRunsPropertyTest {
           List.of(
               subscription.lag(),
               subscription.waiting(),
-              subscription.heldBytes(),
+              new SubscriptionReport(subscription).heldBytes(),
               member.consumer.unsettled(),
               member.consumer.credit(),
               member.signalled));

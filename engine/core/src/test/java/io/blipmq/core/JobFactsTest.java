@@ -15,6 +15,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.report.WaitingMessages;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -123,9 +124,7 @@ class JobFactsTest {
     seek(new StartPosition.Latest());
     String waiting = enqueue(job("waiting"));
     String removed = enqueue(job("removed"));
-    worker
-        .consumer
-        .subscription()
+    new WaitingMessages(worker.consumer.subscription())
         .discardWaiting(engine.broker.topic("t").partitions().getFirst(), 7, 8);
     engine.settle();
     for (int run = 0; run < 2; run++) {

@@ -9,8 +9,10 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.Failure;
-import io.blipmq.core.subscription.MessageStatus;
-import io.blipmq.core.subscription.Retries;
+import io.blipmq.core.report.MessageStatus;
+import io.blipmq.core.report.Retries;
+import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.report.WaitingMessages;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.Partition;
@@ -115,8 +117,9 @@ final class WaitingPositionsTest {
   void retriesLargerThanMemoryHoldBackNobodyAndSurviveAKill(boolean afterCheckpoint) {
     publish(100, Message.of(LARGE));
     assertThat(work(this::failForAnHour)).hasSize(1_000);
-    assertThat(group().heldBytes()).isBetween(100_000L, 120_000L);
-    assertThat(group().retries()).isEqualTo(new Retries(1_000, 1, Duration.ofHours(1)));
+    assertThat(new SubscriptionReport(group()).heldBytes()).isBetween(100_000L, 120_000L);
+    assertThat(new SubscriptionReport(group()).retries())
+        .isEqualTo(new Retries(1_000, 1, Duration.ofHours(1)));
 
     kill(afterCheckpoint);
     engine.publish("t", "healthy");
@@ -124,11 +127,13 @@ final class WaitingPositionsTest {
     assertThat(group().lag()).isEqualTo(1_000);
 
     engine.advance(Duration.ofHours(1));
-    assertThat(group().heldBytes()).as("all are due, but few are read").isLessThan(500_000);
+    assertThat(new SubscriptionReport(group()).heldBytes())
+        .as("all are due, but few are read")
+        .isLessThan(500_000);
     List<Engine.Got> again = work(worker::ack);
     assertThat(offsets(again)).isEqualTo(upTo(1_000));
     assertThat(again).allMatch(got -> got.attempt() == 2 && got.text().equals(LARGE));
-    assertThat(group().heldBytes()).isZero();
+    assertThat(new SubscriptionReport(group()).heldBytes()).isZero();
   }
 
   @Test
@@ -136,13 +141,14 @@ final class WaitingPositionsTest {
     blockKey(1_000);
     engine.publish("t", Engine.keyed("other", "healthy"));
     assertThat(offsets(work(worker::ack))).containsExactly(10_001L);
-    assertThat(group().heldBytes()).isLessThan(20_000);
-    assertThat(group().status(partition(), 9_000, Engine.keyed("k", "behind")))
+    assertThat(new SubscriptionReport(group()).heldBytes()).isLessThan(20_000);
+    assertThat(
+            new SubscriptionReport(group()).status(partition(), 9_000, Engine.keyed("k", "behind")))
         .contains(new MessageStatus.BehindKey("k", 0, ""));
 
     engine.advance(Duration.ofHours(1));
     assertThat(offsets(work(worker::ack))).isEqualTo(upTo(10_001));
-    assertThat(group().heldBytes()).isZero();
+    assertThat(new SubscriptionReport(group()).heldBytes()).isZero();
   }
 
   @Test
@@ -159,8 +165,9 @@ final class WaitingPositionsTest {
   void positionsCanBeListedAndDiscarded() {
     blockKey(1);
     assertThat(group().discard(partition(), 3, 9)).isEqualTo(6);
-    assertThat(group().waitingRanges(partition())).containsExactly(0L, 3L, 9L, 11L);
-    assertThat(group().lastWaiting(partition(), 0, 8)).isEqualTo(2);
+    assertThat(new WaitingMessages(group()).waitingRanges(partition()))
+        .containsExactly(0L, 3L, 9L, 11L);
+    assertThat(new WaitingMessages(group()).lastWaiting(partition(), 0, 8)).isEqualTo(2);
     assertThat(group().discard(partition(), 0, 2)).isEqualTo(2);
     assertThat(offsets(work(worker::ack))).containsExactly(2L, 9L, 10L);
     assertThat(group().lag()).isZero();
@@ -183,7 +190,7 @@ final class WaitingPositionsTest {
     blockKey(1);
     worker.consumer.seek(new StartPosition.Earliest());
     engine.settle();
-    assertThat(group().heldBytes()).isZero();
+    assertThat(new SubscriptionReport(group()).heldBytes()).isZero();
     kill(false);
     assertThat(work(worker::ack)).hasSize(11).allMatch(got -> got.attempt() == 1);
   }
@@ -197,7 +204,7 @@ final class WaitingPositionsTest {
     log().failWith(null);
     worker.ack(got.getLast());
     kill(false);
-    assertThat(group().status(partition(), 0, null))
+    assertThat(new SubscriptionReport(group()).status(partition(), 0, null))
         .contains(new MessageStatus.Waiting(1, Duration.ofHours(1)));
   }
 
@@ -221,14 +228,15 @@ final class WaitingPositionsTest {
     work(this::failForAnHour);
     var expected = new Failure("failed", "error 0.2", engine.time.environment().wall().millis());
     kill(true);
-    assertThat(group().lastFailure(partition(), 0).resultNow()).contains(expected);
-    assertThat(group().needsErrors(2, 2)).isTrue();
+    assertThat(new SubscriptionReport(group()).lastFailure(partition(), 0).resultNow())
+        .contains(expected);
+    assertThat(group().journal().needsErrors(2, 2)).isTrue();
 
     engine.advance(Duration.ofHours(1));
     assertThat(work(worker::ack)).hasSize(1);
     kill(true);
-    assertThat(group().lastFailure(partition(), 0).resultNow()).isEmpty();
-    assertThat(group().needsErrors(1, 2)).isFalse();
+    assertThat(new SubscriptionReport(group()).lastFailure(partition(), 0).resultNow()).isEmpty();
+    assertThat(group().journal().needsErrors(1, 2)).isFalse();
   }
 
   @Test
@@ -236,11 +244,15 @@ final class WaitingPositionsTest {
     engine = Engine.inMemory();
     worker = attach();
     blockKey(0);
-    assertThat(group().lastFailure(partition(), 0).resultNow().map(Failure::detail))
+    assertThat(
+            new SubscriptionReport(group())
+                .lastFailure(partition(), 0)
+                .resultNow()
+                .map(Failure::detail))
         .contains("error 0.1");
     engine.advance(Duration.ofHours(1));
     assertThat(work(worker::ack)).hasSize(1);
-    assertThat(group().heldBytes()).isZero();
+    assertThat(new SubscriptionReport(group()).heldBytes()).isZero();
   }
 
   @Test
@@ -265,7 +277,7 @@ final class WaitingPositionsTest {
     assertThat(work(this::failForAnHour)).extracting(Engine.Got::attempt).containsExactly(5);
     assertThat(engine.broker.table(AttemptStore.TABLE).entries()).isEmpty();
     kill(false);
-    assertThat(group().status(partition(), 0, null))
+    assertThat(new SubscriptionReport(group()).status(partition(), 0, null))
         .contains(new MessageStatus.Waiting(5, Duration.ofHours(1)));
   }
 }

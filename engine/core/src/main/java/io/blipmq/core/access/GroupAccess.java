@@ -3,10 +3,12 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
+import io.blipmq.core.lease.Leases;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.report.WaitingMessages;
 import io.blipmq.core.subscription.ConsumerState.RecordedListener;
-import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.Partition;
 import java.util.List;
@@ -92,7 +94,7 @@ public final class GroupAccess {
 
   /** Returns whether an unsettled message has been delivered since the broker started. */
   public boolean wasDelivered(long offset) {
-    return group.wasDelivered(partition, offset);
+    return new SubscriptionReport(group).wasDelivered(partition, offset);
   }
 
   /** Settles a range, whoever holds its messages; returns how many were not settled before. */
@@ -107,17 +109,17 @@ public final class GroupAccess {
 
   /** Returns the offsets that are neither settled nor in flight, as ascending from/to pairs. */
   public List<Long> waitingRanges() {
-    return group.waitingRanges(partition);
+    return new WaitingMessages(group).waitingRanges(partition);
   }
 
   /** Returns the highest offset of a range that is neither settled nor in flight, or -1. */
   public long lastWaiting(long from, long to) {
-    return group.lastWaiting(partition, from, to);
+    return new WaitingMessages(group).lastWaiting(partition, from, to);
   }
 
   /** Settles a range, except for messages in flight; returns how many it has settled. */
   public long discardWaiting(long from, long to) {
-    return group.discardWaiting(partition, from, to);
+    return new WaitingMessages(group).discardWaiting(partition, from, to);
   }
 
   /** Returns how many separate ranges are settled above {@link #committed}; each takes memory. */
@@ -154,7 +156,8 @@ public final class GroupAccess {
   }
 
   static Leases leases(Registry registry, Subscription group, Leases.Terms terms) {
-    return group.leases(
+    return Leases.of(
+        group,
         terms,
         () -> registry.topics().settings(group.pattern(), registry.config().subscriptions()));
   }

@@ -14,8 +14,9 @@ import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.report.MessageStatus;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.DeadLetters;
-import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.topic.BrokerTopic;
@@ -164,7 +165,9 @@ record JobLookup(
       List<Subscription> groups, Partition partition, long offset, @Nullable Message message) {
     // Without the message, a group reports only what it has recorded; its filter may still change.
     List<MessageStatus> recorded =
-        groups.stream().flatMap(one -> one.status(partition, offset, null).stream()).toList();
+        groups.stream()
+            .flatMap(one -> new SubscriptionReport(one).status(partition, offset, null).stream())
+            .toList();
     if (recorded.contains(new MessageStatus.Passed(Outcome.FILTERED))
         && recorded.stream().allMatch(MessageStatus.Passed.class::isInstance)) {
       return JobStatus.of(State.DROPPED).withDetail("the group's filter has passed over it");
@@ -185,7 +188,7 @@ record JobLookup(
       long offset,
       @Nullable Message message,
       boolean follow) {
-    return group
+    return new SubscriptionReport(group)
         .status(partition, offset, message)
         .filter(status ->
             !(status instanceof MessageStatus.Passed(Outcome reason)
@@ -221,7 +224,9 @@ record JobLookup(
       return status;
     }
     var failure =
-        group.lastFailure(partition, offset).exceptionally(unreadable -> Optional.empty());
+        new SubscriptionReport(group)
+            .lastFailure(partition, offset)
+            .exceptionally(unreadable -> Optional.empty());
     Blocking.beforeWaiting(failure);
     return failure
         .join()

@@ -7,6 +7,7 @@ import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.explain.MessageFinder.Found;
 import io.blipmq.core.explain.MessageFinder.Kind;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.result.ResultTokens;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Subscription;
@@ -217,7 +218,8 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
     long readable = partition.resume(0).offset();
     return groups.stream()
         .filter(group -> readable > 0)
-        .flatMap(group -> group.heldBefore(partition, readable).entrySet().stream())
+        .flatMap(group ->
+            new SubscriptionReport(group).heldBefore(partition, readable).entrySet().stream())
         .filter(one -> test.test(one.getValue()))
         .map(one -> new Found(partition, one.getKey(), one.getValue()))
         .max(Comparator.comparingLong(Found::offset));

@@ -5,6 +5,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
+import io.blipmq.core.report.WaitingMessages;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.topic.EngineServices;
@@ -55,7 +56,7 @@ record ResendRoom(EngineServices services, List<Subscription> readers) {
       return Optional.empty();
     }
     for (Subscription reader : readers) {
-      List<Long> waiting = reader.waitingRanges(partition);
+      List<Long> waiting = new WaitingMessages(reader).waitingRanges(partition);
       if (waiting.isEmpty()) {
         continue;
       }

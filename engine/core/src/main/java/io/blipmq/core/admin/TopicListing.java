@@ -4,6 +4,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DormantTopic;
@@ -78,7 +79,7 @@ public record TopicListing(Registry registry) {
   private TopicStats withSubscriptions(BrokerTopic topic) {
     List<SubscriptionStats> readers = new ArrayList<>();
     for (Subscription subscription : registry.subscriptions().reading(topic.name())) {
-      readers.add(subscription.stats(topic));
+      readers.add(new SubscriptionReport(subscription).stats(topic));
     }
     readers.sort(Comparator.comparing(SubscriptionStats::name));
     return topic.stats(readers);

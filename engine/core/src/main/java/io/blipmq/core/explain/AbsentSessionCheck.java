@@ -1,6 +1,7 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.Partition;
@@ -60,7 +61,7 @@ record AbsentSessionCheck(EngineView engine) implements Check {
     Map<Long, Long> segments = new HashMap<>();
     for (Partition partition : session.partitions()) {
       for (LogNeeds.Pin pin : byTopic.getOrDefault(partition.topic().id(), List.of())) {
-        if (!segments.containsKey(pin.segment()) && session.pins(pin)) {
+        if (!segments.containsKey(pin.segment()) && new SubscriptionReport(session).pins(pin)) {
           segments.put(pin.segment(), pin.bytes());
         }
       }

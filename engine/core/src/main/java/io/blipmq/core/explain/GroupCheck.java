@@ -1,9 +1,10 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.internal.Plural;
+import io.blipmq.core.report.Retries;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Progress;
-import io.blipmq.core.subscription.Retries;
 import io.blipmq.core.subscription.Subscription;
 import java.time.Duration;
 import java.util.Optional;
@@ -92,7 +93,7 @@ record GroupCheck(EngineView engine) implements Check {
     if (progress.lag() == progress.inFlight()) {
       return Optional.empty();
     }
-    Retries retries = subscription.retries();
+    Retries retries = new SubscriptionReport(subscription).retries();
     // A group polled over HTTP has nothing in flight between requests, so use its lag instead.
     long others = progress.polled() ? progress.lag() - retries.messages() : progress.inFlight();
     if (retries.messages() <= others) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Refusal;
 import io.blipmq.core.subscription.Subscription;
@@ -67,7 +68,7 @@ record GroupObstacles(Subscription subscription, Progress progress) {
               limit,
               "has used up its share of memory",
               "Its unsettled messages take %s, so it reads no further ones."
-                  .formatted(Amounts.bytes(subscription.heldBytes())),
+                  .formatted(Amounts.bytes(new SubscriptionReport(subscription).heldBytes())),
               "Settle or purge them, or raise memory_limit_bytes.");
       case KEY_LIMIT ->
           finding(
@@ -104,7 +105,7 @@ record GroupObstacles(Subscription subscription, Progress progress) {
   }
 
   private Optional<Finding> retrying() {
-    return Optional.of(subscription.retries())
+    return Optional.of(new SubscriptionReport(subscription).retries())
         .filter(retries -> retries.messages() > progress.inFlight())
         .map(retries -> GroupCheck.retrying(subscription, progress, retries));
   }

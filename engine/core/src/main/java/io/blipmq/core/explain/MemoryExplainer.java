@@ -2,6 +2,7 @@ package io.blipmq.core.explain;
 
 import io.blipmq.api.PartitionStats;
 import io.blipmq.api.internal.Plural;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
@@ -27,7 +28,7 @@ record MemoryExplainer(EngineView engine) {
     }
     long held = 0;
     for (Subscription subscription : engine.subscriptions()) {
-      long bytes = subscription.heldBytes();
+      long bytes = new SubscriptionReport(subscription).heldBytes();
       held += bytes;
       users.add(new User(bytes, subscription(subscription, bytes)));
     }

@@ -4,8 +4,9 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.report.MessageStatus;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.DeadLetters;
-import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
@@ -40,7 +41,7 @@ record MessageExplainer(
     }
     List<Finding> found = new ArrayList<>();
     for (Subscription subscription : subscriptions) {
-      subscription
+      new SubscriptionReport(subscription)
           .status(partition, offset, message.orElse(null))
           .ifPresent(status -> found.add(explain(subscription, status)));
     }

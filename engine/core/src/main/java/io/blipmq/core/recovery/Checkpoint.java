@@ -218,7 +218,7 @@ public final class Checkpoint extends Timeout {
     for (Subscription subscription :
         registry.locked(() -> List.copyOf(registry.subscriptions().all()))) {
       parts.add(log -> locked(() -> registry.subscriptions().checkpoint(subscription, log)));
-      parts.add(log -> writeSlice(subscription.checkpointAttempts(), log));
+      parts.add(log -> writeSlice(subscription.journal().checkpointAttempts(), log));
     }
     // Write the read marks of dead-letter topics again. Recovery ignores the settlements between a
     // topic's part and its group's part, because it does not know the group yet.

@@ -4,6 +4,7 @@ import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DormantTopic;
@@ -44,7 +45,7 @@ public record EngineNeeds(
     if (topic == LogRecord.Publish.ERRORS) {
       return subscriptions
               .byId(partition)
-              .filter(group -> group.needsErrors(first, last))
+              .filter(group -> group.journal().needsErrors(first, last))
               .isPresent()
           ? Need.REQUIRED
           : Need.NONE;
@@ -121,7 +122,8 @@ public record EngineNeeds(
         .limit(MAX_SUBSCRIPTIONS)
         .map(one ->
             new Holder(
-                Math.min(bytes, one.pinnedBytes(topic)), name(one) + " of topic " + topic.name()))
+                Math.min(bytes, new SubscriptionReport(one).pinnedBytes(topic)),
+                name(one) + " of topic " + topic.name()))
         .filter(held -> held.bytes() > 0)
         .max(Comparator.comparingLong(Holder::bytes))
         .orElseGet(() -> new Holder(bytes, otherwise + topic.name()));

@@ -81,7 +81,7 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.Publish error when error.topic() == LogRecord.Publish.ERRORS ->
           subscriptions
               .byId(error.partition())
-              .ifPresent(group -> group.recoverErrors(error.firstOffset() + 1));
+              .ifPresent(group -> group.journal().recoverErrors(error.firstOffset() + 1));
       case LogRecord.Publish publish -> publish(publish);
       case LogRecord.Delay delay -> delay(delay);
       case LogRecord.DelayedPositions stored -> stored.positions().forEach(this::delay);
@@ -228,15 +228,17 @@ public final class Recovery implements MessageLog.Reader {
     Optional<Subscription> subscription = subscriptions.byId(settle.subscription());
     Optional<Partition> partition = topics.partition(settle.topic(), settle.partition());
     if (subscription.isPresent() && partition.isPresent()) {
-      subscription.get().recover(partition.get(), settle);
+      subscription.get().journal().recover(partition.get(), settle);
     }
   }
 
   private void attempts(LogRecord.AttemptRows rows) {
     Subscription group = subscriptions.byId(rows.subscription()).orElse(null);
     if (group != null) {
-      group.recoverErrors(rows.nextError());
-      topics.partition(rows.topic(), rows.partition()).ifPresent(one -> group.recover(one, rows));
+      group.journal().recoverErrors(rows.nextError());
+      topics
+          .partition(rows.topic(), rows.partition())
+          .ifPresent(one -> group.journal().recover(one, rows));
     }
   }
 

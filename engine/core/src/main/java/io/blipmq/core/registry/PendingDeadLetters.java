@@ -6,9 +6,10 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.report.MessageStatus;
+import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
-import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
@@ -112,7 +113,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     return registry
         .subscriptions()
         .named(letters.topic().name(), DeadLetters.RESENDING)
-        .flatMap(group -> group.status(letters, offset, null))
+        .flatMap(group -> new SubscriptionReport(group).status(letters, offset, null))
         .filter(MessageStatus.Acknowledged.class::isInstance)
         .isPresent();
   }

@@ -5,6 +5,7 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.lease.KeptLeases;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionSettings;
@@ -121,8 +122,9 @@ public final class SubscriptionRegistry {
   }
 
   private Subscription add(Subscription.Identity identity, SubscriptionSettings settings) {
-    Subscription subscription = new Subscription(identity, settings, services, deadLetters);
-    subscription.storeAttemptsIn(attempts);
+    Subscription subscription =
+        new Subscription(identity, settings, services, deadLetters, KeptLeases::new);
+    subscription.journal().storeAttemptsIn(attempts);
     lastId = Math.max(lastId, identity.id());
     services.budget().takeState(bytes(identity));
     byId.put(identity.id(), subscription);
@@ -296,7 +298,7 @@ public final class SubscriptionRegistry {
       if (!subscription.ownSettings().toMap().isEmpty()) {
         log.accept(altered(subscription));
       }
-      subscription.checkpoint(log);
+      subscription.journal().checkpoint(log);
     }
   }
 
@@ -339,7 +341,7 @@ public final class SubscriptionRegistry {
                 Optional.of(opened.name()),
                 opened.filter()),
             topics.settings(opened.pattern(), defaults));
-    subscription.recovering(true);
+    subscription.journal().recovering(true);
     topics
         .readBy(opened.pattern())
         .forEach(topic -> subscription.addTopic(topic, new StartPosition.Earliest()));
@@ -363,7 +365,7 @@ public final class SubscriptionRegistry {
 
   /** Ends recovery for all subscriptions. */
   public void recovered() {
-    all().forEach(subscription -> subscription.recovering(false));
+    all().forEach(subscription -> subscription.journal().recovering(false));
     AttemptStore.removeOrphans(attempts, byId::containsKey);
   }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * #dueNanos}) and puts the message back into the list. The consumer's {@link InFlightRuns} count as
  * the end of the list, and are expanded before anything reads it or adds to it.
  */
-final class AckDeadlines extends Timeout {
+public final class AckDeadlines extends Timeout {
   /** The deadline of a consumer that has none. */
   private static final long NEVER_NANOS = Duration.ofDays(3_650).toNanos();
 
@@ -52,12 +52,12 @@ final class AckDeadlines extends Timeout {
     this.consumer = consumer;
   }
 
-  int size() {
+  public int size() {
     return size + consumer.runs.size();
   }
 
   /** Returns how many of the messages belong to a topic. */
-  long count(BrokerTopic topic) {
+  public long count(BrokerTopic topic) {
     consumer.runs.expand();
     long count = 0;
     for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
@@ -86,7 +86,7 @@ final class AckDeadlines extends Timeout {
   }
 
   /** Returns when a message will be taken back, unless its deadline is extended. */
-  long dueNanos(UnackedMessage unacked) {
+  public long dueNanos(UnackedMessage unacked) {
     long deadline = deadlineNanos();
     if (!unacked.started) {
       // Prefetched messages do not expire while the consumer keeps starting on new ones.
@@ -120,7 +120,7 @@ final class AckDeadlines extends Timeout {
   }
 
   /** Returns a copy of the messages, in the order of their checks. */
-  List<UnackedMessage> all() {
+  public List<UnackedMessage> all() {
     consumer.runs.expand();
     List<UnackedMessage> all = new ArrayList<>(size);
     for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
@@ -129,7 +129,7 @@ final class AckDeadlines extends Timeout {
     return all;
   }
 
-  void add(UnackedMessage unacked) {
+  public void add(UnackedMessage unacked) {
     consumer.runs.expand();
     UnackedMessage before = youngest;
     UnackedMessage after = null;
@@ -162,7 +162,7 @@ final class AckDeadlines extends Timeout {
     }
   }
 
-  void remove(UnackedMessage unacked) {
+  public void remove(UnackedMessage unacked) {
     UnackedMessage before = unacked.older;
     UnackedMessage after = unacked.younger;
     if (before == null) {
@@ -194,6 +194,6 @@ final class AckDeadlines extends Timeout {
 
   @Override
   protected void fire() {
-    consumer.subscription.ackDeadlinePassed(consumer);
+    consumer.subscription.consumers.ackDeadlinePassed(consumer);
   }
 }

@@ -140,9 +140,9 @@ final class ArrivalMerge {
       return;
     }
     Cursor cursor = head.cursor;
-    boolean redelivers = cursor.taken.hasMore() || cursor.subscription.isRecovering();
+    boolean redelivers = cursor.pending.hasMore() || cursor.subscription.journal().isRecovering();
     long next = redelivers ? 0 : cursor.backlog().readableArrival();
-    head.readable = redelivers || (next != Backlog.UNREADABLE && !cursor.taken.isFull());
+    head.readable = redelivers || (next != Backlog.UNREADABLE && !cursor.pending.isFull());
     move(head, next == Backlog.UNREADABLE ? cursor.backlog().awaitArrival() : next);
     if (next != Backlog.UNREADABLE && !redelivers && heads.first() != head) {
       cursor.backlog().shelveIfCrowded();

@@ -1,8 +1,11 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
+import io.blipmq.core.backlog.BacklogReader;
+import io.blipmq.core.backlog.ChunkWalker;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
@@ -20,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>It walks along the partition's chunks in memory or, with a {@link BacklogReader}, along pages
  * from the log.
  */
-final class Backlog {
+public final class Backlog implements BacklogReader.Owner {
   /** Returned instead of an arrival number when no message can be read now. */
-  static final long UNREADABLE = -1;
+  static final long UNREADABLE = BacklogReader.UNREADABLE;
 
   private final Cursor cursor;
   private final Subscription subscription;
@@ -57,7 +60,8 @@ final class Backlog {
   }
 
   /** The offset to be read next. Any thread. */
-  long position() {
+  @Override
+  public long position() {
     return position;
   }
 
@@ -159,13 +163,15 @@ final class Backlog {
         cursor.passOverGap(walker.offset, ++walker.offset);
         continue;
       }
-      boolean ahead = cursor.taken.isAhead(walker.offset);
+      boolean ahead = cursor.outOfTurn.isAhead(walker.offset);
       Outcome unwanted = ahead ? null : whyUnwanted(message, expired);
       if (unwanted != null) {
         cursor.passOver(walker.offset++, unwanted);
         continue;
       }
-      if (ahead || message == null || cursor.taken.restore(walker.offset, message, deadline)) {
+      if (ahead
+          || message == null
+          || cursor.redeliveries.restore(walker.offset, message, deadline)) {
         if (cursor.taken.isDeferred(walker.offset++)) {
           continue;
         }
@@ -176,7 +182,7 @@ final class Backlog {
           subscription.admission.admit(
               DeliveryAdmission.Source.BACKLOG, cursor, message, null, consumer);
       if (refusal == Refusal.KEY_BUSY) {
-        cursor.taken.park(walker.offset++, message, deadline);
+        cursor.pending.park(walker.offset++, message, deadline);
         continue;
       }
       if (refusal != null || !sink.accept(cursor, walker.offset, 1, qos, message)) {
@@ -192,7 +198,7 @@ final class Backlog {
       walker.offset++;
       taken++;
     }
-    cursor.countDelivered(taken);
+    cursor.counters.countDelivered(taken);
     commit();
     return taken;
   }
@@ -226,7 +232,7 @@ final class Backlog {
   private boolean standsBefore(long end) {
     long from = walker.offset;
     boolean there = walker.before(end);
-    if (walker.offset > from && !subscription.isRecovering()) {
+    if (walker.offset > from && !subscription.journal().isRecovering()) {
       cursor.passOverGap(from, walker.offset);
     }
     return there;
@@ -250,12 +256,12 @@ final class Backlog {
   }
 
   /** Applies the retention and the overflow policy. */
-  void applyPolicies() {
+  public void applyPolicies() {
     long floor = partition.retentionFloor();
     if (position < floor) {
       retire(floor);
     }
-    cursor.taken.retire(floor);
+    cursor.pending.retire(floor);
     SubscriptionSettings settings = subscription.settings();
     Chunk memory = chunk;
     if (settings.holdsPublishersBack() || memory == null) {
@@ -263,7 +269,7 @@ final class Backlog {
     }
     int capacity = settings.capacity();
     long visible = partition.visible();
-    if (visible - position + cursor.taken.heldCount() <= capacity
+    if (visible - position + cursor.pending.heldCount() <= capacity
         || partition.droppable() - memory.droppableBefore() <= capacity) {
       return;
     }
@@ -304,7 +310,7 @@ final class Backlog {
     }
     if (walker.offset < floor) {
       if (backlog != null) {
-        cursor.countDropped(DropReason.RETENTION, floor - walker.offset);
+        cursor.counters.countDropped(DropReason.RETENTION, floor - walker.offset);
       }
       cursor.end(walker.offset, floor, Outcome.RETENTION);
       skipTo(floor);
@@ -320,14 +326,14 @@ final class Backlog {
   private void holdOrDrop(long target, int mostHeld) {
     while (standsBefore(target)) {
       Message message = walker.message();
-      if (cursor.taken.isAhead(walker.offset)) {
+      if (cursor.outOfTurn.isAhead(walker.offset)) {
         walker.offset++;
       } else if (message == null || !cursor.wants(walker.offset, message)) {
         cursor.passOver(walker.offset++, message == null ? Outcome.MEMORY : Outcome.FILTERED);
       } else if (!partition.droppable(message)) {
         break;
-      } else if (cursor.taken.heldCount() < mostHeld) {
-        cursor.taken.hold(
+      } else if (cursor.pending.heldCount() < mostHeld) {
+        cursor.pending.hold(
             new UnackedMessage(cursor, walker.offset, message, walker.deadlineNanos()));
         walker.offset++;
       } else {
@@ -363,7 +369,7 @@ final class Backlog {
     dropBelow = 0;
     Chunk memory = place.chunk();
     if (memory == null) {
-      backlog = new BacklogReader(cursor, place.offset());
+      backlog = new BacklogReader(this, partition, subscription.backlogs(), place.offset());
     }
     walker.jump(memory == null ? Chunk.none() : memory, place.offset());
     enter();
@@ -396,9 +402,35 @@ final class Backlog {
   }
 
   /** Releases the page read from the log, because there is no consumer to deliver to. */
-  void rest() {
+  @Override
+  public void rest() {
     walker.jump(Chunk.none(), walker.offset);
     commit();
+  }
+
+  @Override
+  public long firstUnsettled(long offset) {
+    return cursor.settled().firstUnsettled(offset);
+  }
+
+  @Override
+  public boolean isMerged() {
+    return cursor.head != null;
+  }
+
+  @Override
+  public void look() {
+    subscription.look(cursor);
+  }
+
+  @Override
+  public void readEnded() {
+    subscription.dispatcher.pageSettled();
+  }
+
+  @Override
+  public void unreadable(long offset, BlipException reason) {
+    cursor.counters.logUnreadable(offset, reason);
   }
 
   /** Stops reading from the log. */
@@ -418,7 +450,7 @@ final class Backlog {
     }
     chunk = memory;
     position = walker.offset;
-    cursor.taken.reached(position);
+    cursor.outOfTurn.reached(position);
     if (partition.publishersWait()) {
       subscription.lock.later(roomMade);
     }

@@ -27,7 +27,9 @@ final class ConnectedConsumer implements ConsumerRole {
   /** Null unless this consumer belongs to a connection, and its group keeps leases on restart. */
   @Nullable DeliveryGate gate;
 
-  /** The owner name under which {@link KeptLeases} records its deliveries; null until it does. */
+  /**
+   * The owner name under which {@link DeliveryRecorder} records its deliveries; null until it does.
+   */
   @Nullable String keptName;
 
   boolean refills;
@@ -68,7 +70,7 @@ final class ConnectedConsumer implements ConsumerRole {
     worker = whose;
     new Isolation(subscription, whose).join(consumer);
     if (whose.isEmbedded()) {
-      subscription.embeddedAttached();
+      subscription.journal().embeddedAttached();
     }
   }
 
@@ -187,7 +189,7 @@ final class ConnectedConsumer implements ConsumerRole {
   @Override
   public void ended() {
     if (isEmbedded()) {
-      subscription.embeddedLeft();
+      subscription.journal().embeddedLeft();
     }
   }
 
@@ -213,7 +215,7 @@ final class ConnectedConsumer implements ConsumerRole {
       unacked.attempt -= untouched ? 1 : 0;
       unacked.released = untouched;
     }
-    buffer.forEach(unacked -> unacked.cursor.taken.giveBackIfInFlight(unacked));
+    buffer.forEach(unacked -> unacked.cursor.redeliveries.giveBackIfInFlight(unacked));
   }
 
   /** Whether deliveries may go into {@link InFlightRuns}: none needs its own timer or record. */

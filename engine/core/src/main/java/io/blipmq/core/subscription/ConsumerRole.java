@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The part of a consumer that depends on whom its deliveries belong to: a {@link
  * ConnectedConsumer}, or the named owner of leases. Called under the subscription's lock.
  */
-interface ConsumerRole {
+public interface ConsumerRole {
   /**
    * Identifies an owner of leases.
    *

@@ -39,10 +39,10 @@ public final class ConsumerState implements AutoCloseable {
   private static final BlipException CLOSED =
       new BlipException.Closed("this consumer has been closed");
 
-  final Subscription subscription;
+  public final Subscription subscription;
   volatile QoS qos;
 
-  final AckDeadlines inFlight = new AckDeadlines(this);
+  public final AckDeadlines inFlight = new AckDeadlines(this);
   final InFlightRuns runs = new InFlightRuns(this);
 
   /**
@@ -50,14 +50,14 @@ public final class ConsumerState implements AutoCloseable {
    */
   final Set<Cursor> owed = new LinkedHashSet<>();
 
-  final Poller poller;
+  public final Poller poller;
   final ConnectedConsumer connection;
 
   /** The connection, unless a lease owner has taken this consumer over before its first poll. */
-  ConsumerRole role;
+  public ConsumerRole role;
 
   /** Null unless the loss of this consumer's worker counts against its messages. */
-  @Nullable Isolation isolation;
+  public @Nullable Isolation isolation;
 
   private volatile Supplier<String> peer = () -> "";
 
@@ -71,10 +71,10 @@ public final class ConsumerState implements AutoCloseable {
   /** Whether this consumer has missed a deadline, so that its acknowledgements may be late. */
   boolean wasOverdue;
 
-  boolean oneRequest;
+  public boolean oneRequest;
 
   /** Why the consumer ended; null while it is active. Written under the lock. */
-  volatile @Nullable BlipException ended;
+  public volatile @Nullable BlipException ended;
 
   /** The number by which positions remember this consumer; 0 until one does. */
   private int number;
@@ -179,17 +179,17 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Starts the ack deadline of an inclusive range; returns how many offsets were not in flight. */
   public int started(int cursor, long from, long to) {
-    return subscription.settle(this, cursor, from, to, Disposition.START);
+    return subscription.consumers.settle(this, cursor, from, to, Disposition.START);
   }
 
   /** Like {@link #started}, and also cancels any deadline extensions of these messages. */
   public int restart(int cursor, long from, long to) {
-    return subscription.settle(this, cursor, from, to, Disposition.RESTART);
+    return subscription.consumers.settle(this, cursor, from, to, Disposition.RESTART);
   }
 
   /** Starts the ack deadline of these deliveries again, and ends their extensions. */
   public void restart(List<Delivery> deliveries) {
-    subscription.settle(this, deliveries, Disposition.RESTART);
+    subscription.consumers.settle(this, deliveries, Disposition.RESTART);
   }
 
   /**
@@ -198,17 +198,17 @@ public final class ConsumerState implements AutoCloseable {
    * @throws BlipException.InvalidRequest if the time is not above zero
    */
   public int extend(int cursor, long from, long to, Duration time) {
-    return subscription.settle(this, cursor, from, to, Disposition.Extend.by(time));
+    return subscription.consumers.settle(this, cursor, from, to, Disposition.Extend.by(time));
   }
 
   /** Like {@link #extend(int, long, long, Duration)}, for one delivery. */
   public int extend(Delivery delivery, Duration time) {
-    return subscription.settle(this, List.of(delivery), Disposition.Extend.by(time));
+    return subscription.consumers.settle(this, List.of(delivery), Disposition.Extend.by(time));
   }
 
   /** Returns whether this consumer has this attempt of a message in flight. */
   public boolean isInFlight(Delivery delivery) {
-    return subscription.isInFlight(this, delivery);
+    return subscription.consumers.isInFlight(this, delivery);
   }
 
   /** Returns whether a polled message must not run until {@link #afterRecorded} has completed. */
@@ -277,7 +277,7 @@ public final class ConsumerState implements AutoCloseable {
    * @return how many were taken
    */
   public int poll(DeliverySink sink, int max) {
-    return subscription.poll(poller, sink, max, false);
+    return subscription.consumers.poll(poller, sink, max, false);
   }
 
   /**
@@ -285,7 +285,7 @@ public final class ConsumerState implements AutoCloseable {
    * for messages that arrive in between, which spares publishers a wake-up.
    */
   public int pollAndLinger(DeliverySink sink, int max) {
-    return subscription.poll(poller, sink, max, true);
+    return subscription.consumers.poll(poller, sink, max, true);
   }
 
   /**
@@ -298,12 +298,12 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Acknowledges an inclusive range of offsets; returns how many were not in flight. */
   public int accept(int cursor, long from, long to) {
-    return subscription.settle(this, cursor, from, to, Disposition.ACCEPT);
+    return subscription.consumers.settle(this, cursor, from, to, Disposition.ACCEPT);
   }
 
   /** Acknowledges this consumer's deliveries from a cursor, up to and including an offset. */
   public int acceptThrough(int cursor, long to) {
-    subscription.settle(this, cursor, 0, to, Disposition.ACCEPT_THROUGH);
+    subscription.consumers.settle(this, cursor, 0, to, Disposition.ACCEPT_THROUGH);
     return 0;
   }
 
@@ -318,12 +318,13 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Like {@link #retry(int, long, long, long)}, with the worker's reason. */
   public int retry(int cursor, long from, long to, long delayMillis, String reason) {
-    return subscription.settle(this, cursor, from, to, new Disposition.Retry(delayMillis, reason));
+    return subscription.consumers.settle(
+        this, cursor, from, to, new Disposition.Retry(delayMillis, reason));
   }
 
   /** Gives back a message that never reached a worker, without counting a failed attempt. */
   public void giveBack(int cursor, long offset) {
-    subscription.settle(this, cursor, offset, offset, new Disposition.GiveBack(false));
+    subscription.consumers.settle(this, cursor, offset, offset, new Disposition.GiveBack(false));
   }
 
   /** Makes dead letters of an inclusive range of offsets; returns how many were not in flight. */
@@ -333,7 +334,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Like {@link #reject(int, long, long)}, with the worker's reason. */
   public int reject(int cursor, long from, long to, String reason) {
-    return subscription.settle(this, cursor, from, to, new Disposition.Reject(reason));
+    return subscription.consumers.settle(this, cursor, from, to, new Disposition.Reject(reason));
   }
 
   /** Carries out a settlement; returns how many of its deliveries were not in flight. */
@@ -343,12 +344,12 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Like {@link #settle(Settlement)}, with the worker's reason for a retry or a rejection. */
   public int settle(Settlement settlement, String reason) {
-    return subscription.settle(this, settlement, reason);
+    return subscription.consumers.settle(this, settlement, reason);
   }
 
   /** Returns the subscription's positions in the partitions that this consumer reads. */
   public List<Position> positions() {
-    return subscription.positions(this);
+    return subscription.consumers.positions(this);
   }
 
   /**
@@ -399,7 +400,7 @@ public final class ConsumerState implements AutoCloseable {
   /** Detaches this consumer, and returns its unsettled messages to the subscription. Idempotent. */
   @Override
   public void close() {
-    subscription.detach(this, CLOSED);
+    subscription.consumers.detach(this, CLOSED);
   }
 
   /** Returns this consumer's status. Requires the subscription's lock. */
@@ -435,7 +436,7 @@ public final class ConsumerState implements AutoCloseable {
   int deferred(Cursor cursor, long offset) {
     if (firstDeferred == null) {
       firstDeferred = new HashMap<>();
-      number = subscription.nextConsumerNumber();
+      number = subscription.consumers.nextConsumerNumber();
     }
     firstDeferred.merge(cursor, offset, Math::min);
     return number;
@@ -467,9 +468,9 @@ public final class ConsumerState implements AutoCloseable {
     all.sort(Comparator.comparingLong(unacked -> lost ? -unacked.offset : unacked.offset));
     for (UnackedMessage unacked : all) {
       if (lost) {
-        unacked.cursor.taken.fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
+        unacked.cursor.redeliveries.fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
       } else {
-        unacked.cursor.taken.giveBackIfInFlight(unacked);
+        unacked.cursor.redeliveries.giveBackIfInFlight(unacked);
       }
     }
     assert inFlight.size() == 0 : "a consumer has left with messages in flight";
@@ -491,7 +492,7 @@ public final class ConsumerState implements AutoCloseable {
     role.added(unacked);
   }
 
-  void throwIfEnded() {
+  public void throwIfEnded() {
     BlipException reason = ended;
     if (reason != null) {
       throw BlipException.of(reason.code(), String.valueOf(reason.getMessage()));

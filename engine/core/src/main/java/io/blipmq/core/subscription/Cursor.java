@@ -1,15 +1,13 @@
 package io.blipmq.core.subscription;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Position;
-import io.blipmq.api.StartPosition;
 import io.blipmq.api.WhenFull;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.outcome.Outcomes;
+import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
@@ -30,16 +28,20 @@ import org.jspecify.annotations.Nullable;
  * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
  */
 public final class Cursor extends PartitionReader {
-  private static final Logger LOG = Logger.of(Cursor.class);
+
   private static final long RANGE_BYTES = 96;
   private static final int RANGES_COUNTED_TOGETHER = 256;
 
-  final Subscription subscription;
-  final Counters counters = new Counters();
-  final UnackedMessages taken;
+  public final Subscription subscription;
+  public final CursorCounters counters = new CursorCounters(this);
+  public final UnackedMessages taken;
+  final PendingMessages pending;
+  final Redeliveries redeliveries;
+  public final OutOfTurnMessages outOfTurn;
+  public final Dispositions dispositions;
 
   /** Null until an attempt or a delivery is stored. */
-  @Nullable AttemptTable attempts;
+  public @Nullable AttemptTable attempts;
 
   private final Backlog backlog;
   private final Partition partition;
@@ -53,27 +55,27 @@ public final class Cursor extends PartitionReader {
   /**
    * Whether settled offsets are tracked: for the journal, or for discarding dead letters singly.
    */
-  private final boolean keepsSettled;
+  final boolean keepsSettled;
 
   private final int id;
   private final AtomicReference<@Nullable MemoryPressure> toEnforce = new AtomicReference<>();
   private final Runnable enforceLeft = this::enforceLeft;
-  private SettledOffsets settledOffsets;
+  SettledOffsets settledOffsets;
   private int countedRanges;
 
   /**
    * Unread offsets below this one may already be settled: before a restart, before a seek back, or
    * ahead of the cursor's position.
    */
-  private long recoveredEnd;
+  long recoveredEnd;
 
-  private final Outcomes outcomes;
+  final Outcomes outcomes;
 
   /** The cursor has read or skipped every offset from this one up to its position. */
-  private volatile long start;
+  volatile long start;
 
   /** For a dead-letter topic, the offset below which everything is settled. */
-  private volatile long settledTo;
+  volatile long settledTo;
 
   /** Whether the position matches the settlements that were recovered from the journal. */
   private boolean placed = true;
@@ -100,6 +102,10 @@ public final class Cursor extends PartitionReader {
     this.id = id;
     this.backlog = new Backlog(this, partition);
     this.taken = new UnackedMessages(this, subscription);
+    this.pending = new PendingMessages(this);
+    this.redeliveries = new Redeliveries(this);
+    this.outOfTurn = new OutOfTurnMessages(this);
+    this.dispositions = new Dispositions(this);
     this.settledOffsets = new SettledOffsets(readPosition.offset());
     this.start = readPosition.offset();
     this.outcomes = new Outcomes(subscription.services().budget(), subscription.named());
@@ -136,11 +142,11 @@ public final class Cursor extends PartitionReader {
     return partitionIndex == index && topic().equals(topic);
   }
 
-  Backlog backlog() {
+  public Backlog backlog() {
     return backlog;
   }
 
-  SettledOffsets settled() {
+  public SettledOffsets settled() {
     return settledOffsets;
   }
 
@@ -167,7 +173,7 @@ public final class Cursor extends PartitionReader {
   int deliver(ConsumerState consumerState, DeliverySink sink, int max) {
     refused = false;
     backlog.applyPolicies();
-    int count = taken.deliver(consumerState, sink, max);
+    int count = pending.deliver(consumerState, sink, max);
     if (refused || count == max) {
       return count;
     }
@@ -180,12 +186,12 @@ public final class Cursor extends PartitionReader {
 
   /** Returns whether a poll may find a message for some consumer. */
   boolean hasMore() {
-    return taken.hasMore() || (!taken.isFull() && backlog.hasMore());
+    return pending.hasMore() || (!pending.isFull() && backlog.hasMore());
   }
 
   /** Arranges to become ready when there is more to read; returns true if there already is. */
   boolean awaitMore() {
-    return !taken.isFull() && backlog.awaitMore();
+    return !pending.isFull() && backlog.awaitMore();
   }
 
   /** Called once the partition has registered this cursor, and so keeps its chunks in memory. */
@@ -214,44 +220,20 @@ public final class Cursor extends PartitionReader {
   }
 
   /** Returns the table of attempts. The subscription must store attempts. */
-  AttemptTable requireAttempts() {
+  public AttemptTable requireAttempts() {
     if (attempts == null) {
       attempts =
           new AttemptTable(
               Objects.requireNonNull(subscription.attempts()),
               topic.id(),
               partitionIndex,
-              () -> subscription.changed(this));
+              () -> subscription.journal().changed(this));
     }
     return attempts;
   }
 
-  @Nullable Attempts storedAttempts(long offset) {
+  public @Nullable Attempts storedAttempts(long offset) {
     return attempts == null ? null : attempts.get(offset);
-  }
-
-  void countDelivered(int messages) {
-    if (messages > 0) {
-      counters.delivered += messages;
-      topic.tally().delivered(messages);
-    }
-  }
-
-  void countAcknowledged(long messages) {
-    subscription.answered();
-    subscription.stalls.succeeded(messages);
-    counters.acknowledged += messages;
-  }
-
-  void logUnreadable(long offset, BlipException reason) {
-    LOG.error(
-        "event=backlog_unreadable topic={} partition={} subscription={} offset={}"
-            + " reason=\"{}\" retrying every second",
-        topic(),
-        partitionIndex,
-        subscription.name(),
-        offset,
-        reason.getMessage());
   }
 
   // ---- what has been settled
@@ -293,7 +275,7 @@ public final class Cursor extends PartitionReader {
       if (deadLetters) {
         settledTo = settledOffsets.floor();
       }
-      subscription.changed(this);
+      subscription.journal().changed(this);
       countRanges(settledOffsets.rangeCount());
     } else if (to > backlog.position() && from < recoveredEnd) {
       // Without a journal, only these ranges tell wants() to skip the offsets.
@@ -341,7 +323,7 @@ public final class Cursor extends PartitionReader {
   }
 
   /** Settles a range of offsets in any state; returns how many were not settled before. */
-  long discard(long from, long to, Outcome outcome) {
+  public long discard(long from, long to, Outcome outcome) {
     long count = taken.discard(from, to, outcome);
     long first = Math.max(from, backlog.position());
     long end = Math.min(to, partition.visible());
@@ -356,9 +338,9 @@ public final class Cursor extends PartitionReader {
   /** Settles an unread message without delivering it, and counts it if it is dropped. */
   void passOver(long offset, Outcome outcome) {
     switch (outcome) {
-      case EXPIRED -> countExpired();
-      case CAPACITY -> countDropped(DropReason.CAPACITY, 1);
-      case RETENTION -> countDropped(DropReason.RETENTION, 1);
+      case EXPIRED -> counters.countExpired();
+      case CAPACITY -> counters.countDropped(DropReason.CAPACITY, 1);
+      case RETENTION -> counters.countDropped(DropReason.RETENTION, 1);
       default -> {}
     }
     end(offset, offset + 1, outcome);
@@ -371,36 +353,16 @@ public final class Cursor extends PartitionReader {
     long missing = settledOffsets.missing(from, to);
     long lost = Math.min(missing, partition.countLost(from, to));
     if (lost > 0) {
-      lost(from, to, lost);
+      counters.lost(from, to, lost);
     }
     if (partition.droppable() > 0 || from < partition.firstLogged()) {
-      countDropped(DropReason.MEMORY, missing - lost);
+      counters.countDropped(DropReason.MEMORY, missing - lost);
     }
     end(from, to, lost > 0 ? Outcome.DAMAGE : Outcome.MEMORY);
   }
 
-  private void lost(long from, long to, long messages) {
-    counters.lost += messages;
-
-    countDropped(DropReason.DAMAGE, messages);
-    LOG.error(
-        "event=messages_lost topic={} partition={} subscription={} from={} to={}"
-            + " messages={} reason=\"they could no longer be read from the journal\"",
-        topic(),
-        partitionIndex,
-        subscription.name(),
-        from,
-        to - 1,
-        messages);
-  }
-
-  void countExpired() {
-    counters.expired++;
-    tell(DropReason.EXPIRED, 1);
-  }
-
   /** Returns why a settled offset was not acknowledged; null if it was. */
-  @Nullable Outcome whyPassedOver(long offset) {
+  public @Nullable Outcome whyPassedOver(long offset) {
     Outcome outcome = outcomes.get(offset);
     return outcome == Outcome.ACKNOWLEDGED ? null : outcome;
   }
@@ -408,127 +370,14 @@ public final class Cursor extends PartitionReader {
   /**
    * Returns whether an offset is settled, given that it is not among the unacknowledged messages.
    */
-  boolean isSettled(long offset) {
+  public boolean isSettled(long offset) {
     return settledOffsets.contains(offset)
         || (!subscription.durable() && offset < backlog.position());
   }
 
-  void countDropped(DropReason reason, long messages) {
-    counters.dropped += messages;
-    tell(reason, messages);
-  }
-
-  private void tell(DropReason reason, long messages) {
-    subscription.services().tally().dropped(reason, messages);
-    topic.tally().dropped(reason, messages);
-  }
-
-  void seek(StartPosition position) {
-    switch (position) {
-      case StartPosition.LastCommitted ignored -> takeBack();
-      case StartPosition.Latest ignored -> reset(partition.place(Long.MAX_VALUE));
-      case StartPosition.Earliest ignored -> goBack(0, 0);
-      case StartPosition.Offset to -> {
-        if (to.offset() >= partition.firstKept() || !subscription.services().journaled()) {
-          reset(partition.place(to.offset()));
-        } else {
-          goBack(to.offset(), 0);
-        }
-      }
-      case StartPosition.Time to -> {
-        ReadPosition readPosition = partition.placeAt(to.time().toEpochMilli());
-        if (readPosition.offset() > partition.firstKept()) {
-          reset(readPosition);
-        } else {
-          goBack(0, readPosition.notBeforeMillis());
-        }
-      }
-    }
-  }
-
-  /** Returns the effect that a seek to an offset would have. */
-  SeekPreview preview(long offset) {
-    long kept = partition.firstKept();
-    long end = partition.visible();
-    long at = Math.min(Math.max(offset, partition.purged()), end);
-    if (at >= kept || !subscription.services().journaled()) {
-      long least = Math.max(at, subscription.services().journaled() ? at : kept);
-      return preview(least, least, end);
-    }
-    long unsettled =
-        subscription.durable() ? settledOffsets.firstUnsettled(at) : backlog.position();
-    return preview(Math.max(at, Math.min(kept, unsettled)), kept, end);
-  }
-
-  /**
-   * Returns the effect of a seek.
-   *
-   * @param all from this offset on, every message would be delivered; before it, only unsettled
-   *     ones
-   */
-  private SeekPreview preview(long to, long all, long end) {
-    if (keepsSettled) {
-      long again = end - all - settledOffsets.missing(all, end);
-      return new SeekPreview(to, again, settledOffsets.missing(0, to));
-    }
-    long committed = committed();
-    return new SeekPreview(to, Math.max(0, committed - to), Math.max(0, to - committed));
-  }
-
-  /**
-   * Moves back to an offset, or as close to it as possible. Before the topic's retained history,
-   * only this cursor's unsettled messages are sure to exist, so the others there stay settled.
-   */
-  private void goBack(long offset, long notBeforeMillis) {
-    long kept = partition.firstKept();
-    SettledOffsets before = settledOffsets;
-    long unsettled = subscription.durable() ? before.firstUnsettled(offset) : backlog.position();
-    ReadPosition readPosition = partition.resume(Math.max(offset, Math.min(kept, unsettled)));
-    reset(new ReadPosition(readPosition.chunk(), readPosition.offset(), notBeforeMillis));
-    if (readPosition.offset() < kept && subscription.durable()) {
-      settledOffsets.keep(before, kept);
-      recoveredEnd = kept;
-    }
-  }
-
-  private void reset(ReadPosition readPosition) {
-    partition.noteRead(this);
-    long before = start;
-    start = Long.MAX_VALUE;
-    skipBefore(readPosition.offset());
-    forgetUnsettled();
-    settledOffsets = new SettledOffsets(readPosition.offset());
-    backlog.moveTo(readPosition);
-
-    settledTo = readPosition.offset();
-    start = Math.min(before, readPosition.offset());
-    if (subscription.durable()) {
-      subscription.changed(this);
-    }
-    subscription.look(this);
-  }
-
-  /** Records the outcomes of a seek. Settled messages before the history stay settled. */
-  private void skipBefore(long offset) {
-    if (!keepsSettled) {
-      taken.delivered().stream()
-          .filter(one -> one.offset < offset)
-          .forEach(one -> outcomes.set(one.offset, one.offset + 1, Outcome.SKIPPED));
-      taken.settleBefore(offset, true, Outcome.SKIPPED);
-    }
-    end(Math.min(offset, trackedFrom()), offset, Outcome.SKIPPED);
-    outcomes.clearFrom(Math.max(offset, partition.firstKept()));
-  }
-
   /** Returns the offset from which the settled ranges tell whether an offset is settled. */
-  private long trackedFrom() {
+  long trackedFrom() {
     return keepsSettled ? settledOffsets.floor() : backlog.position();
-  }
-
-  /** Returns all unsettled deliveries to the queue. */
-  void takeBack() {
-    taken.takeBack();
-    subscription.look(this);
   }
 
   /** Forgets all unsettled messages, and releases their memory. */
@@ -537,17 +386,12 @@ public final class Cursor extends PartitionReader {
     outcomes.release();
   }
 
-  private void forgetUnsettled() {
+  void forgetUnsettled() {
     taken.clear();
 
     backlog.close();
     countRanges(0);
     recoveredEnd = 0;
-  }
-
-  /** Releases the undelivered messages that were read from the log. */
-  void rest() {
-    backlog.rest();
   }
 
   /** Applies a settlement record from the journal. {@link #recovered} follows the last one. */
@@ -635,7 +479,7 @@ public final class Cursor extends PartitionReader {
   }
 
   /** Returns how many messages are not settled, including those in flight. */
-  long lag() {
+  public long lag() {
     return backlog.position() < recoveredEnd
         ? unsettledBefore(Long.MAX_VALUE)
         : backlog.count() + taken.count();
@@ -647,30 +491,16 @@ public final class Cursor extends PartitionReader {
     long to = Math.max(from, Math.min(end, partition.visible()));
     long unread = to - from;
     if (from < recoveredEnd && from < to) {
-      unread = settledOffsets.missingOfTail(from, to) - taken.aheadBefore(to);
+      unread = settledOffsets.missingOfTail(from, to) - outOfTurn.aheadBefore(to);
     }
     return taken.count() + Math.min(unread, backlog.count());
   }
 
   /** When the oldest unsettled message was created, in milliseconds since 1970; 0 if none is. */
-  long oldestUnsettledMillis() {
+  public long oldestUnsettledMillis() {
     long oldest = taken.oldestCreatedMillis();
     long first = backlog.firstCreatedMillis();
     return oldest == 0 || (first != 0 && first < oldest) ? first : oldest;
-  }
-
-  // ---- timers and dead letters: called by any thread, without a lock
-
-  void backoffOver(UnackedMessage unackedMessage) {
-    subscription.lock.run(() -> taken.backoffOver(unackedMessage));
-  }
-
-  void deadLetterStored(UnackedMessage unackedMessage) {
-    subscription.lock.run(() -> taken.deadLetterStored(unackedMessage));
-  }
-
-  void deadLetterRefused(UnackedMessage unackedMessage) {
-    subscription.lock.run(() -> taken.deadLetterRefused(unackedMessage));
   }
 
   // ---- called by the partition: any thread, without a lock
@@ -708,7 +538,7 @@ public final class Cursor extends PartitionReader {
   }
 
   @Override
-  protected long position() {
+  public long position() {
     return backlog.position();
   }
 
@@ -723,7 +553,7 @@ public final class Cursor extends PartitionReader {
   }
 
   @Override
-  protected boolean needs(long first, long last) {
+  public boolean needs(long first, long last) {
     if (!subscription.durable()) {
       return position() <= last;
     }
@@ -748,7 +578,7 @@ public final class Cursor extends PartitionReader {
   }
 
   private void applyPolicies(MemoryPressure memoryPressure) {
-    boolean recovering = subscription.isRecovering();
+    boolean recovering = subscription.journal().isRecovering();
     if (recovering) {
       follow();
     } else {
@@ -775,26 +605,5 @@ public final class Cursor extends PartitionReader {
   @Override
   protected boolean publishersWait() {
     return subscription.settings().overflow() == OverflowPolicy.BLOCK;
-  }
-
-  /** A cursor's counters since the broker started. Guarded by the subscription's lock. */
-  static final class Counters {
-    long delivered;
-    long acknowledged;
-    long redelivered;
-    long expired;
-    long dropped;
-    long lost;
-    long deadLettered;
-
-    void add(Counters other) {
-      delivered += other.delivered;
-      acknowledged += other.acknowledged;
-      redelivered += other.redelivered;
-      expired += other.expired;
-      dropped += other.dropped;
-      lost += other.lost;
-      deadLettered += other.deadLettered;
-    }
   }
 }

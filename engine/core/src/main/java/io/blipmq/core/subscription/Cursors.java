@@ -2,6 +2,7 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Position;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.attempt.AttemptStore;
@@ -17,10 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A subscription's cursors, in the order of their numbers. Guarded by the subscription's lock. */
-final class Cursors {
+public final class Cursors {
   private final Subscription subscription;
   private final List<Cursor> cursors = new ArrayList<>();
   private final IdentityHashMap<Partition, Cursor> byPartition = new IdentityHashMap<>(1);
@@ -133,7 +135,7 @@ final class Cursors {
     return -1;
   }
 
-  List<Cursor> of(BrokerTopic topic) {
+  public List<Cursor> of(BrokerTopic topic) {
     return topic.partitions().stream().map(byPartition::get).filter(Objects::nonNull).toList();
   }
 
@@ -174,7 +176,7 @@ final class Cursors {
       case Settlement.AcceptThrough(Delivery last) -> {
         Cursor cursor = of(last.topic(), last.partition());
         if (cursor != null) {
-          cursor.taken.dispose(consumer, 0, last.offset(), Disposition.ACCEPT_THROUGH);
+          cursor.dispositions.dispose(consumer, 0, last.offset(), Disposition.ACCEPT_THROUGH);
         }
         yield 0;
       }
@@ -214,7 +216,7 @@ final class Cursors {
   private static int settle(
       ConsumerState consumer, @Nullable Cursor cursor, long from, int count, Disposition how) {
     return count
-        - (cursor == null ? 0 : cursor.taken.dispose(consumer, from, from + count - 1, how));
+        - (cursor == null ? 0 : cursor.dispositions.dispose(consumer, from, from + count - 1, how));
   }
 
   /** Completes the recovery of attempts, once the cursors are at their positions. */
@@ -230,7 +232,7 @@ final class Cursors {
   }
 
   void seek(StartPosition position) {
-    cursors.forEach(cursor -> cursor.seek(position));
+    cursors.forEach(cursor -> new CursorSeek(cursor).seek(position));
   }
 
   private ReadPosition place(Partition partition, StartPosition start) {
@@ -245,5 +247,16 @@ final class Cursors {
       case StartPosition.Offset o -> partition.place(o.offset());
       case StartPosition.Time t -> partition.placeAt(t.time().toEpochMilli());
     };
+  }
+
+  /** Returns its positions in some partitions, ordered by topic and partition. */
+  public static List<Position> positions(
+      Subscription subscription, List<Cursor> cursors, Predicate<Partition> which) {
+    long now = subscription.services().millis();
+    return cursors.stream()
+        .filter(cursor -> which.test(cursor.partition()))
+        .map(cursor -> cursor.standing(now))
+        .sorted(Comparator.comparing(Position::topic).thenComparingInt(Position::partition))
+        .toList();
   }
 }

@@ -208,7 +208,7 @@ public final class DeadLetters {
 
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-      entry.cursor.deadLetterStored(entry);
+      entry.cursor.subscription.lock.run(() -> entry.cursor.redeliveries.deadLetterStored(entry));
       stored.complete(null);
     }
 
@@ -221,7 +221,7 @@ public final class DeadLetters {
           entry.cursor.subscription.name(),
           entry.offset,
           message);
-      entry.cursor.deadLetterRefused(entry);
+      entry.cursor.subscription.lock.run(() -> entry.cursor.redeliveries.deadLetterRefused(entry));
       stored.completeExceptionally(
           BlipException.of(
               code,

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Positions become entries again only as fast as consumers take them, lowest offset first. So a
  * million retries that are due together take no more memory than while they waited.
  */
-final class DeferredMessages extends Timeout implements PositionReader.Demand {
+public final class DeferredMessages extends Timeout implements PositionReader.Demand {
   /** Nothing is read while this many entries are ready for any consumer. */
   private static final int MAX_READY = 128;
 
@@ -64,12 +64,12 @@ final class DeferredMessages extends Timeout implements PositionReader.Demand {
   }
 
   /** Returns all positions. The caller must not change them. */
-  OffsetSet positions() {
+  public OffsetSet positions() {
     return positions;
   }
 
   /** Returns the retries. The caller must not change them. */
-  RetrySchedule retries() {
+  public RetrySchedule retries() {
     return retries;
   }
 
@@ -198,7 +198,7 @@ final class DeferredMessages extends Timeout implements PositionReader.Demand {
         if (row.overdue) {
           subscription.failureLog().lateAcknowledgement(true);
         }
-        cursor.countAcknowledged(1);
+        cursor.counters.countAcknowledged(1);
         end(row.offset, row.offset + 1, Outcome.ACKNOWLEDGED);
         done++;
       }
@@ -262,7 +262,7 @@ final class DeferredMessages extends Timeout implements PositionReader.Demand {
   }
 
   private boolean hasRoom() {
-    int ready = cursor.taken.ready();
+    int ready = cursor.pending.ready();
     return ready == 0 ? memory.mayReadBack() : ready < limit(MAX_READY) && memory.mayReadAhead();
   }
 
@@ -322,7 +322,7 @@ final class DeferredMessages extends Timeout implements PositionReader.Demand {
       if (lane != null) {
         lanes.trim(lane, this::isParked);
       }
-      cursor.taken.readBack(new UnackedMessage(cursor, offset, message, deadlineNanos), row);
+      cursor.pending.readBack(new UnackedMessage(cursor, offset, message, deadlineNanos), row);
     }
   }
 
@@ -346,7 +346,7 @@ final class DeferredMessages extends Timeout implements PositionReader.Demand {
 
   @Override
   public void unreadable(long offset, BlipException reason) {
-    cursor.logUnreadable(offset, reason);
+    cursor.counters.logUnreadable(offset, reason);
   }
 
   @Override

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #admit}. Blocked pops and reports ask the same checks, so they cannot disagree with it. A
  * null result means that nothing is in the way. Guarded by the subscription's lock.
  */
-final class DeliveryAdmission {
+public final class DeliveryAdmission {
   /** How a message was chosen, which decides the checks that apply. */
-  enum Source {
+  public enum Source {
     /** It is the next unread message. */
     BACKLOG,
     /** It is a pending entry, so its key is free and its memory is counted. */
@@ -43,7 +43,7 @@ final class DeliveryAdmission {
    *
    * @param entry the message's entry, if it is pending
    */
-  @Nullable Refusal admit(
+  public @Nullable Refusal admit(
       Source source,
       Cursor cursor,
       Message message,
@@ -81,12 +81,12 @@ final class DeliveryAdmission {
     if (cursor.taken.isBeyondShare()) {
       return Refusal.MEMORY;
     }
-    return cursor.taken.isAtKeyLimit() ? Refusal.KEY_LIMIT : null;
+    return cursor.pending.isAtKeyLimit() ? Refusal.KEY_LIMIT : null;
   }
 
   private @Nullable Refusal ofUnread(Cursor cursor, Message message, ConsumerState consumer) {
     String key = subscription.laneKey(message);
-    if (key != null && !cursor.taken.passes(key, consumer)) {
+    if (key != null && !cursor.pending.passes(key, consumer)) {
       return Objects.requireNonNullElse(ofReading(cursor), Refusal.KEY_BUSY);
     }
     return message.qos().min(consumer.qos) == QoS.AT_LEAST_ONCE ? ofReading(cursor) : null;
@@ -108,7 +108,7 @@ final class DeliveryAdmission {
   }
 
   /** Returns why an idle consumer with credit would get nothing. Visits no message. */
-  @Nullable Refusal ofMessages() {
+  public @Nullable Refusal ofMessages() {
     if (ofGroup() != null) {
       return ofGroup();
     }
@@ -131,10 +131,10 @@ final class DeliveryAdmission {
     if (cursor.position() < cursor.partition().visible()) {
       return Objects.requireNonNullElse(ofReading(cursor), Refusal.JOURNAL);
     }
-    if (cursor.taken.behindKeys() > 0) {
+    if (cursor.pending.behindKeys() > 0) {
       return Refusal.KEY_BUSY;
     }
-    return cursor.taken.hasRetries() ? Refusal.BACKOFF : Refusal.EMPTY;
+    return cursor.redeliveries.hasRetries() ? Refusal.BACKOFF : Refusal.EMPTY;
   }
 
   /** Returns why none of these consumers gets a message; null too if there is only no consumer. */

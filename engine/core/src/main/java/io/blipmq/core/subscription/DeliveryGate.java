@@ -7,10 +7,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Holds a connection's deliveries back until the journal has recorded them, for {@link KeptLeases}.
- * A poll takes a batch of messages, called a round, which are then in flight but not sent. The
- * consumer is signalled when the journal has recorded the round, and its next polls send it. So no
- * protocol has to wait for the journal itself. Guarded by the subscription's lock.
+ * Holds a connection's deliveries back until the journal has recorded them, for {@link
+ * DeliveryRecorder}. A poll takes a batch of messages, called a round, which are then in flight but
+ * not sent. The consumer is signalled when the journal has recorded the round, and its next polls
+ * send it. So no protocol has to wait for the journal itself. Guarded by the subscription's lock.
  */
 final class DeliveryGate implements ConsumerState.RecordedListener {
   private static final int MAX_ROUND = 256;
@@ -66,7 +66,7 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
   private void take(DeliverySink sink, int max) {
     taking = true;
     try {
-      subscription.dispatch(
+      subscription.consumers.dispatch(
           consumer.poller,
           (Cursor cursor, long offset, int attempt, QoS qos, Message message) -> {
             if (qos == QoS.AT_LEAST_ONCE) {
@@ -114,11 +114,11 @@ final class DeliveryGate implements ConsumerState.RecordedListener {
     for (UnackedMessage unacked : all) {
       unacked.attempt--;
       unacked.released = true;
-      subscription.keptLeases().neverSent(unacked);
+      subscription.deliveries.neverSent(unacked);
     }
     cancelling = true;
     try {
-      all.forEach(unacked -> unacked.cursor.taken.giveBackIfInFlight(unacked));
+      all.forEach(unacked -> unacked.cursor.redeliveries.giveBackIfInFlight(unacked));
     } finally {
       cancelling = false;
     }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * consumers, twice as many each time. A message therefore usually wakes one consumer, however many
  * are idle, and an ignored signal costs a millisecond or two.
  */
-final class Dispatcher extends Timeout {
+public final class Dispatcher extends Timeout {
   private static final long PATIENCE_NANOS = 1_000_000;
 
   private final Subscription subscription;
@@ -104,7 +104,7 @@ final class Dispatcher extends Timeout {
     }
     if (!holder.owed.isEmpty()) {
       // A returned message may already have been redelivered with the rest of its key.
-      holder.owed.removeIf(cursor -> !cursor.taken.hasOwned(holder));
+      holder.owed.removeIf(cursor -> !cursor.pending.hasOwned(holder));
     }
     if (taken < max && holder.owed.isEmpty() && !isReadyFor(poller)) {
       enlist(poller);
@@ -218,7 +218,7 @@ final class Dispatcher extends Timeout {
   }
 
   /** Signals a consumer with credit when there may be a message for it, which may be at once. */
-  void await(Poller poller) {
+  public void await(Poller poller) {
     if (isHalted()
         || (poller.consumer.owed.isEmpty()
             && !isReadyFor(poller)
@@ -237,7 +237,7 @@ final class Dispatcher extends Timeout {
   }
 
   /** Stops signalling a consumer that has no credit or has left. */
-  void stopWaiting(Poller poller) {
+  public void stopWaiting(Poller poller) {
     awaitingPage.remove(poller);
     waiting.remove(poller);
     tellNext();

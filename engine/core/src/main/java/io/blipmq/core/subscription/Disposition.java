@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** An action on deliveries. */
-sealed interface Disposition {
+public sealed interface Disposition {
   Disposition ACCEPT = new Accept(false);
   Disposition ACCEPT_THROUGH = new Accept(true);
   Disposition START = new Start(false);
@@ -22,7 +22,7 @@ sealed interface Disposition {
   record Start(boolean endsExtension) implements Disposition {}
 
   record Extend(long millis) implements Disposition {
-    static Extend by(Duration time) {
+    public static Extend by(Duration time) {
       if (!time.isPositive()) {
         throw new BlipException.InvalidRequest("an extension of " + time + "; use more than zero");
       }

@@ -9,7 +9,7 @@ import java.util.Map;
  * of each kind in ten seconds, with the number of events suppressed since the previous line.
  * Guarded by the subscription's lock.
  */
-final class FailureLog {
+public final class FailureLog {
   private static final Logger LOG = Logger.of(FailureLog.class);
   private static final long INTERVAL_NANOS = 10_000_000_000L;
 
@@ -32,7 +32,7 @@ final class FailureLog {
     });
   }
 
-  void lateAcknowledgement(boolean settled) {
+  public void lateAcknowledgement(boolean settled) {
     lateAcks.log(pairs -> {
       pairs.put("topic", subscription.pattern());
       pairs.put("settled", settled);

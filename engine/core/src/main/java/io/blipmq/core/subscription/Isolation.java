@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * which the worker starts nothing else. If the worker dies with several messages, none is blamed,
  * and the next run is strictly alone.
  */
-final class Isolation extends Timeout {
+public final class Isolation extends Timeout {
   private static final long TRIAL_NANOS = 3_000_000_000L;
 
   private final Subscription subscription;
@@ -36,12 +36,12 @@ final class Isolation extends Timeout {
   /** Whether a suspect expired, which suggests that the consumer waits for a whole batch. */
   private boolean answersInBatches;
 
-  Isolation(Subscription subscription, Worker worker) {
+  public Isolation(Subscription subscription, Worker worker) {
     this.subscription = subscription;
     this.worker = worker;
   }
 
-  void join(ConsumerState consumer) {
+  public void join(ConsumerState consumer) {
     consumers.add(consumer);
     consumer.isolation = this;
   }
@@ -58,7 +58,7 @@ final class Isolation extends Timeout {
     }
   }
 
-  boolean hasConsumers() {
+  public boolean hasConsumers() {
     return !consumers.isEmpty();
   }
 

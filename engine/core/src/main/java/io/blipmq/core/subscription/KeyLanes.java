@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * backoff, or while a transfer has divided it among consumers. Every change takes the lane out,
  * changes it and puts it back where it belongs.
  */
-final class KeyLanes {
+public final class KeyLanes {
   /** The memory of a lane without entries, apart from its key and its positions. */
   private static final int BARE_LANE_BYTES = 104;
 
@@ -246,10 +246,10 @@ final class KeyLanes {
    * The unsettled messages of one key: while a consumer holds one of them, the others go to that
    * consumer or wait. A million keys can wait for a retry, so a lane keeps no empty collection.
    */
-  static final class Lane {
+  public static final class Lane {
     private static final long[] NO_WAITS = {};
 
-    final String key;
+    public final String key;
 
     /** The pending entries, and the one with the lowest offset; null if there are none. */
     private @Nullable TreeSet<UnackedMessage> pending;
@@ -305,7 +305,7 @@ final class KeyLanes {
     }
 
     /** Returns the lowest offset in any state. */
-    long firstOffset() {
+    public long firstOffset() {
       return LongStream.concat(Arrays.stream(waits), inFlight.stream().mapToLong(one -> one.offset))
           .reduce(Math.min(headOffset(), firstParked()), Math::min);
     }

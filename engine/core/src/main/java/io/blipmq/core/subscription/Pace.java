@@ -79,7 +79,7 @@ final class Pace extends Timeout {
     } else if (slow && inFlight > 0) {
       habit = Habit.ONE_BY_ONE;
     }
-    if (slow && !inBurst && subscription.lagPerConsumer() < (long) PLENTY * window) {
+    if (slow && !inBurst && subscription.consumers.lagPerConsumer() < (long) PLENTY * window) {
       window = Math.max(1, window / 2);
     } else if (limiting) {
       window++;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A client that asks for messages on behalf of a consumer, and that the {@link Dispatcher} signals.
  * A connection has one; a lease owner has one for each blocked request. Immutable.
  */
-final class Poller {
+public final class Poller {
   /** The consumer that holds the messages. */
   final ConsumerState consumer;
 
@@ -21,7 +21,7 @@ final class Poller {
   private final @Nullable BitSet partitions;
   private final Runnable ready;
 
-  Poller(ConsumerState consumer, SubscribeOptions options, Runnable ready) {
+  public Poller(ConsumerState consumer, SubscribeOptions options, Runnable ready) {
     this.consumer = consumer;
     this.ready = ready;
     this.priority = options.priority();
@@ -44,12 +44,12 @@ final class Poller {
   }
 
   /** Returns whether the client would act on a signal. Requires the subscription's lock. */
-  boolean listens() {
+  public boolean listens() {
     return consumer.role.listens(this);
   }
 
   /** Signals the client once the subscription's lock is free. */
-  void signal() {
+  public void signal() {
     consumer.subscription.lock.later(ready);
   }
 }

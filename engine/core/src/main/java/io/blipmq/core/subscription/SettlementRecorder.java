@@ -3,6 +3,7 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.port.MessageLog;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -1,21 +1,16 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
-import io.blipmq.api.Position;
-import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.attempt.AttemptStore;
-import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.attempt.Failure;
-import io.blipmq.core.port.LogNeeds;
-import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.backlog.BacklogScheduler;
+import io.blipmq.core.filter.GroupFilter;
+import io.blipmq.core.filter.MessageFilter;
+import io.blipmq.core.lock.DeferringLock;
 import io.blipmq.core.port.Outcome;
-import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
@@ -23,15 +18,10 @@ import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 // style: one lock guards all of this state; its parts are already separate classes
@@ -49,24 +39,22 @@ public final class Subscription {
   /** The memory charged for a consumer and its state in the connection, in bytes. */
   public static final long CONSUMER_BYTES = 512;
 
-  /** {@link ConsumerState#pollAndLinger} takes effect only with at most this many cursors. */
-  private static final int MAX_LINGERING = 4;
-
   private volatile Identity identity;
   private final EngineServices services;
   private final DeadLetterPublisher deadLetters;
-  final DeferringLock lock = new DeferringLock(this::flush);
-  final Dispatcher dispatcher = new Dispatcher(this);
-  final DeliveryAdmission admission = new DeliveryAdmission(this);
+  public final DeferringLock lock = new DeferringLock(this::flush);
+  public final Dispatcher dispatcher = new Dispatcher(this);
+  public final DeliveryAdmission admission = new DeliveryAdmission(this);
   final WaitingSuspects suspects = new WaitingSuspects(this);
-  private final BacklogScheduler backlogs = new BacklogScheduler(this);
-  private final Cursors cursors = new Cursors(this);
-  private final List<ConsumerState> consumers = new ArrayList<>();
-  private final Map<String, Leases> leases = new HashMap<>(0);
-  private final KeptLeases keptLeases = new KeptLeases(this);
+  private final BacklogScheduler backlogs;
+  public final Cursors cursors = new Cursors(this);
+  public final Consumers consumers;
+  private final SubscriptionJournal journal;
+
+  public final DeliveryRecorder deliveries = new DeliveryRecorder(this);
+  private final LeaseRestorer keptLeases;
   final StallTracker stalls;
-  private final @Nullable SettlementRecorder recorder;
-  private @Nullable AttemptStore attempts;
+
   private @Nullable FailureLog failureLog;
 
   /** The settings in force: {@code defaults}, overridden by {@code own}. */
@@ -77,35 +65,33 @@ public final class Subscription {
   private volatile boolean keepsLeases;
   private volatile GroupSettings own = GroupSettings.unchanged();
 
-  /** How many messages of this poll were released unstarted earlier, and so already counted. */
-  private int deliveredAgain;
-
-  private int lastConsumerNumber;
-
-  private MessageFilter filter;
-  private MessageFilter.@Nullable Mismatch mismatch;
-
-  /** Whether the only consumers are restored lease owners, whose filters were not stored. */
-  private boolean filterUnclaimed;
+  public final GroupFilter filter;
 
   private List<Integer> partitions = List.of();
-  private @Nullable BlipException ended;
+  @Nullable BlipException ended;
 
   /** Creates a subscription without cursors and consumers. */
   public Subscription(
       Identity identity,
       SubscriptionSettings settings,
       EngineServices services,
-      DeadLetterPublisher deadLetters) {
+      DeadLetterPublisher deadLetters,
+      Function<Subscription, LeaseRestorer> leases) {
     this.identity = identity;
     this.settings = settings;
     this.defaults = settings;
-    this.filter = MessageFilter.parse(identity.filter());
+    this.filter = new GroupFilter(MessageFilter.parse(identity.filter()));
     this.services = services;
     this.deadLetters = deadLetters;
-    this.recorder =
-        named() ? services.log().map(log -> new SettlementRecorder(this, log)).orElse(null) : null;
+    this.journal = new SubscriptionJournal(this);
+    this.backlogs = new BacklogScheduler(services, lock);
+    this.consumers = new Consumers(this);
+    this.keptLeases = leases.apply(this);
     this.stalls = new StallTracker(this);
+  }
+
+  public SubscriptionJournal journal() {
+    return journal;
   }
 
   public Identity identity() {
@@ -133,10 +119,10 @@ public final class Subscription {
 
   /** Returns whether this subscription's settlements are written to the journal. */
   boolean durable() {
-    return recorder != null;
+    return journal.recorder != null;
   }
 
-  EngineServices services() {
+  public EngineServices services() {
     return services;
   }
 
@@ -168,22 +154,8 @@ public final class Subscription {
     });
   }
 
-  /** Keeps the attempts of failed messages in a table, if this is a group with a journal. */
-  public void storeAttemptsIn(Table table) {
-    lock.run(() ->
-        attempts =
-            durable() && !pattern().isEmpty() ? new AttemptStore(id(), table, services) : null);
-  }
-
   @Nullable AttemptStore attempts() {
-    return attempts;
-  }
-
-  /** Forgets the attempts of a cursor that has moved or is gone, except during a shutdown. */
-  void forgetAttempts(Cursor cursor) {
-    if (cursor.attempts != null && !(ended instanceof BlipException.ShuttingDown)) {
-      cursor.attempts.clear();
-    }
+    return journal.attempts;
   }
 
   /** Returns whether running jobs stay with their workers across a restart. */
@@ -191,11 +163,22 @@ public final class Subscription {
     return keepsLeases;
   }
 
-  boolean hasEnded() {
+  public SubscriptionSettings defaults() {
+    return defaults;
+  }
+
+  /** Applies the settings of the first consumer. The lock is held. */
+  void useDefaults(SubscriptionSettings wanted) {
+    defaults = wanted;
+    settings = wanted.with(own);
+    cursors.all().forEach(Cursor::limitChanged);
+  }
+
+  public boolean hasEnded() {
     return ended != null;
   }
 
-  KeptLeases keptLeases() {
+  public LeaseRestorer keptLeases() {
     return keptLeases;
   }
 
@@ -207,21 +190,7 @@ public final class Subscription {
     return named() && settings.maxLostWorkers() > 0;
   }
 
-  void embeddedAttached() {
-    if (attempts != null) {
-      attempts.embeddedAttached();
-      // Forces a journal record that the consumer can wait for.
-      cursors.all().stream().limit(1).forEach(this::changed);
-    }
-  }
-
-  void embeddedLeft() {
-    if (attempts != null) {
-      attempts.embeddedLeft();
-    }
-  }
-
-  FailureLog failureLog() {
+  public FailureLog failureLog() {
     if (failureLog == null) {
       failureLog = new FailureLog(this);
     }
@@ -235,56 +204,7 @@ public final class Subscription {
    */
   public ConsumerState attach(
       SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
-    return attach(options, wanted, signal, false);
-  }
-
-  private ConsumerState attach(
-      SubscribeOptions options, SubscriptionSettings wanted, Runnable signal, boolean restored) {
-    MessageFilter parsed = MessageFilter.parse(options.filter());
-    ConsumerState consumer = new ConsumerState(this, options, signal);
-    lock.run(() -> {
-      if (ended != null) {
-        throw ended;
-      }
-      services.budget().take(CONSUMER_BYTES);
-      if (consumers.isEmpty()) {
-        defaults = wanted;
-        settings = wanted.with(own);
-        cursors.all().forEach(Cursor::limitChanged);
-      }
-      if (restored) {
-        filterUnclaimed |= consumers.isEmpty();
-      } else {
-        requestFilter(parsed);
-      }
-      consumers.add(consumer);
-      backlogs.attached();
-    });
-    return consumer;
-  }
-
-  /** Attaches the consumer of a lease owner, which asks for the stored filter unless restored. */
-  ConsumerState attachOwner(SubscriptionSettings wanted, boolean restored) {
-    var options = SubscribeOptions.unnamed().withFilter(identity.filter());
-    return attach(options, wanted, () -> {}, restored);
-  }
-
-  private void requestFilter(MessageFilter requested) {
-    boolean applies = consumers.isEmpty() || (filterUnclaimed && !requested.isEmpty());
-    filterUnclaimed = false;
-    if (!requested.isSameAs(filter)) {
-      mismatch =
-          new MessageFilter.Mismatch(
-              filter.describe(), requested.describe(), applies, services.nanos());
-      if (applies) {
-        filter = requested;
-      }
-    }
-  }
-
-  /** Notes that a lease owner takes new messages, and so relies on the filter. The lock is held. */
-  void claimFilter() {
-    filterUnclaimed = false;
+    return consumers.attach(options, wanted, signal, false);
   }
 
   /** Replaces the stored filter; it applies at once to the messages that have not been read. */
@@ -292,8 +212,7 @@ public final class Subscription {
     MessageFilter parsed = MessageFilter.parse(text);
     lock.run(() -> {
       identity = new Identity(id(), pattern(), identity.group(), text);
-      filter = parsed;
-      mismatch = null;
+      filter.declare(parsed);
     });
   }
 
@@ -302,7 +221,8 @@ public final class Subscription {
     MessageFilter requested = MessageFilter.parse(text);
     MessageFilter stored = MessageFilter.parse(identity.filter());
     MessageFilter present =
-        lock.call(() -> consumers.isEmpty() || !requested.isSameAs(stored) ? stored : filter);
+        lock.call(() ->
+            consumers.all().isEmpty() || !requested.isSameAs(stored) ? stored : filter.current());
     if (!requested.isSameAs(present)) {
       throw new BlipException.Conflict(
           "group %s has %s, but the request has %s; use one group for each filter"
@@ -312,147 +232,31 @@ public final class Subscription {
 
   /** Returns the latest request for a different filter, unless it is older than {@code within}. */
   public Optional<MessageFilter.Mismatch> filterMismatch(Duration within) {
-    return lock.call(() -> Optional.ofNullable(mismatch))
+    return lock.call(filter::mismatch)
         .filter(found -> services.nanos() - found.nanos() < within.toNanos());
   }
 
-  /**
-   * Returns the leases of the protocol named in the terms.
-   *
-   * @param wanted the settings that apply if a lease owner is the first consumer
-   */
-  public Leases leases(Leases.Terms terms, Supplier<SubscriptionSettings> wanted) {
-    return lock.call(() -> {
-      Leases found = leases(terms.peer());
-      found.use(terms, wanted);
-      var ignored = keptLeases.readAll();
-      return found;
-    });
-  }
-
-  /** Returns a protocol's leases, and creates them if the protocol has not asked for them yet. */
-  Leases leases(String peer) {
-    return leases.computeIfAbsent(peer, absent -> new Leases(this, peer, () -> defaults));
-  }
-
   /** Returns the cursor for a partition, or null. Requires the lock. */
-  @Nullable Cursor cursor(String topic, int partition) {
+  public @Nullable Cursor cursor(String topic, int partition) {
     return cursors.of(topic, partition);
   }
 
   /** Returns the cursors. Requires the lock. */
-  List<Cursor> cursors() {
+  public List<Cursor> cursors() {
     return cursors.all();
   }
 
   /** Returns the cursor for a partition, or null. Requires the lock. */
-  @Nullable Cursor cursor(Partition partition) {
+  public @Nullable Cursor cursor(Partition partition) {
     return cursors.of(partition);
   }
 
-  /** Wakes the consumers that wait for higher-priority messages, once their disk read has ended. */
-  void pageSettled() {
-    dispatcher.pageSettled();
-  }
-
-  /** Returns whether an unsettled message has been delivered since the broker started. */
-  public boolean wasDelivered(Partition partition, long offset) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      return cursor != null && cursor.taken.deliveries(offset) >= 0;
-    });
-  }
-
   public boolean hasConsumers() {
-    return lock.call(() -> !consumers.isEmpty());
-  }
-
-  int poll(Poller poller, DeliverySink sink, int max, boolean lingers) {
-    ConsumerState consumer = poller.consumer;
-    ConnectedConsumer connection = consumer.connection;
-    return lock.call(() -> {
-      consumer.showRevoked(sink);
-      dispatcher.linger(lingers && consumers.size() == 1 && cursors.all().size() <= MAX_LINGERING);
-      if (consumer.ended != null) {
-        return 0;
-      }
-      if (keepsLeases && connection.gate == null && keptLeases.isConnection(consumer)) {
-        connection.gate = new DeliveryGate(consumer);
-      }
-      return connection.gate == null
-          ? dispatch(poller, sink, max)
-          : connection.gate.poll(sink, max);
-    });
-  }
-
-  /** Delivers the messages that a consumer may take now. The lock is held. */
-  int dispatch(Poller poller, DeliverySink sink, int max) {
-    int taken = dispatcher.poll(poller, sink, max);
-    if (taken > 0) {
-      services.tally().delivered(taken - deliveredAgain);
-      deliveredAgain = 0;
-    }
-    return taken;
-  }
-
-  /**
-   * Creates an entry for each message in the consumers' {@link InFlightRuns}. Requires the lock.
-   */
-  void expandRuns() {
-    consumers.forEach(consumer -> consumer.runs.expand());
+    return lock.call(() -> !consumers.all().isEmpty());
   }
 
   void polled(boolean byRequests) {
     stalls.polled = byRequests;
-  }
-
-  /**
-   * Signals the consumers that were blocked by a suspect (see {@link Attempts}), now that it has
-   * left the queue and they may take the messages after it.
-   */
-  void suspectLeftQueue() {
-    for (ConsumerState consumer : consumers) {
-      if (consumer.refusedSuspect) {
-        consumer.refusedSuspect = false;
-        consumer.signalPollers();
-      }
-    }
-  }
-
-  void deliveredAgain() {
-    deliveredAgain++;
-  }
-
-  int nextConsumerNumber() {
-    return ++lastConsumerNumber;
-  }
-
-  /** Returns the lag divided by the number of consumers. Requires the lock. */
-  long lagPerConsumer() {
-    return lag() / Math.max(1, consumers.size());
-  }
-
-  /** Detaches a consumer, and returns its unsettled messages to the subscription. */
-  void detach(ConsumerState consumer, BlipException reason) {
-    lock.run(() -> {
-      if (consumer.ended != null) {
-        return;
-      }
-      consumer.ended = reason;
-      consumer.runs.expand();
-      consumers.remove(consumer);
-      stalls.left(consumers.isEmpty());
-      polled(consumer.oneRequest);
-      services.budget().release(CONSUMER_BYTES);
-      dispatcher.stopWaiting(consumer.poller);
-      services.timers().cancel(consumer.inFlight);
-      consumer.leave();
-      consumer.owed.clear();
-      if (consumers.isEmpty()) {
-        backlogs.abandoned(consumer.role.owner() != null && named() && ended == null);
-      }
-      consumer.poller.signal();
-    });
   }
 
   /** Notes that a cursor has messages whose key binds them to this consumer. */
@@ -469,7 +273,7 @@ public final class Subscription {
   }
 
   /** Checks whether a cursor is ready, after it has moved or its messages have changed. */
-  void look(Cursor cursor) {
+  public void look(Cursor cursor) {
     dispatcher.look(cursor);
   }
 
@@ -487,78 +291,6 @@ public final class Subscription {
     });
   }
 
-  // ---- settling
-
-  /**
-   * Settles an inclusive range of offsets; returns how many the consumer did not have in flight.
-   */
-  int settle(ConsumerState consumer, int cursorId, long from, long to, Disposition how) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.byId(cursorId);
-      int done = cursor == null ? 0 : cursor.taken.dispose(consumer, from, to, how);
-      long span = to - from;
-      long asked = span < 0 || span >= Integer.MAX_VALUE ? Integer.MAX_VALUE : span + 1;
-      int missed = (int) (Math.max(asked, done) - done);
-      return Disposition.ACCEPT.equals(how) ? missedAcks(consumer, missed) : missed;
-    });
-  }
-
-  int settle(ConsumerState consumer, Settlement settlement, String reason) {
-    return lock.call(() -> {
-      int missed = cursors.settle(consumer, settlement, reason);
-      return settlement instanceof Settlement.Accept ? missedAcks(consumer, missed) : missed;
-    });
-  }
-
-  int settle(ConsumerState consumer, List<Delivery> deliveries, Disposition how) {
-    return lock.call(() -> cursors.settle(consumer, deliveries, how));
-  }
-
-  private int missedAcks(ConsumerState consumer, int missed) {
-    if (missed > 0 && consumer.wasOverdue) {
-      failureLog().lateAcknowledgement(false);
-    }
-    return missed;
-  }
-
-  boolean isInFlight(ConsumerState consumer, Delivery delivery) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(delivery.topic(), delivery.partition());
-      return cursor != null
-          && cursor.taken.isInFlight(consumer, delivery.offset(), delivery.attempt());
-    });
-  }
-
-  /** Returns the subscription's positions in the partitions that a consumer reads. */
-  List<Position> positions(ConsumerState consumer) {
-    return lock.call(() -> {
-      consumer.throwIfEnded();
-      return SubscriptionReport.positions(this, cursors.all(), consumer.poller::reads);
-    });
-  }
-
-  void ackDeadlinePassed(ConsumerState consumer) {
-    lock.run(() -> {
-      long now = services.nanos();
-      UnackedMessage unacked = consumer.inFlight.overdue(now);
-      while (unacked != null) {
-        stalls.deadlinePassed(unacked);
-        if (unacked.started) {
-          consumer.wasOverdue = true;
-          if (consumer.isLostAtDeadline()) {
-            unacked.cursor.taken.fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
-          } else {
-            unacked.cursor.taken.fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
-          }
-        } else {
-          consumer.connection.bufferExpired(unacked);
-        }
-        unacked = consumer.inFlight.overdue(now);
-      }
-      consumer.inFlight.rewatch();
-    });
-  }
-
   long backoffNanos(int failures) {
     return settings.backoffNanos(failures, services.environment().random().nextDouble());
   }
@@ -568,26 +300,20 @@ public final class Subscription {
     return named() ? message.keyOrNull() : null;
   }
 
-  boolean wants(Cursor cursor, Message message) {
+  public boolean wants(Cursor cursor, Message message) {
     if (message.headers().size() > 0) {
       String only = message.headers().getOrNull(Publication.ONLY_FOR);
       if (only != null && !only.equals(DeadLetters.owner(this)) && !cursor.readsDeadLetters()) {
         return false;
       }
     }
-    return filter.isEmpty() || filter.test(message);
-  }
-
-  void changed(Cursor cursor) {
-    if (recorder != null) {
-      recorder.changed(cursor);
-    }
+    return filter.test(message);
   }
 
   /** Calls the listener once the journal has stored all settlements so far; maybe at once. */
   public void afterRecorded(ConsumerState.RecordedListener listener) {
     lock.run(() -> {
-      if (recorder == null || recorder.isRecorded(listener)) {
+      if (journal.isRecorded(listener)) {
         lock.later(listener::recorded);
       }
     });
@@ -617,7 +343,7 @@ public final class Subscription {
         if (ended == null && (partitions.isEmpty() || partitions.contains(partition.index()))) {
           Cursor cursor = cursors.add(partition, start);
           cursors.order(cursor).ifPresent(this::beginMerge);
-          changed(cursor);
+          journal.changed(cursor);
           partition.follow(cursor, settings.holdsPublishersBack());
           cursor.followed();
           look(cursor);
@@ -661,7 +387,7 @@ public final class Subscription {
 
   /** Returns the effect that a seek to an offset would have in one partition. */
   public SeekPreview preview(Partition partition, long offset) {
-    return lock.call(() -> cursors.require(partition).preview(offset));
+    return lock.call(() -> new CursorSeek(cursors.require(partition)).preview(offset));
   }
 
   /** Moves each cursor to an offset, in the order of {@link #partitions}. */
@@ -677,7 +403,7 @@ public final class Subscription {
                 + " partitions; repeat the dry run");
       }
       for (int i = 0; i < all.size(); i++) {
-        all.get(i).seek(new StartPosition.Offset(offsets.get(i)));
+        new CursorSeek(all.get(i)).seek(new StartPosition.Offset(offsets.get(i)));
       }
     });
   }
@@ -718,7 +444,7 @@ public final class Subscription {
     lock.run(() ->
         cursors.all().stream()
             .filter(cursor -> cursor.partitionIndex() > 0)
-            .forEach(cursor -> cursor.seek(new StartPosition.Latest())));
+            .forEach(cursor -> new CursorSeek(cursor).seek(new StartPosition.Latest())));
   }
 
   /** Moves every cursor, and forgets the messages in flight. */
@@ -731,10 +457,8 @@ public final class Subscription {
       cursors.remove(cursor);
       cursor.forget();
       dispatcher.forget(cursor);
-      consumers.forEach(consumer -> consumer.cursorGone(cursor));
-      if (recorder != null) {
-        recorder.forget(cursor);
-      }
+      consumers.all().forEach(consumer -> consumer.cursorGone(cursor));
+      journal.forget(cursor);
     });
   }
 
@@ -744,10 +468,10 @@ public final class Subscription {
     List<Cursor> followed = new ArrayList<>();
     lock.run(() -> {
       ended = reason;
-      attached.addAll(consumers);
+      attached.addAll(consumers.all());
       followed.addAll(cursors.all());
     });
-    attached.forEach(consumer -> detach(consumer, reason));
+    attached.forEach(consumer -> consumers.detach(consumer, reason));
     followed.forEach(cursor -> cursor.partition().unfollow(cursor));
     lock.run(() -> {
       followed.forEach(Cursor::forget);
@@ -755,96 +479,7 @@ public final class Subscription {
     });
   }
 
-  // ---- recovery and upkeep
-
-  /** Begins or ends recovery. Settlements that are read from the journal are not written again. */
-  public void recovering(boolean reading) {
-    if (recorder != null) {
-      lock.run(() -> {
-        if (!reading) {
-          cursors.all().forEach(Cursor::recovered);
-        }
-        recorder.pause(reading);
-        if (reading && attempts != null) {
-          attempts.recovering();
-        } else if (attempts != null) {
-          cursors.loadAttempts(attempts);
-          keptLeases.started();
-        }
-        cursors.all().forEach(this::look);
-      });
-    }
-  }
-
-  /** Appends the settled offsets of each cursor to a checkpoint. */
-  public void checkpoint(java.util.function.Consumer<LogRecord> log) {
-    lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.wholeRecord())));
-  }
-
-  /** Returns a writer of attempts for a checkpoint; see {@link AttemptStore#checkpoint}. */
-  public Predicate<java.util.function.Consumer<LogRecord>> checkpointAttempts() {
-    AttemptStore store = attempts;
-    if (store == null) {
-      return log -> false;
-    }
-    var slices =
-        lock.call(() ->
-            store.checkpoint(
-                cursors.all().stream().flatMap(one -> Stream.ofNullable(one.attempts)).toList()));
-    return log -> lock.call(() -> slices.test(log));
-  }
-
-  /** Applies a record of attempts from the journal. */
-  public void recover(Partition partition, LogRecord.AttemptRows rows) {
-    lock.run(() -> {
-      Cursor cursor = cursors.of(partition);
-      if (cursor != null && attempts != null) {
-        cursor.requireAttempts().recover(rows);
-      }
-    });
-  }
-
-  /** Notes that the journal has errors of this group up to just before an offset. */
-  public void recoverErrors(long end) {
-    lock.run(() -> {
-      if (attempts != null) {
-        attempts.errors().recover(end);
-      }
-    });
-  }
-
-  /** Returns whether the journal must keep any of this group's errors in an inclusive range. */
-  public boolean needsErrors(long first, long last) {
-    return lock.call(() -> attempts != null && attempts.errors().needs(first, last));
-  }
-
-  /** Reads how an unsettled message's last failed attempt ended. Completes on any thread. */
-  public CompletableFuture<Optional<Failure>> lastFailure(Partition partition, long offset) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      if (cursor != null && cursor.attempts != null) {
-        return cursor.attempts.lastFailure(offset);
-      }
-      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(offset);
-      return CompletableFuture.completedFuture(
-          Optional.ofNullable(unacked).map(one -> one.failure));
-    });
-  }
-
-  /** Returns whether the journal is still being read, so that positions are not final. */
-  boolean isRecovering() {
-    return recorder != null && recorder.isPaused();
-  }
-
-  /** Applies a settlement record from the journal. */
-  public void recover(Partition partition, LogRecord.Settle settle) {
-    lock.run(() -> {
-      Cursor cursor = cursors.of(partition);
-      if (cursor != null) {
-        cursor.recover(settle);
-      }
-    });
-  }
+  // ---- progress
 
   /** Notes that a consumer has settled a message, so the subscription is not stalled. */
   void answered() {
@@ -853,17 +488,12 @@ public final class Subscription {
 
   /** Returns the lag, and how long this subscription has been stalled or without consumers. */
   public Progress progress() {
-    return lock.call(() -> stalls.progress(cursors.all(), consumers));
-  }
-
-  /** Returns the failed messages that wait for another attempt. */
-  public Retries retries() {
-    return lock.call(() -> Retries.of(cursors.all(), services().nanos()));
+    return lock.call(() -> stalls.progress(cursors.all(), consumers.all()));
   }
 
   /** Returns why no consumer gets a message now; empty if a message is ready for one. */
   public Optional<Refusal> refusal() {
-    return lock.call(() -> Optional.ofNullable(admission.ofAll(consumers)));
+    return lock.call(() -> Optional.ofNullable(admission.ofAll(consumers.all())));
   }
 
   /** Returns how many attempts have failed since the broker started. */
@@ -876,37 +506,9 @@ public final class Subscription {
     return lock.call(() -> stalls.succeeded);
   }
 
-  /** Returns the delivered, unsettled messages in memory before an offset, by offset. */
-  public Map<Long, Message> heldBefore(Partition partition, long end) {
-    return lock.call(() ->
-        Optional.ofNullable(cursors.of(partition)).stream()
-            .flatMap(cursor -> cursor.taken.delivered().stream())
-            .filter(one -> one.offset < end)
-            .collect(Collectors.toMap(one -> one.offset, one -> one.message)));
-  }
-
   /** Returns the status of each consumer. */
   public List<ConsumerState.Status> consumers() {
-    return lock.call(() -> consumers.stream().map(ConsumerState::status).toList());
-  }
-
-  /**
-   * Returns the status of a message; empty if it does not read that partition.
-   *
-   * @param message null if it cannot be read any more
-   */
-  public Optional<MessageStatus> status(
-      Partition partition, long offset, @Nullable Message message) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      return Optional.ofNullable(cursor)
-          .map(found -> new MessageLocator(found, offset, message).locate());
-    });
-  }
-
-  /** Returns the memory of the messages that have been read and not settled, in bytes. */
-  public long heldBytes() {
-    return lock.call(() -> cursors.all().stream().mapToLong(one -> one.taken.heldBytes()).sum());
+    return lock.call(() -> consumers.all().stream().map(ConsumerState::status).toList());
   }
 
   /** Returns whether messages that are given up on go to a dead-letter topic. */
@@ -916,12 +518,7 @@ public final class Subscription {
 
   /** Returns how many deliveries are not settled. */
   public long inFlight() {
-    return lock.call(() -> consumers.stream().mapToLong(one -> one.inFlight.size()).sum());
-  }
-
-  /** Returns this subscription's counters and positions for one topic. */
-  public SubscriptionStats stats(BrokerTopic topic) {
-    return lock.call(() -> new SubscriptionReport(this, cursors.of(topic), consumers).of(topic));
+    return lock.call(() -> consumers.all().stream().mapToLong(one -> one.inFlight.size()).sum());
   }
 
   /** Returns how many messages are not settled, including those in flight. */
@@ -941,41 +538,10 @@ public final class Subscription {
       for (Cursor cursor : cursors.all()) {
         waiting += cursor.unsettledBefore(end);
       }
-      for (ConsumerState consumer : consumers) {
+      for (ConsumerState consumer : consumers.all()) {
         waiting -= consumer.inFlight.size();
       }
       return waiting;
-    });
-  }
-
-  /**
-   * Returns a partition's waiting offsets, as rising pairs of from (inclusive) and to (exclusive).
-   */
-  public List<Long> waitingRanges(Partition partition) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      return cursor == null ? List.of() : new WaitingOffsets(cursor).ranges(0, Long.MAX_VALUE);
-    });
-  }
-
-  /** Returns the highest waiting offset of a range, or -1. The end is exclusive. */
-  public long lastWaiting(Partition partition, long from, long to) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      if (cursor == null) {
-        return -1L;
-      }
-      cursor.backlog().applyPolicies();
-      look(cursor);
-      return new WaitingOffsets(cursor).last(from, to);
-    });
-  }
-
-  /** Settles the waiting offsets of a range; returns how many. The end is exclusive. */
-  public long discardWaiting(Partition partition, long from, long to) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      return cursor == null ? 0L : new WaitingOffsets(cursor).discard(from, to);
     });
   }
 
@@ -987,21 +553,8 @@ public final class Subscription {
     });
   }
 
-  /** Returns the size of the log segments that its unsettled messages of a topic keep on disk. */
-  public long pinnedBytes(BrokerTopic topic) {
-    return lock.call(
-        () -> new SubscriptionReport(this, cursors.of(topic), consumers).pinnedBytes(topic));
-  }
-
-  /** Returns whether its unsettled messages keep a log segment on disk. */
-  public boolean pins(LogNeeds.Pin pin) {
-    return lock.call(() -> new SubscriptionReport(this, cursors.all(), consumers).pins(pin));
-  }
-
   private void flush() {
-    if (recorder != null) {
-      recorder.flush();
-    }
+    journal.flush();
   }
 
   /**
@@ -1018,5 +571,18 @@ public final class Subscription {
   public interface DeadLetterPublisher {
     /** Publishes a dead letter, creating the topic if needed. The listener gets the result. */
     void send(String topic, Message letter, PublishListener listener);
+  }
+
+  /** Returns deliveries to the workers that held them before a restart. */
+  public interface LeaseRestorer {
+    /** Notes that the journal has been replayed. The lock is held. */
+    void started();
+
+    /** Leases a message to its former holder; false if it has none any more. The lock is held. */
+    boolean restore(UnackedMessage unacked);
+
+    /** See {@link ConsumerState#resume}. Any thread. */
+    CompletableFuture<List<Integer>> resume(
+        ConsumerState consumer, List<ConsumerState.Running> running);
   }
 }

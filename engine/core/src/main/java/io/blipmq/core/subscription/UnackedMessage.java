@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * A message that a subscription has taken from the log and not settled yet; fires when its retry
  * backoff is over. Guarded by the subscription's lock.
  */
-final class UnackedMessage extends Timeout {
+public final class UnackedMessage extends Timeout {
   /** The state of an entry; see the diagram in the package's documentation. */
-  enum State {
+  public enum State {
     /** A consumer holds the message. */
     IN_FLIGHT,
     /** The message waits for its backoff to end. */
@@ -32,17 +32,17 @@ final class UnackedMessage extends Timeout {
 
   static final Comparator<UnackedMessage> BY_OFFSET = (a, b) -> Long.compare(a.offset, b.offset);
 
-  final Cursor cursor;
-  final long offset;
-  final Message message;
+  public final Cursor cursor;
+  public final long offset;
+  public final Message message;
   final long deadlineNanos;
-  State state = State.PENDING;
+  public State state = State.PENDING;
 
   /** Whether the message's memory has been charged to the budget. */
   boolean charged;
 
   /** How many times the message has been delivered. */
-  int attempt;
+  public int attempt;
 
   /** Whether the message was ever delivered, and so is among its cursor's unsettled messages. */
   boolean delivered;
@@ -51,19 +51,19 @@ final class UnackedMessage extends Timeout {
   boolean released;
 
   /** Whether the consumer is working on the message; false while it is only prefetched. */
-  boolean started;
+  public boolean started;
 
   /** When the message was delivered, or when its consumer started on it. */
-  long sinceNanos;
+  public long sinceNanos;
 
   /** Null until the message comes back from a consumer. */
-  @Nullable Attempts history;
+  public @Nullable Attempts history;
 
   /** The last error, on a broker without a journal. */
-  @Nullable Failure failure;
+  public @Nullable Failure failure;
 
   /** The end of the extension that a consumer asked for, on the monotonic clock; null if none. */
-  @Nullable Long extendedToNanos;
+  public @Nullable Long extendedToNanos;
 
   /** Whether the journal says that an embedded consumer is running the message. */
   boolean running;
@@ -72,16 +72,16 @@ final class UnackedMessage extends Timeout {
   boolean timed;
 
   /** The consumer that holds the message, or held it last. */
-  @Nullable ConsumerState consumer;
+  public @Nullable ConsumerState consumer;
 
-  /** The message's lease, while it is in flight with a {@link LeaseOwner}. */
-  @Nullable Lease lease;
+  /** The state that the holder's {@link ConsumerRole} keeps for this delivery, such as a lease. */
+  public @Nullable Object attachment;
 
   /** The queue of unsettled messages with the same key; null if the message has none. */
-  KeyLanes.@Nullable Lane lane;
+  public KeyLanes.@Nullable Lane lane;
 
   /** When the ack deadline is checked next, or when the backoff ends. */
-  long ackDeadlineNanos;
+  public long ackDeadlineNanos;
 
   @Nullable UnackedMessage older;
   @Nullable UnackedMessage younger;
@@ -135,8 +135,13 @@ final class UnackedMessage extends Timeout {
     }
   }
 
-  int failures() {
+  public int failures() {
     return history == null ? 0 : history.failures;
+  }
+
+  /** Whether the message waits for a consumer or for its backoff. */
+  boolean isWaiting() {
+    return state == State.PENDING || state == State.WAITING;
   }
 
   boolean isSuspect() {
@@ -149,6 +154,6 @@ final class UnackedMessage extends Timeout {
 
   @Override
   protected void fire() {
-    cursor.backoffOver(this);
+    cursor.subscription.lock.run(() -> cursor.redeliveries.backoffOver(this));
   }
 }

@@ -72,9 +72,9 @@ final class WaitingSuspects {
       }
       // Go through the queue, which also applies the key order and the TTL.
       consumer.cancelReservation();
-      cursor.taken.backoffOver(next);
+      cursor.redeliveries.backoffOver(next);
       cursor.refused = false;
-      taken += cursor.taken.deliver(consumer, sink, 1);
+      taken += cursor.pending.deliver(consumer, sink, 1);
       if (cursor.refused || waiting.contains(next)) {
         break;
       }

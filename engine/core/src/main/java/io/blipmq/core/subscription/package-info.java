@@ -3,18 +3,15 @@
  * them.
  *
  * <pre>
- *   ConsumerState ─poll──▶ Subscription ──▶ Cursor (one a partition) ──reads──▶ topic.Partition
- *      │                   │             ├─ Backlog ◀─ BacklogReader ◀── MessageLog, if far behind
- *      │  settle             │             ├─ KeyLanes      one consumer at a time for each key
- *      ▼                     │             ├─ UnackedMessages: offset ▶ UnackedMessage, in flight or waiting
- *   UnackedMessage states    │             └─ SettledOffsets: recorded in the journal
- *                            ├─ SettlementRecorder ──▶ MessageLog
- *                            └─ KeptLeases ──▶ AttemptStore     keeps leases across a restart
+ *   ConsumerState ─poll─▶ Consumers ─▶ Dispatcher ─▶ Cursor (one a partition) ─▶ DeliveryAdmission
+ *     ├─ ConsumerRole   a connection or a lease owner   ├─ Backlog            unread
+ *     ├─ Poller         the client that is signalled    ├─ PendingMessages    ready, or in KeyLanes
+ *     ├─ AckDeadlines   its messages in flight          ├─ UnackedMessages    all entries
+ *     ├─ InFlightRuns   those without an entry yet      ├─ Dispositions       acknowledgements
+ *     └─ Isolation      the rule for suspects           ├─ Redeliveries       retries, dead letters
+ *                                                       └─ DeferredMessages   long waits
  *
- *   ConsumerState ──▶ InFlightRuns     first deliveries, until they need an UnackedMessage
- *
- *   Leases ──▶ LeaseOwner (a name, with a ConsumerState) ──▶ Lease
- *                 ▲ polled for by each LeaseWaiter, a blocked client
+ *   Subscription ─▶ SubscriptionJournal ─▶ SettlementRecorder ─▶ MessageLog
  *
  *            deliver              accept / reject to dead letters
  *   unread ─────────▶ IN_FLIGHT ────────────────────────────────▶ SETTLED
@@ -22,6 +19,12 @@
  *                      │    ▼                                         │ accept, TTL
  *                     PENDING ◀──backoff──  WAITING ──────────────────┘
  * </pre>
+ *
+ * <p>A message enters flight only through {@code DeliveryAdmission.admit}, and is settled only
+ * through its cursor, with an outcome. This package builds on {@code backlog}, {@code waiting},
+ * {@code attempt}, {@code outcome} and {@code filter}. The packages {@code lease} and {@code
+ * report} build on it, and use its parts under the lock; others use only the subscription and its
+ * consumers.
  *
  * <p>One lock for each subscription; consumers poll on their own threads. A subscription may call a
  * partition while it holds its lock, never the other way round. Calls to other components (dead

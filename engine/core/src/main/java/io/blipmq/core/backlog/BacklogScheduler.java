@@ -1,6 +1,8 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.backlog;
 
+import io.blipmq.core.lock.DeferringLock;
 import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.topic.EngineServices;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
@@ -16,26 +18,28 @@ import java.util.Set;
  * stay for a while after such a worker has left; otherwise each of its requests would find the
  * topics on disk empty.
  */
-final class BacklogScheduler extends Timeout {
+public final class BacklogScheduler extends Timeout {
   private static final int MAX_READERS = 4;
   private static final long LINGER_NANOS = Duration.ofSeconds(30).toNanos();
 
-  private final Subscription subscription;
+  final EngineServices services;
+  final DeferringLock lock;
   private final ArrayDeque<BacklogReader> waiting = new ArrayDeque<>(1);
   private final Set<BacklogReader> reading = new LinkedHashSet<>();
 
-  /** Readers in an {@link ArrivalMerge} that hold a page but do not count as reading. */
+  /** Readers in a merge by arrival that hold a page but do not count as reading. */
   private final Set<BacklogReader> holding = new LinkedHashSet<>();
 
   private boolean consumers;
   private boolean lingering;
 
-  BacklogScheduler(Subscription subscription) {
-    this.subscription = subscription;
+  public BacklogScheduler(EngineServices services, DeferringLock lock) {
+    this.services = services;
+    this.lock = lock;
   }
 
   /** Lets a topic's readers skip the queue; returns whether its next message is being read. */
-  boolean expedite(String topic) {
+  public boolean expedite(String topic) {
     if (waiting.isEmpty() && reading.isEmpty()) {
       return false;
     }
@@ -98,11 +102,11 @@ final class BacklogScheduler extends Timeout {
   }
 
   /** Resumes reading, because a consumer has attached. */
-  void attached() {
+  public void attached() {
     consumers = true;
     if (lingering) {
       lingering = false;
-      subscription.services().timers().cancel(this);
+      services.timers().cancel(this);
     }
     giveOut();
   }
@@ -110,13 +114,10 @@ final class BacklogScheduler extends Timeout {
   /**
    * Releases the pages after the last consumer has left: now, or later if it is likely to return.
    */
-  void abandoned(boolean comesBack) {
+  public void abandoned(boolean comesBack) {
     lingering = comesBack && readers() > 0;
     if (lingering) {
-      subscription
-          .services()
-          .timers()
-          .schedule(this, subscription.services().nanos() + LINGER_NANOS);
+      services.timers().schedule(this, services.nanos() + LINGER_NANOS);
     } else {
       consumers = false;
       List.copyOf(reading).forEach(BacklogReader::rest);
@@ -126,7 +127,7 @@ final class BacklogScheduler extends Timeout {
 
   @Override
   protected void fire() {
-    subscription.lock.run(() -> {
+    lock.run(() -> {
       if (lingering) {
         abandoned(false);
       }

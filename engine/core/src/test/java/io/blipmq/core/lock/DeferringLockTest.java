@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

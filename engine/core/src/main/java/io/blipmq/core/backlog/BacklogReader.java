@@ -1,10 +1,11 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.backlog;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
@@ -24,16 +25,16 @@ import org.jspecify.annotations.Nullable;
  * <p>A page has at least one message, however large. So once pages use twice their budget, a reader
  * without a page waits, and a reader whose cursor has not moved for a second releases its pages.
  *
- * <p>The cursors of an {@link ArrivalMerge} all need their next message at once. The more of them
- * are behind, the smaller their pages are, and a reader frees its turn (its slot in {@link
+ * <p>The cursors of a merge by arrival all need their next message at once. The more of them are
+ * behind, the smaller their pages are, and a reader frees its turn (its slot in {@link
  * BacklogScheduler}) as soon as its page arrives.
  */
-final class BacklogReader extends Timeout implements MessageLog.PageListener {
+public final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   private static final int SMALLEST_PAGE = 16 << 10;
   private static final int SMALLEST_MERGED_PAGE = 1 << 10;
 
-  /** The readers of one {@link ArrivalMerge} aim to use 1/MERGE_SHARE of the page budget. */
+  /** The readers of one merge aim to use 1/MERGE_SHARE of the page budget. */
   private static final int MERGE_SHARE = 4;
 
   private static final int LARGEST_PAGE = 1 << 20;
@@ -44,15 +45,43 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   private static final long CROWDED_RETRY_NANOS = 50_000_000;
 
-  private final Cursor cursor;
-  private final Subscription subscription;
+  /** Stands for an arrival number when no message can be read now. */
+  public static final long UNREADABLE = -1;
+
+  /** The cursor that a reader works for. Called under the subscription's lock. */
+  public interface Owner {
+    /** Returns the offset to be read next. */
+    long position();
+
+    /** Returns the first unsettled offset at or after this one. */
+    long firstUnsettled(long offset);
+
+    /** Returns whether the cursor is merged with others in the order of arrival. */
+    boolean isMerged();
+
+    /** Lets go of the current page. */
+    void rest();
+
+    /** Checks whether the cursor can deliver now. */
+    void look();
+
+    /** Notes that a read has finished or failed. */
+    void readEnded();
+
+    /** Reports the first of a series of failed reads. */
+    void unreadable(long offset, BlipException reason);
+  }
+
+  private final Owner cursor;
+  private final BacklogScheduler scheduler;
+  private final EngineServices services;
   private final Partition partition;
 
   /** Whether this reader is queued in {@link BacklogScheduler}, waiting to read. */
   boolean queued;
 
   /** The arrival number of the next message, if its page was released to free memory. */
-  long shelvedArrival = Backlog.UNREADABLE;
+  public long shelvedArrival = UNREADABLE;
 
   private @Nullable Page current;
   private @Nullable Page ahead;
@@ -76,15 +105,16 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   private record Page(Chunk chunks, long nextOffset, int charged) {}
 
-  BacklogReader(Cursor cursor, long from) {
+  public BacklogReader(Owner cursor, Partition partition, BacklogScheduler scheduler, long from) {
     this.cursor = cursor;
-    this.subscription = cursor.subscription;
-    this.partition = cursor.partition();
+    this.scheduler = scheduler;
+    this.services = scheduler.services;
+    this.partition = partition;
     this.next = from;
   }
 
   /** Returns whether this reader has reached the chunks in memory, or is no longer needed. */
-  boolean isClosed() {
+  public boolean isClosed() {
     return closed;
   }
 
@@ -93,13 +123,13 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
    *
    * @return false if neither is available; the cursor then becomes ready when a page arrives
    */
-  boolean goOn(ChunkWalker walker) {
-    shelvedArrival = Backlog.UNREADABLE;
+  public boolean goOn(ChunkWalker walker) {
+    shelvedArrival = UNREADABLE;
     Page read = current;
     if (read != null) {
       walker.offset = Math.max(walker.offset, read.nextOffset);
     }
-    walker.offset = cursor.settled().firstUnsettled(walker.offset);
+    walker.offset = cursor.firstUnsettled(walker.offset);
     Optional<ReadPosition> memory = partition.placeInMemory(walker.offset);
     if (memory.isPresent()) {
       close();
@@ -112,7 +142,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     Page page = current;
     if (page != null) {
       walker.jump(page.chunks, walker.offset);
-      if (!subscription.backlogs().isWanted()) {
+      if (!scheduler.isWanted()) {
         ask();
       }
       return true;
@@ -120,14 +150,14 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     walker.jump(Chunk.none(), walker.offset);
     if (asked == 0) {
       next = Math.max(next, walker.offset);
-      subscription.backlogs().leave(this);
-      subscription.backlogs().want(this);
+      scheduler.leave(this);
+      scheduler.want(this);
     }
     return false;
   }
 
   boolean reads(String topic) {
-    return cursor.topic().equals(topic);
+    return partition.topic().name().equals(topic);
   }
 
   /** Whether the cursor has nothing to deliver until the requested page arrives. */
@@ -136,25 +166,25 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   /** Queues this reader in {@link BacklogScheduler}, unless it has or has requested a page. */
-  void want() {
+  public void want() {
     if (asked == 0 && ahead == null) {
-      subscription.backlogs().want(this);
+      scheduler.want(this);
     }
   }
 
   /** Requests the next page, if there is one and no request is pending. */
   void ask() {
-    if (closed || asked > 0 || ahead != null || !subscription.backlogs().has(this)) {
+    if (closed || asked > 0 || ahead != null || !scheduler.has(this)) {
       return;
     }
-    next = cursor.settled().firstUnsettled(next);
+    next = cursor.firstUnsettled(next);
     long end = partition.endInLog(next);
     if (next >= end) {
-      subscription.backlogs().leave(this);
-      whenFree(() -> subscription.look(cursor));
+      scheduler.leave(this);
+      whenFree(cursor::look);
       return;
     }
-    MemoryBudget pages = subscription.services().pages();
+    MemoryBudget pages = services.pages();
     long free = Math.max(0, pages.limitBytes() - pages.usedBytes());
     if (free == 0 && current != null) {
       return;
@@ -163,8 +193,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
       return;
     }
     int bytes = Math.clamp(free / 8, SMALLEST_PAGE, LARGEST_PAGE);
-    if (cursor.head != null) {
-      long share = pages.limitBytes() / MERGE_SHARE / subscription.backlogs().readers();
+    if (cursor.isMerged()) {
+      long share = pages.limitBytes() / MERGE_SHARE / scheduler.readers();
       bytes = Math.clamp(share, SMALLEST_MERGED_PAGE, bytes);
     }
     charge(bytes);
@@ -183,7 +213,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   private void refused(BlipException reason) {
-    subscription.pageSettled();
+    cursor.readEnded();
     charge(-asked);
     asked = 0;
     stale = false;
@@ -192,17 +222,17 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     }
     if (!failing) {
       failing = true;
-      cursor.logUnreadable(next, reason);
+      cursor.unreadable(next, reason);
     }
-    subscription.services().timers().schedule(this, subscription.services().nanos() + RETRY_NANOS);
+    services.timers().schedule(this, services.nanos() + RETRY_NANOS);
   }
 
   private void arrived(LogPage page) {
-    subscription.pageSettled();
+    cursor.readEnded();
     int charged = asked;
     asked = 0;
     failing = false;
-    if (closed || stale || !subscription.backlogs().has(this)) {
+    if (closed || stale || !scheduler.has(this)) {
       stale = false;
       charge(-charged);
       ask();
@@ -220,10 +250,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     charge(taken);
     watch();
     ahead = new Page(partition.chunks(page), page.nextOffset(), taken);
-    if (cursor.head != null) {
-      subscription.backlogs().hold(this);
+    if (cursor.isMerged()) {
+      scheduler.hold(this);
     }
-    subscription.look(cursor);
+    cursor.look();
   }
 
   /**
@@ -231,7 +261,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
    * read at once, in the middle of a poll.
    */
   private void whenFree(Runnable action) {
-    subscription.lock.later(() -> subscription.lock.run(action));
+    scheduler.lock.later(() -> scheduler.lock.run(action));
   }
 
   private static int memoryBytes(LogPage page) {
@@ -244,15 +274,15 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   @Override
   protected void fire() {
-    subscription.lock.run(() -> {
-      MemoryBudget pages = subscription.services().pages();
-      boolean holds = !closed && cursor.head == null && (current != null || ahead != null);
+    scheduler.lock.run(() -> {
+      MemoryBudget pages = services.pages();
+      boolean holds = !closed && !cursor.isMerged() && (current != null || ahead != null);
       boolean idle = holds && asked == 0 && cursor.position() == restingAt;
       restingAt = cursor.position();
       if (idle && pages.usedBytes() > pages.limitBytes()) {
         dropPages();
         // If the cursor is still ready, its page is not requested again until the next poll.
-        subscription.look(cursor);
+        cursor.look();
         return;
       }
       if (holds) {
@@ -263,42 +293,36 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   private void watch() {
-    if (cursor.head == null) {
-      subscription
-          .services()
-          .timers()
-          .schedule(this, subscription.services().nanos() + RETRY_NANOS);
+    if (!cursor.isMerged()) {
+      services.timers().schedule(this, services.nanos() + RETRY_NANOS);
     }
   }
 
   /** Returns whether other readers' pages leave no memory; if so, the timer retries later. */
   private boolean waitsForMemory() {
-    MemoryBudget pages = subscription.services().pages();
-    if (cursor.head != null
+    MemoryBudget pages = services.pages();
+    if (cursor.isMerged()
         || pages.usedBytes() < Math.max(2 * pages.limitBytes(), MIN_CROWDED_BYTES)) {
       return false;
     }
-    subscription
-        .services()
-        .timers()
-        .schedule(this, subscription.services().nanos() + CROWDED_RETRY_NANOS);
+    services.timers().schedule(this, services.nanos() + CROWDED_RETRY_NANOS);
     return true;
   }
 
   /** Releases the pages because there is no consumer, and queues to continue from here later. */
   void rest() {
     dropPages();
-    subscription.backlogs().want(this);
+    scheduler.want(this);
   }
 
   /** Returns whether pages exceed their budget, and this subscription holds many of them. */
-  boolean isCrowded() {
-    MemoryBudget pages = subscription.services().pages();
-    return subscription.backlogs().holdsMany() && pages.usedBytes() > pages.limitBytes();
+  public boolean isCrowded() {
+    MemoryBudget pages = services.pages();
+    return scheduler.holdsMany() && pages.usedBytes() > pages.limitBytes();
   }
 
   /** Releases the pages until the message with this arrival number is the next to be delivered. */
-  void shelve(long arrival) {
+  public void shelve(long arrival) {
     dropPages();
     shelvedArrival = arrival;
   }
@@ -312,18 +336,18 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     next = cursor.position();
     place = 0;
     stale = asked > 0;
-    subscription.backlogs().leave(this);
+    scheduler.leave(this);
   }
 
   /** Stops reading; a requested page is dropped when it arrives. */
-  void close() {
+  public void close() {
     closed = true;
     drop(current);
     drop(ahead);
     current = null;
     ahead = null;
-    subscription.services().timers().cancel(this);
-    subscription.backlogs().leave(this);
+    services.timers().cancel(this);
+    scheduler.leave(this);
   }
 
   private void drop(@Nullable Page page) {
@@ -333,7 +357,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   private void charge(int bytes) {
-    subscription.services().pages().take(bytes);
-    subscription.services().budget().take(bytes);
+    services.pages().take(bytes);
+    services.budget().take(bytes);
   }
 }

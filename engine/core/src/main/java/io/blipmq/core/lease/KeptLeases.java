@@ -1,24 +1,30 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.lease;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
-import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.attempt.AttemptStore;
-import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.subscription.AckDeadlines;
+import io.blipmq.core.subscription.ConsumerRole;
+import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.ConsumerState.Running;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.DeliveryRecorder;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.UnackedMessage;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -35,18 +41,15 @@ import org.jspecify.annotations.Nullable;
  * owner with a new deadline, since no worker could extend one while the broker was down. A
  * connection is an owner too, and its worker takes its leases over when it subscribes again.
  *
- * <p>An entry stays when a connection closes with the message in flight, because a shutdown closes
- * connections in just that way. At worst, a restart then delays that message by one deadline.
- *
  * <p>In any group, a client with a receipt can regain its lease if nobody else holds the message,
  * and the receipt is not known to be used.
  */
-final class KeptLeases {
-  private static final String CONNECTIONS = "workers from before the start";
+public final class KeptLeases implements Subscription.LeaseRestorer {
 
   private record Place(Cursor cursor, long offset) {}
 
   private final Subscription subscription;
+  private final Map<String, Leases> byPeer = new HashMap<>(0);
   private long startNanos;
 
   /** Whether {@link #readAll} still has to process the entries that were recovered at startup. */
@@ -55,128 +58,39 @@ final class KeptLeases {
   /** Completes when {@link #readAll} has turned the recovered entries into leases. */
   private CompletableFuture<@Nullable Void> allRead = CompletableFuture.completedFuture(null);
 
-  private boolean restoring;
-
-  /** Counts the consumers that have an owner name, to make those names unique. */
-  private int named;
-
-  KeptLeases(Subscription subscription) {
+  public KeptLeases(Subscription subscription) {
     this.subscription = subscription;
   }
 
-  // ---- recording
-
-  /** Whether a consumer belongs to a network connection, whose worker may outlive the broker. */
-  boolean isConnection(ConsumerState consumer) {
-    return subscription.attempts() != null
-        && consumer.role == consumer.connection
-        && !consumer.connection.isEmbedded();
+  /** Returns the instance that a subscription was created with. */
+  public static KeptLeases of(Subscription subscription) {
+    return (KeptLeases) subscription.keptLeases();
   }
 
-  /** Records the holder of a message that was delivered or transferred to another consumer. */
-  void delivered(UnackedMessage unacked) {
-    if (!subscription.keepsLeases() || restoring) {
-      return;
-    }
-    AttemptStore store = subscription.attempts();
-    ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
-    if (store == null || consumer.connection.isEmbedded()) {
-      return;
-    }
-    ConsumerRole.Owner owner = consumer.role.owner();
-    long extension = extensionNanos(unacked);
-    var holder =
-        new Holder(
-            owner == null ? CONNECTIONS : owner.peer(),
-            owner == null ? name(consumer) : owner.name(),
-            TimeUnit.NANOSECONDS.toMillis(deadlineNanos(consumer)),
-            extension <= 0
-                ? 0
-                : subscription.services().millis() + TimeUnit.NANOSECONDS.toMillis(extension));
-    if (!unacked.storeDelivery(holder)) {
-      subscription.failureLog().leaseNotRecorded(unacked);
-    }
-  }
-
-  /** Records that no worker holds a message, because its delivery was cancelled. */
-  void neverSent(UnackedMessage unacked) {
-    if (!subscription.hasEnded()) {
-      unacked.storeWait(0);
-    }
-  }
-
-  /** Records that a recorded delivery has come back without a failure. */
-  void returned(UnackedMessage unacked) {
-    ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
-    AttemptTable table = unacked.cursor.attempts;
-    boolean mayStillRun =
-        subscription.hasEnded() || (consumer.ended != null && consumer.role.owner() == null);
-    if (table != null && !mayStillRun && table.isHeld(unacked.offset)) {
-      unacked.useReceipt();
-      unacked.storeWait(0);
-    }
-  }
-
-  /**
-   * Returns a consumer's unique owner name. The connection's address is not enough: consumers may
-   * share a connection, and each claims its own deliveries after a restart.
-   */
-  private String name(ConsumerState consumer) {
-    if (consumer.connection.keptName == null) {
-      consumer.connection.keptName =
-          consumer.peer() + " " + subscription.services().millis() + " " + ++named;
-    }
-    return consumer.connection.keptName;
-  }
-
-  /** Records an extension if it exceeds the ack deadline, which a restart renews anyway. */
-  void extended(UnackedMessage unacked) {
-    if (subscription.keepsLeases()
-        && extensionNanos(unacked) > deadlineNanos(Objects.requireNonNull(unacked.consumer))) {
-      delivered(unacked);
-    }
-  }
-
-  private long extensionNanos(UnackedMessage unacked) {
-    Long until = unacked.extendedToNanos;
-    long nanos = until == null ? 0 : until - subscription.services().nanos();
-    // A listener extends a waiting job until it starts. That must end with the connection, or a
-    // worker that is gone after a restart would block the job's key for a month.
-    boolean untilStarted =
-        nanos > WorkTracker.UNTIL_STARTED.minusDays(1).toNanos()
-            && Objects.requireNonNull(unacked.consumer).role.owner() == null;
-    return untilStarted ? 0 : nanos;
-  }
-
-  /**
-   * Returns the deadline to record. A consumer without one relies on its connection closing, but no
-   * connection survives a restart, so it gets the group's deadline.
-   */
-  private long deadlineNanos(ConsumerState consumer) {
-    return consumer.inFlight.disabled
-        ? subscription.settings().ackDeadline().toNanos()
-        : consumer.inFlight.deadlineNanos();
+  /** Returns a protocol's leases, and creates them if the protocol has not asked for them yet. */
+  Leases leases(String peer) {
+    return byPeer.computeIfAbsent(
+        peer, absent -> new Leases(subscription, peer, subscription::defaults));
   }
 
   // ---- after a restart
 
-  /** Notes that the journal has been replayed. */
-  void started() {
+  @Override
+  public void started() {
     startNanos = subscription.services().nanos();
     unread = true;
   }
 
-  /** Returns the status of a lease that has not been restored yet, or null if it has expired. */
-  @Nullable MessageStatus status(Holder holder, int attempt) {
+  /** Returns the time since the journal was replayed, when all deadlines began again. */
+  public Duration sinceStart() {
+    return Duration.ofNanos(subscription.services().nanos() - startNanos);
+  }
+
+  /** Returns the time left of a lease that has not been restored yet; zero if it has expired. */
+  public Duration left(Holder holder) {
     long now = subscription.services().nanos();
-    long due = dueNanos(holder, now);
-    return due <= now || !subscription.keepsLeases()
-        ? null
-        : new MessageStatus.InFlight(
-            holder.peer(),
-            attempt,
-            Duration.ofNanos(now - startNanos),
-            Duration.ofNanos(due - now));
+    return Duration.ofNanos(
+        subscription.keepsLeases() ? Math.max(0, dueNanos(holder, now) - now) : 0);
   }
 
   private long dueNanos(Holder holder, long now) {
@@ -185,11 +99,8 @@ final class KeptLeases {
     return extension > 0 ? Math.max(due, now + TimeUnit.MILLISECONDS.toNanos(extension)) : due;
   }
 
-  /**
-   * Leases a message to its former holder again; returns false if it has none, or if that lease has
-   * expired.
-   */
-  boolean restore(UnackedMessage unacked) {
+  @Override
+  public boolean restore(UnackedMessage unacked) {
     Holder holder = unacked.cursor.requireAttempts().holders().remove(unacked.offset);
     if (holder == null) {
       return false;
@@ -199,13 +110,8 @@ final class KeptLeases {
     if (due <= now || !subscription.keepsLeases()) {
       return false;
     }
-    LeaseOwner owner = subscription.leases(holder.peer()).returningOwner(holder.owner());
-    restoring = true;
-    try {
-      owner.restore(unacked);
-    } finally {
-      restoring = false;
-    }
+    LeaseOwner owner = leases(holder.peer()).returningOwner(holder.owner());
+    subscription.deliveries.unrecorded(() -> owner.restore(unacked));
     AckDeadlines deadlines = owner.consumer.inFlight;
     deadlines.remove(unacked);
     unacked.sinceNanos = startNanos;
@@ -261,7 +167,7 @@ final class KeptLeases {
 
   private void enter(Place place, @Nullable Message message) {
     if (message != null && isLive(place.cursor())) {
-      place.cursor().taken.restoreAhead(place.offset(), message);
+      place.cursor().outOfTurn.restoreAhead(place.offset(), message);
     }
   }
 
@@ -275,8 +181,8 @@ final class KeptLeases {
 
   // ---- workers that come back
 
-  /** See {@link ConsumerState#resume}. Any thread. */
-  CompletableFuture<List<Integer>> resume(ConsumerState consumer, List<Running> running) {
+  @Override
+  public CompletableFuture<List<Integer>> resume(ConsumerState consumer, List<Running> running) {
     return subscription
         .lock
         .call(this::readAll)
@@ -289,18 +195,18 @@ final class KeptLeases {
     for (Running one : running) {
       Cursor cursor = subscription.cursor(one.topic(), one.partition());
       UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(one.offset());
-      Lease lease = unacked == null ? null : unacked.lease;
+      Lease lease = unacked == null ? null : Lease.of(unacked);
       if (consumer.ended == null
           && unacked != null
           && lease != null
           && lease.attempt() == one.attempt()
-          && lease.owner.leases.terms().peer().equals(CONNECTIONS)) {
+          && lease.owner.leases.terms().peer().equals(DeliveryRecorder.CONNECTIONS)) {
         former.add(lease.owner);
         long due = lease.owner.consumer.inFlight.dueNanos(unacked);
         unacked.cursor.taken.transfer(unacked, consumer);
         unacked.started = true;
         unacked.extendedToNanos = due;
-        extended(unacked);
+        subscription.deliveries.extended(unacked);
         resumed.add(unacked.cursor.id());
       } else {
         resumed.add(0);

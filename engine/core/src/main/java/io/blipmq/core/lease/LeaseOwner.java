@@ -1,8 +1,16 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.lease;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.subscription.ConsumerRole;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.subscription.Isolation;
+import io.blipmq.core.subscription.Poller;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.UnackedMessage;
 import io.blipmq.core.topic.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -82,13 +90,13 @@ final class LeaseOwner implements ConsumerRole {
   /** Takes leases for the consumer's own poller, or for a waiter. */
   List<Lease> take(Poller poller, int max, Predicate<Lease> wanted) {
     List<Lease> taken = new ArrayList<>(Math.min(max, 8));
-    consumer.subscription.poll(poller, sink(wanted, taken), max, false);
+    consumer.subscription.consumers.poll(poller, sink(wanted, taken), max, false);
     return taken;
   }
 
   @Nullable Lease takeAt(Cursor cursor, long offset, Message message) {
     List<Lease> taken = new ArrayList<>(1);
-    if (!cursor.taken.takeAt(offset, message, consumer, sink(lease -> true, taken))) {
+    if (!cursor.outOfTurn.takeAt(offset, message, consumer, sink(lease -> true, taken))) {
       return null;
     }
     consumer.subscription.services().tally().delivered(1);
@@ -137,15 +145,15 @@ final class LeaseOwner implements ConsumerRole {
     lease.unacked = unacked;
     lease.deliveredNanos = unacked.sinceNanos;
     lease.held = true;
-    unacked.lease = lease;
+    unacked.attachment = lease;
     budget().take(Lease.BYTES);
     leases.added(lease);
   }
 
   @Override
   public void removed(UnackedMessage unacked, boolean byOwner) {
-    Lease lease = Objects.requireNonNull(unacked.lease);
-    unacked.lease = null;
+    Lease lease = Objects.requireNonNull(Lease.of(unacked));
+    unacked.attachment = null;
     if (lease.owner == this) {
       lease.held = false;
     }
@@ -170,7 +178,7 @@ final class LeaseOwner implements ConsumerRole {
   /** Returns this owner's leases, in no particular order. */
   List<Lease> held() {
     return consumer.inFlight.all().stream()
-        .map(unacked -> Objects.requireNonNull(unacked.lease))
+        .map(unacked -> Objects.requireNonNull(Lease.of(unacked)))
         .toList();
   }
 

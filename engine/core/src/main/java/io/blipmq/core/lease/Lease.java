@@ -1,7 +1,10 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.lease;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.UnackedMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,11 @@ public final class Lease {
     this.offset = offset;
     this.attempt = attempt;
     this.message = message;
+  }
+
+  /** Returns the lease on an entry; null unless a lease owner has it in flight. */
+  static @Nullable Lease of(UnackedMessage unacked) {
+    return (Lease) unacked.attachment;
   }
 
   public String topic() {

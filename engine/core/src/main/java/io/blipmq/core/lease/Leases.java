@@ -1,8 +1,17 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.lease;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.DeliveryAdmission;
+import io.blipmq.core.subscription.Disposition;
+import io.blipmq.core.subscription.Isolation;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.subscription.UnackedMessage;
+import io.blipmq.core.subscription.Worker;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.Partition;
 import java.time.Duration;
@@ -100,9 +109,20 @@ public final class Leases {
     return terms;
   }
 
-  void use(Terms wanted, Supplier<SubscriptionSettings> settings) {
-    terms = wanted;
-    defaults = settings;
+  /**
+   * Returns a group's leases for the protocol named in the terms.
+   *
+   * @param settings the settings that apply if a lease owner is the first consumer
+   */
+  public static Leases of(
+      Subscription group, Terms terms, Supplier<SubscriptionSettings> settings) {
+    return group.lock.call(() -> {
+      Leases found = KeptLeases.of(group).leases(terms.peer());
+      found.terms = terms;
+      found.defaults = settings;
+      var ignored = KeptLeases.of(group).readAll();
+      return found;
+    });
   }
 
   /**
@@ -115,7 +135,7 @@ public final class Leases {
 
   /** Completes, on any thread, when the leases from before a restart have been restored. */
   public CompletableFuture<?> restored() {
-    return subscription.lock.call(() -> subscription.keptLeases().readAll());
+    return subscription.lock.call(() -> KeptLeases.of(subscription).readAll());
   }
 
   // ---- taking
@@ -172,7 +192,7 @@ public final class Leases {
    */
   public CompletableFuture<?> resume(
       String owner, Partition partition, long offset, Predicate<Message> same) {
-    return subscription.keptLeases().resume(this, owner, partition, offset, same);
+    return KeptLeases.of(subscription).resume(this, owner, partition, offset, same);
   }
 
   /**
@@ -250,7 +270,7 @@ public final class Leases {
     LeaseOwner owner = owners.get(name);
     if (owner != null) {
       if (!restored) {
-        subscription.claimFilter();
+        subscription.filter.claim();
       }
       return owner;
     }
@@ -258,7 +278,7 @@ public final class Leases {
       detachIdle();
       crowded = Math.max(MAX_IDLE_OWNERS, 2 * owners.size());
     }
-    ConsumerState consumer = subscription.attachOwner(defaults.get(), restored);
+    ConsumerState consumer = subscription.consumers.attachOwner(defaults.get(), restored);
     consumer.peer(terms::peer);
     return add(name, consumer);
   }
@@ -310,8 +330,9 @@ public final class Leases {
       }
       boolean done =
           (last != null
-                  && cursor.taken.dispose(last.consumer, offset, offset, Disposition.ACCEPT) > 0)
-              || (expired && cursor.taken.acceptLate(offset));
+                  && cursor.dispositions.dispose(last.consumer, offset, offset, Disposition.ACCEPT)
+                      > 0)
+              || (expired && cursor.dispositions.acceptLate(offset));
       if (expired && !done) {
         subscription.failureLog().lateAcknowledgement(false);
       }
@@ -392,7 +413,8 @@ public final class Leases {
   }
 
   private static int dispose(Lease lease, Disposition how) {
-    return lease.cursor.taken.dispose(lease.owner.consumer, lease.offset(), lease.offset(), how);
+    return lease.cursor.dispositions.dispose(
+        lease.owner.consumer, lease.offset(), lease.offset(), how);
   }
 
   // ---- listing
@@ -407,7 +429,7 @@ public final class Leases {
     return subscription.lock.call(() -> {
       Cursor cursor = subscription.cursor(partition);
       UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(offset);
-      Lease lease = unacked == null ? null : unacked.lease;
+      Lease lease = unacked == null ? null : Lease.of(unacked);
       return lease != null && lease.owner == owners.get(owner) ? lease : null;
     });
   }

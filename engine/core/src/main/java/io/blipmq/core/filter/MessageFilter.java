@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.filter;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
@@ -87,13 +87,13 @@ public final class MessageFilter implements Predicate<Message> {
   }
 
   /** Returns whether both filters have the same conditions, in any order. */
-  boolean isSameAs(MessageFilter other) {
+  public boolean isSameAs(MessageFilter other) {
     return conditions.equals(other.conditions)
         || Set.copyOf(conditions).equals(Set.copyOf(other.conditions));
   }
 
   /** Returns a short phrase that names this filter in a sentence. */
-  String describe() {
+  public String describe() {
     if (isEmpty()) {
       return "no filter";
     }

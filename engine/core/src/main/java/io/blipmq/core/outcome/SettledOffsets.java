@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.outcome;
 
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.SettledRanges;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * records at intervals would delay acknowledgements. Checkpoints hold whole records, so many gaps
  * make them long.
  */
-final class SettledOffsets {
+public final class SettledOffsets {
   private final SettledRanges all;
 
   /** Ranges settled since the last record; null if there are none. */
@@ -28,40 +28,40 @@ final class SettledOffsets {
   private boolean wholeDue = true;
 
   /** Starts with everything below an offset settled. */
-  SettledOffsets(long floor) {
+  public SettledOffsets(long floor) {
     all = new SettledRanges(floor);
   }
 
-  long floor() {
+  public long floor() {
     return all.floor();
   }
 
-  boolean contains(long offset) {
+  public boolean contains(long offset) {
     return all.contains(offset);
   }
 
   /** Returns the first unsettled offset at or after this one. */
-  long firstUnsettled(long offset) {
+  public long firstUnsettled(long offset) {
     return all.firstUnsettled(offset);
   }
 
   /** Whether everything from an offset (inclusive) to another (exclusive) is settled. */
-  boolean contains(long from, long to) {
+  public boolean contains(long from, long to) {
     return all.contains(from, to);
   }
 
   /** How many offsets from one (inclusive) to another (exclusive) are not settled. */
-  long missing(long from, long to) {
+  public long missing(long from, long to) {
     return all.missing(from, to);
   }
 
   /** Like {@link #missing}, but faster if most settled ranges lie between the two offsets. */
-  long missingOfTail(long from, long to) {
+  public long missingOfTail(long from, long to) {
     return all.missingOfTail(from, to);
   }
 
   /** Returns the last unsettled offset at or before this one; negative if there is none. */
-  long lastUnsettled(long offset) {
+  public long lastUnsettled(long offset) {
     return all.lastUnsettled(offset);
   }
 
@@ -69,17 +69,17 @@ final class SettledOffsets {
    * Returns the first settled offset after an unsettled one; {@code Long.MAX_VALUE} if there is
    * none.
    */
-  long nextSettled(long offset) {
+  public long nextSettled(long offset) {
     return all.nextSettled(offset);
   }
 
   /** How many ranges there are above the floor. */
-  int rangeCount() {
+  public int rangeCount() {
     return all.size();
   }
 
   /** Settles from an offset (inclusive) to another (exclusive). */
-  void add(long from, long to) {
+  public void add(long from, long to) {
     all.add(from, to);
     if (wholeDue || to <= all.floor()) {
       return;
@@ -94,7 +94,7 @@ final class SettledOffsets {
   }
 
   /** Copies the ranges that were settled before a seek, up to an offset (exclusive). */
-  void keep(SettledOffsets before, long end) {
+  public void keep(SettledOffsets before, long end) {
     List<Long> ranges = before.all.toList(floor());
     for (int i = 0; i < ranges.size() && ranges.get(i) < end; i += 2) {
       add(ranges.get(i), Math.min(end, ranges.get(i + 1)));
@@ -102,19 +102,19 @@ final class SettledOffsets {
   }
 
   /** Applies a journal record; returns the offset after the last settled one. */
-  long recover(LogRecord.Settle record) {
+  public long recover(LogRecord.Settle record) {
     all.add(record);
     return all.end();
   }
 
   /** Makes the next record contain all settled ranges, not only the new ones. */
-  void wholeIsDue() {
+  public void wholeIsDue() {
     wholeDue = true;
     since = null;
   }
 
   /** Returns the next journal record, and from then on treats its ranges as recorded. */
-  LogRecord.Settle next(int subscription, int topic, int partition) {
+  public LogRecord.Settle next(int subscription, int topic, int partition) {
     if (wholeDue) {
       wholeDue = all.size() == 0;
       return whole(subscription, topic, partition);
@@ -129,7 +129,7 @@ final class SettledOffsets {
   }
 
   /** Returns a record with all settled ranges, regardless of what has been recorded. */
-  LogRecord.Settle whole(int subscription, int topic, int partition) {
+  public LogRecord.Settle whole(int subscription, int topic, int partition) {
     return new LogRecord.Settle(subscription, topic, partition, all.floor(), all.toList());
   }
 }

@@ -1,6 +1,7 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.report;
 
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.subscription.ConsumerState;
 import java.time.Duration;
 
 /** The status of a message in a subscription. */

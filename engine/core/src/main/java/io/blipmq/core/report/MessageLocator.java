@@ -1,9 +1,14 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.report;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Holder;
+import io.blipmq.core.lease.KeptLeases;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.KeyLanes;
+import io.blipmq.core.subscription.UnackedMessage;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -29,12 +34,10 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     Attempts restored = cursor.storedAttempts(offset);
     if (restored != null) {
       Holder holder = cursor.requireAttempts().holders().get(offset);
-      MessageStatus held =
-          holder == null
-              ? null
-              : cursor.subscription.keptLeases().status(holder, restored.deliveries);
-      if (held != null) {
-        return held;
+      KeptLeases kept = KeptLeases.of(cursor.subscription);
+      if (holder != null && kept.left(holder).isPositive()) {
+        return new MessageStatus.InFlight(
+            holder.peer(), restored.deliveries, kept.sinceStart(), kept.left(holder));
       }
     }
     if (message != null && !cursor.subscription.wants(cursor, message)) {

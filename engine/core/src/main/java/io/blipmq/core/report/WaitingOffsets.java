@@ -1,6 +1,10 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.report;
 
+import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.DeferredMessages;
+import io.blipmq.core.subscription.UnackedMessages;
 import io.blipmq.core.waiting.OffsetSet;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +32,7 @@ record WaitingOffsets(Cursor cursor) {
     long at = settled.firstUnsettled(Math.max(from, cursor.position()));
     while (at < end) {
       long stop = Math.min(end, settled.nextSettled(at));
-      long held = cursor.taken.firstHeldAhead(at, stop);
+      long held = cursor.outOfTurn.firstHeldAhead(at, stop);
       if (held > at) {
         ranges.addAll(List.of(at, held));
       }
@@ -43,7 +47,7 @@ record WaitingOffsets(Cursor cursor) {
     long lowest = Math.max(from, cursor.position());
     long at = settled.lastUnsettled(Math.min(to, cursor.partition().visible()) - 1);
     while (at >= lowest) {
-      if (cursor.taken.firstHeldAhead(at, at + 1) > at) {
+      if (cursor.outOfTurn.firstHeldAhead(at, at + 1) > at) {
         return at;
       }
       at = settled.lastUnsettled(at - 1);

@@ -1,5 +1,7 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.lease;
 
+import io.blipmq.core.subscription.Dispatcher;
+import io.blipmq.core.subscription.Poller;
 import java.util.List;
 import java.util.function.Predicate;
 

@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.lock;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -26,19 +26,19 @@ import org.jspecify.annotations.Nullable;
  * policy when the lock is taken would never drop anything for a busy consumer, and spinning did not
  * help.
  */
-final class DeferringLock {
+public final class DeferringLock {
   private final ReentrantLock lock = new ReentrantLock();
   private final List<Runnable> later = new ArrayList<>();
   private final Queue<Runnable> left = new ConcurrentLinkedQueue<>();
   private final Runnable afterEach;
 
   /** Creates a lock that runs {@code afterEach} after every action, before unlocking. */
-  DeferringLock(Runnable afterEach) {
+  public DeferringLock(Runnable afterEach) {
     this.afterEach = afterEach;
   }
 
   /** Runs an action under the lock and returns its result; then makes the deferred calls. */
-  <T extends @Nullable Object> T call(Supplier<T> action) {
+  public <T extends @Nullable Object> T call(Supplier<T> action) {
     lock.lock();
     try {
       T result = action.get();
@@ -58,7 +58,7 @@ final class DeferringLock {
   }
 
   /** Like {@link #call}, without a result. */
-  void run(Runnable action) {
+  public void run(Runnable action) {
     call(() -> {
       action.run();
       return true;
@@ -68,7 +68,7 @@ final class DeferringLock {
   /**
    * Like {@link #run}, but never waits: if a thread holds the lock, that thread runs the action.
    */
-  void leave(Runnable action) {
+  public void leave(Runnable action) {
     left.add(action);
     if (!lock.isHeldByCurrentThread()) {
       serveLeft();
@@ -76,7 +76,7 @@ final class DeferringLock {
   }
 
   /** Makes a call once this thread no longer holds the lock; at once if it does not hold it. */
-  void later(Runnable call) {
+  public void later(Runnable call) {
     if (lock.isHeldByCurrentThread()) {
       later.add(call);
     } else {
@@ -144,7 +144,7 @@ final class DeferringLock {
   }
 
   /** Whether the calling thread holds this lock. */
-  boolean isHeld() {
+  public boolean isHeld() {
     return lock.isHeldByCurrentThread();
   }
 }

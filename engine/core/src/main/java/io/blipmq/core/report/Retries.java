@@ -1,5 +1,8 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.report;
 
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.DeferredMessages;
+import io.blipmq.core.subscription.UnackedMessage;
 import io.blipmq.core.waiting.RetrySchedule;
 import java.time.Duration;
 import java.util.List;

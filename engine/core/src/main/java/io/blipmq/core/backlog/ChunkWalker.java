@@ -1,26 +1,26 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.backlog;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.topic.Chunk;
 import org.jspecify.annotations.Nullable;
 
 /** Walks along a partition's chunks, and skips gaps. One thread. */
-final class ChunkWalker {
-  Chunk chunk;
-  long offset;
+public final class ChunkWalker {
+  public Chunk chunk;
+  public long offset;
 
-  ChunkWalker(Chunk chunk, long offset) {
+  public ChunkWalker(Chunk chunk, long offset) {
     this.chunk = chunk;
     this.offset = offset;
   }
 
-  void jump(Chunk to, long at) {
+  public void jump(Chunk to, long at) {
     chunk = to;
     offset = at;
   }
 
   /** Advances over gaps; returns whether the position is then before {@code end}. */
-  boolean before(long end) {
+  public boolean before(long end) {
     while (offset < end) {
       if (offset < chunk.end()) {
         offset = Math.max(offset, chunk.base());
@@ -37,7 +37,7 @@ final class ChunkWalker {
   }
 
   /** Advances past finished chunks, so that they can be released. */
-  void toLast() {
+  public void toLast() {
     Chunk following = chunk.next();
     while (following != null && offset >= chunk.end()) {
       chunk = following;
@@ -46,17 +46,17 @@ final class ChunkWalker {
   }
 
   /** Returns the current message; null where a publish failed. */
-  @Nullable Message message() {
+  public @Nullable Message message() {
     return chunk.message(offset);
   }
 
   /** Returns the arrival number of the current message. */
-  long arrival() {
+  public long arrival() {
     return chunk.arrival(offset);
   }
 
   /** Returns when the current message's TTL ends; 0 for never. */
-  long deadlineNanos() {
+  public long deadlineNanos() {
     return chunk.deadline(offset);
   }
 }

@@ -1,0 +1,259 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Failure;
+import io.blipmq.core.port.Outcome;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes a cursor's messages back from their consumers, and decides whether each is delivered again
+ * at once, waits for a backoff, or becomes a dead letter. Guarded by the subscription's lock.
+ */
+final class Redeliveries {
+  /** A message that waits at least this long for a retry becomes a position. */
+  private static final long LONG_WAIT_NANOS = 5_000_000_000L;
+
+  private final Cursor cursor;
+  private final Subscription subscription;
+  private final UnackedMessages taken;
+  private final KeyLanes lanes;
+
+  /** How many entries have a timer for their backoff. */
+  private int retrying;
+
+  Redeliveries(Cursor cursor) {
+    this.cursor = cursor;
+    this.subscription = cursor.subscription;
+    this.taken = cursor.taken;
+    this.lanes = taken.lanes;
+  }
+
+  /** Returns whether any message waits for a retry. */
+  boolean hasRetries() {
+    return retrying > 0 || (taken.deferred != null && taken.deferred.retries().size() > 0);
+  }
+
+  /** Takes an entry back at once if it is still in flight, without counting a failed attempt. */
+  void giveBackIfInFlight(UnackedMessage unacked) {
+    if (unacked.state != UnackedMessage.State.IN_FLIGHT) {
+      return;
+    }
+    rewind(unacked);
+    giveBack(unacked);
+  }
+
+  private void giveBack(UnackedMessage unacked) {
+    taken.leaveFlight(unacked, false, false);
+    subscription.deliveries.returned(unacked);
+    cursor.pending.makePending(unacked);
+  }
+
+  /** Takes back the later messages of this entry's key that are in flight. */
+  private void rewind(UnackedMessage unacked) {
+    if (unacked.lane != null) {
+      lanes.rewind(unacked).forEach(this::giveBack);
+    }
+  }
+
+  /** Makes all delivered messages pending at once, without counting a failed attempt. */
+  void takeBack() {
+    for (UnackedMessage unacked : taken.delivered()) {
+      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
+        giveBack(unacked);
+      } else if (unacked.state == UnackedMessage.State.WAITING) {
+        taken.withdraw(unacked, false);
+        cursor.pending.makePending(unacked);
+      }
+    }
+    if (taken.deferred != null) {
+      taken.deferred.advance(Long.MAX_VALUE);
+    }
+  }
+
+  /**
+   * Takes an entry in flight back after a failed attempt, or makes it a dead letter.
+   *
+   * @param delayNanos how long to wait first, negative for the backoff
+   */
+  void fail(UnackedMessage unacked, DeadLetters.Cause cause, String detail, long delayNanos) {
+    ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
+    assert unacked.state == UnackedMessage.State.IN_FLIGHT : unacked.state;
+    boolean alone = consumer.isolation != null && consumer.isolation.failed(unacked, cause);
+    subscription.stalls.failed();
+    rewind(unacked);
+    taken.leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
+    unacked.state = UnackedMessage.State.WAITING;
+    if (cursor.pending.isPurged(unacked)) {
+      backoffOver(unacked);
+      return;
+    }
+    Attempts attempts = unacked.attempts();
+    attempts.overdue |=
+        cause == DeadLetters.Cause.DEADLINE
+            || (cause == DeadLetters.Cause.WORKER_LOST && consumer.isLostAtDeadline());
+    if (cause == DeadLetters.Cause.WORKER_LOST) {
+      attempts.workerLost(alone);
+    } else {
+      attempts.failures++;
+    }
+    boolean exhausted =
+        cause == DeadLetters.Cause.WORKER_LOST
+            ? hasKilledTooMany(unacked)
+            : attempts.failures > subscription.settings().maxRetries();
+    if (exhausted && !cursor.readsDeadLetters()) {
+      bury(unacked, cause, detail, cause == DeadLetters.Cause.FAILED ? consumer : null);
+      return;
+    }
+    long delay = delayNanos < 0 ? subscription.backoffNanos(attempts.failures) : delayNanos;
+    if (cause == DeadLetters.Cause.FAILED) {
+      unacked.useReceipt();
+    }
+    keepFailure(unacked, cause, detail);
+    unacked.storeWait(delay);
+    if (delay > 0) {
+      waitFor(unacked, delay);
+    } else {
+      backoffOver(unacked);
+    }
+  }
+
+  private void keepFailure(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
+    var failure =
+        new Failure(cause.text(), cause.detail(detail, unacked), subscription.services().millis());
+    if (subscription.attempts() != null) {
+      cursor.requireAttempts().failed(unacked.attempts(), failure);
+    } else if (subscription.named()) {
+      taken.memory.keepFailure(unacked, failure);
+    }
+  }
+
+  private boolean hasKilledTooMany(UnackedMessage unacked) {
+    return subscription.countsLostWorkers()
+        && !cursor.readsDeadLetters()
+        && unacked.attempts().blames >= subscription.settings().maxLostWorkers();
+  }
+
+  /**
+   * Restores a message that failed or was in flight before the restart, with its attempts and its
+   * remaining backoff.
+   *
+   * @return false if the journal knows nothing about it
+   */
+  boolean restore(long offset, Message message, long deadlineNanos) {
+    Attempts row = cursor.storedAttempts(offset);
+    if (row == null) {
+      return false;
+    }
+    var unacked = new UnackedMessage(cursor, offset, message, deadlineNanos);
+    taken.enter(unacked, row);
+    if (subscription.keptLeases().restore(unacked)) {
+      return true;
+    }
+    String key = subscription.laneKey(message);
+    if (key != null) {
+      lanes.await(unacked, key);
+    }
+    long waitMillis = row.waitMillis(subscription.services().clock());
+    unacked.state = UnackedMessage.State.WAITING;
+    if (hasKilledTooMany(unacked)) {
+      bury(unacked, DeadLetters.Cause.WORKER_LOST, "", null);
+    } else if (waitMillis > 0) {
+      waitFor(unacked, TimeUnit.MILLISECONDS.toNanos(waitMillis));
+    } else {
+      backoffOver(unacked);
+    }
+    return true;
+  }
+
+  private void waitFor(UnackedMessage unacked, long delayNanos) {
+    unacked.state = UnackedMessage.State.WAITING;
+    unacked.ackDeadlineNanos = subscription.services().nanos() + delayNanos;
+    boolean readable =
+        taken.mayDefer(unacked.message)
+            && !cursor.outOfTurn.isAhead(unacked.offset)
+            && !cursor.isSettled(unacked.offset);
+    if (readable && (delayNanos >= LONG_WAIT_NANOS || taken.memory.isCrowded())) {
+      taken.requireDeferred().schedule(unacked, unacked.ackDeadlineNanos);
+      taken.resumeIfFull();
+    } else {
+      subscription.services().timers().schedule(unacked, unacked.ackDeadlineNanos);
+      unacked.timed = true;
+      retrying++;
+    }
+  }
+
+  /** Makes an entry pending after its backoff, unless it has been settled meanwhile. */
+  void backoffOver(UnackedMessage unacked) {
+    if (unacked.state == UnackedMessage.State.WAITING) {
+      waitOver(unacked);
+      cursor.pending.makePending(unacked);
+    }
+  }
+
+  void waitOver(UnackedMessage unacked) {
+    stopWaiting(unacked);
+    if (unacked.lane != null) {
+      lanes.waitOver(unacked.lane, unacked.offset);
+    }
+  }
+
+  void stopWaiting(UnackedMessage unacked) {
+    subscription.suspects.remove(unacked);
+    if (unacked.timed) {
+      unacked.timed = false;
+      retrying--;
+      subscription.services().timers().cancel(unacked);
+    }
+  }
+
+  /**
+   * Makes a dead letter of an entry that is no longer in flight; its key waits until the dead
+   * letter is stored.
+   *
+   * @param asker the consumer whose settlement this is; null if the broker gives up by itself
+   */
+  void bury(
+      UnackedMessage unacked,
+      DeadLetters.Cause cause,
+      String detail,
+      @Nullable ConsumerState asker) {
+    cursor.counters.deadLettered++;
+    unacked.state = UnackedMessage.State.DEAD;
+    String why = cause.detail(detail, unacked);
+    subscription.failureLog().deadLetter(unacked, cause, why);
+    if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
+      CompletableFuture<?> stored = subscription.sendDeadLetter(unacked, cause, why);
+      if (asker != null) {
+        asker.awaitDeadLetter(stored);
+      }
+    } else {
+      deadLetterStored(unacked);
+    }
+  }
+
+  void deadLetterStored(UnackedMessage unacked) {
+    if (unacked.state == UnackedMessage.State.DEAD) {
+      waitOver(unacked);
+      settleDead(unacked);
+    }
+  }
+
+  private void settleDead(UnackedMessage unacked) {
+    boolean often =
+        unacked.failures() > subscription.settings().maxRetries()
+            || (unacked.isSuspect() && hasKilledTooMany(unacked));
+    taken.settle(unacked, often ? Outcome.RETRIES : Outcome.REJECTED);
+  }
+
+  /** Keeps an entry for another attempt, because the dead-letter topic has refused it. */
+  void deadLetterRefused(UnackedMessage unacked) {
+    if (unacked.state == UnackedMessage.State.DEAD) {
+      cursor.counters.deadLettered--;
+      waitFor(unacked, subscription.settings().retryBackoffMax().toNanos());
+    }
+  }
+}
