@@ -429,6 +429,9 @@ final class Simulation implements SimulationWorld {
     for (int i = 0; i < SECONDS_TO_MAKE_SPACE; i++) {
       advance(Duration.ofSeconds(1));
       pump();
+      if (journal.health().reason().isEmpty()) {
+        return;
+      }
     }
     String health = journal.health().reason();
     long least = 2 * journal.checkpointBytes() + 2 * plan.segmentBytes();

@@ -42,7 +42,7 @@ record SimulationPlan(
         random.nextInt(5) == 0 ? 0 : 98_304L << random.nextInt(4),
         131_072L << random.nextInt(8),
         1 + random.nextInt(4),
-        50 + random.nextInt(random.nextInt(3) == 0 ? 2_000 : 400),
+        50 + random.nextInt(random.nextInt(10) == 0 ? 2_000 : 300),
         random.nextInt(4) == 0 ? 1 + random.nextInt(20) : 0,
         random.nextInt(5) == 0);
   }

@@ -100,6 +100,7 @@ final class ReceiptBatch implements RecordedListener {
             Receipts.name(receipt.owner()),
             place.partition(),
             receipt.offset(),
+            verdict instanceof Verdict.Acknowledge,
             message -> (short) message.createdMillis() == receipt.created());
   }
 

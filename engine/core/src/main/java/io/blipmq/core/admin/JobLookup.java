@@ -134,7 +134,7 @@ record JobLookup(
   private JobStatus missing(BrokerTopic jobs, String group, String detail) {
     Stream<JobStatus> copies =
         search().groups(topic, group).stream()
-            .filter(one -> letters(one) != null)
+            .filter(one -> letters(one) != null || registry.services().clock().hasJumped())
             .flatMap(one -> resent(one, jobs, id.text()).stream());
     return withResult(slowest(copies).orElse(unknown(detail)), null);
   }

@@ -218,8 +218,14 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
 
   /** See {@link Leases#resume}. Any thread. */
   CompletableFuture<?> resume(
-      Leases leases, String owner, Partition partition, long offset, Predicate<Message> same) {
-    if (!subscription.lock.call(() -> isFree(subscription.cursor(partition), offset, owner))) {
+      Leases leases,
+      String owner,
+      Partition partition,
+      long offset,
+      boolean acknowledges,
+      Predicate<Message> same) {
+    if (!subscription.lock.call(
+        () -> isFree(subscription.cursor(partition), offset, owner, acknowledges))) {
       return CompletableFuture.completedFuture(false);
     }
     return read(partition, offset)
@@ -229,15 +235,15 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
               if (message != null
                   && cursor != null
                   && same.test(message)
-                  && isFree(cursor, offset, owner)) {
+                  && isFree(cursor, offset, owner, acknowledges)) {
                 leases.returningOwner(owner).takeAt(cursor, offset, message);
               }
             }));
   }
 
   /** Whether a message is unsettled and not in flight, and this owner was not its last holder. */
-  private boolean isFree(@Nullable Cursor cursor, long offset, String owner) {
-    if (cursor == null || subscription.hasEnded() || isUsed(cursor, offset, owner)) {
+  private boolean isFree(@Nullable Cursor cursor, long offset, String owner, boolean acknowledges) {
+    if (cursor == null || subscription.hasEnded() || isUsed(cursor, offset, owner, acknowledges)) {
       return false;
     }
     UnackedMessage unacked = cursor.taken.findDelivered(offset);
@@ -253,7 +259,7 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
    * Whether an owner from before the restart has already returned the message. Only the last such
    * owner is stored, but no other can hold a message that has not been delivered since.
    */
-  private boolean isUsed(Cursor cursor, long offset, String owner) {
+  private boolean isUsed(Cursor cursor, long offset, String owner, boolean acknowledges) {
     Attempts row = cursor.storedAttempts(offset);
     if (row == null || !row.wasReturned()) {
       return false;
@@ -262,7 +268,7 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
         subscription.keepsLeases()
             ? !cursor.requireAttempts().isHeld(offset)
             : row.waitMillis(subscription.services().clock()) > 0;
-    return row.wasReturnedBy(owner) || (undelivered && !row.overdue);
+    return row.wasReturnedBy(owner) || (undelivered && !(acknowledges && row.overdue));
   }
 
   /** Reads one message from memory or from the journal; null if there is none at that offset. */

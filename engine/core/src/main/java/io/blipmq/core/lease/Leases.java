@@ -187,12 +187,17 @@ public final class Leases {
   /**
    * Restores a lease that an owner held before the restart, unless the message is settled or held.
    *
+   * @param acknowledges whether the owner acknowledges the message, which it may also do late
    * @param same whether the message at that offset is the one that the owner had
    * @return completes on any thread, once the message has been read or has proved unreadable
    */
   public CompletableFuture<?> resume(
-      String owner, Partition partition, long offset, Predicate<Message> same) {
-    return KeptLeases.of(subscription).resume(this, owner, partition, offset, same);
+      String owner,
+      Partition partition,
+      long offset,
+      boolean acknowledges,
+      Predicate<Message> same) {
+    return KeptLeases.of(subscription).resume(this, owner, partition, offset, acknowledges, same);
   }
 
   /**

@@ -220,6 +220,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
   /** Forgets all positions; this object is not used again. */
   void close() {
     reader.close();
+    subscription.dispatcher.rereads(cursor, false);
     retries.clear();
     subscription.services().timers().cancel(this);
     memory.chargePositions(0, 0);
@@ -257,6 +258,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
   /** Starts reading if a position is due, and consumers could use it. */
   void read() {
     if (!reader.isBusy() && hasDue() && hasRoom()) {
+      subscription.dispatcher.rereads(cursor, true);
       reader.start();
     }
   }
@@ -346,6 +348,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
 
   @Override
   public void unreadable(long offset, BlipException reason) {
+    subscription.dispatcher.rereads(cursor, false);
     cursor.counters.logUnreadable(offset, reason);
   }
 
@@ -353,6 +356,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
   public void finished() {
     reading = null;
     justRead = true;
+    subscription.dispatcher.rereads(cursor, false);
     charge();
     subscription.look(cursor);
   }

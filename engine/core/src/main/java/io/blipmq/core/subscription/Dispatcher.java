@@ -36,6 +36,9 @@ public final class Dispatcher extends Timeout {
   /** Consumers that take nothing until the next page of a more urgent topic has been read. */
   private final Set<Poller> awaitingPage = new LinkedHashSet<>();
 
+  /** The cursors that are reading due retries or unblocked messages again. */
+  private final List<Cursor> rereading = new ArrayList<>(0);
+
   /** Replaces {@code ready} if the cursors deliver in the order of arrival. */
   private @Nullable ArrivalMerge merge;
 
@@ -89,7 +92,7 @@ public final class Dispatcher extends Timeout {
       String topic = poller.priority.get(i);
       taken += subscription.suspects.deliver(poller, sink, max - taken, topic);
       taken += holder.refusedSuspect ? 0 : pollReady(poller, sink, max - taken, topic);
-      if (taken < max && subscription.backlogs().expedite(topic)) {
+      if (taken < max && (subscription.backlogs().expedite(topic) || isRereading(topic))) {
         awaitingPage.add(poller);
         tellNext();
         return taken;
@@ -228,6 +231,19 @@ public final class Dispatcher extends Timeout {
       waiting.remove(poller);
       poller.signal();
     }
+  }
+
+  /** Notes whether a cursor is reading waiting messages again; less urgent topics wait for that. */
+  void rereads(Cursor cursor, boolean reading) {
+    if (reading) {
+      rereading.add(cursor);
+    } else if (rereading.remove(cursor)) {
+      pageSettled();
+    }
+  }
+
+  private boolean isRereading(String topic) {
+    return !rereading.isEmpty() && rereading.stream().anyMatch(one -> one.topic().equals(topic));
   }
 
   /** Signals the consumers that wait for a page, because a read has finished or failed. */

@@ -19,7 +19,7 @@ public final class SegmentIndex implements AutoCloseable {
   private static final int MAX_ENTRIES = BUFFER_BYTES / IndexDescriptor.ENTRY_BYTES;
 
   private final SegmentFile file;
-  private final ByteBuffer buffer = newBuffer();
+  private final ByteBuffer buffer;
   private final long bytes;
   private final int partitions;
 
@@ -27,6 +27,7 @@ public final class SegmentIndex implements AutoCloseable {
     this.file = file;
     this.bytes = bytes;
     this.partitions = partitions;
+    this.buffer = newBuffer();
   }
 
   /**
@@ -92,8 +93,8 @@ public final class SegmentIndex implements AutoCloseable {
     return bytes;
   }
 
-  private static ByteBuffer newBuffer() {
-    return ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+  private ByteBuffer newBuffer() {
+    return ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, bytes)).order(ByteOrder.LITTLE_ENDIAN);
   }
 
   private ByteBuffer read(long position, int length) throws IOException {

@@ -51,12 +51,16 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     }
   }
 
-  /** A documented limit: a position has had two jobs, and neither message is left to compare. */
+  /** A documented limit: a position has had two jobs, and no stored time tells them apart. */
   private boolean isIndistinct(ModelJob job, JobId id) {
     boolean reused = job.displaced || (job.untracked && world.time().changedSince(job.sentMillis));
     return reused
         && id.hasPosition()
-        && MessageFinder.at(queue.partition(job.topic, id.partition()), id.offset()).isEmpty();
+        && MessageFinder.at(queue.partition(job.topic, id.partition()), id.offset())
+            .filter(found ->
+                ModelJob.number(found.message()) == job.number
+                    || found.message().createdMillis() != id.createdMillis())
+            .isEmpty();
   }
 
   /** Checks what holds for every job, even if its topic is gone. */

@@ -37,6 +37,10 @@ final class JobCopy {
 
   long earliestRetryMillis;
   long latestRetryMillis;
+
+  /** How long its backoff may last from when a worker first reaches it, if the clock is behind. */
+  long waitsAgainMillis;
+
   int minFailures;
   int maxFailures;
   int maxLosses;
@@ -49,6 +53,9 @@ final class JobCopy {
 
   /** Whether a purge, the retention or its TTL may drop the job at any time. */
   boolean doomed;
+
+  /** Whether it was replayed after the journal had deleted it. */
+  boolean onlyInMemory;
 
   JobCopy(ModelJob job, int partition, long offset, List<JobCopy> lane) {
     this.job = job;

@@ -7,13 +7,19 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.port.LogPage;
 import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.topic.Partition;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 
 /** Purges, seeks, pauses, resends, cancels, and deletes and creates the queue's parts. */
 record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Random random) {
@@ -157,6 +163,7 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
 
   private void seek(boolean back) {
     SimulationTrace.say("seek the queue, back: %s", back);
+    List<JobCopy> ended = queue.copies.stream().filter(copy -> back && !copy.isOpen()).toList();
     for (JobCopy copy : queue.copies) {
       copy.holder = null;
       copy.minFailures = 0;
@@ -172,6 +179,25 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
     admin()
         .seek(
             queue.pattern, GROUP, back ? new StartPosition.Earliest() : new StartPosition.Latest());
+    // History that only memory still has can be replayed, but may be evicted before that.
+    Map<Partition, Set<Long>> journaled = new HashMap<>();
+    for (JobCopy copy : ended) {
+      copy.onlyInMemory |=
+          !journaled
+              .computeIfAbsent(queue.partition(copy), this::journaledOffsets)
+              .contains(copy.offset);
+    }
+  }
+
+  private Set<Long> journaledOffsets(Partition partition) {
+    Set<Long> offsets = new HashSet<>();
+    world.call(() -> {
+      LogPage page = world.readJournal(partition);
+      for (int i = 0; i < page.size(); i++) {
+        offsets.add(page.offset(i));
+      }
+    });
+    return offsets;
   }
 
   private void replay(JobCopy copy) {

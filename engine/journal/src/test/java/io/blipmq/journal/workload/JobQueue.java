@@ -170,7 +170,7 @@ final class JobQueue {
   }
 
   private void applyTime(JobCopy copy) {
-    copy.doomed |= hasExpired(copy.job) || isBeyondRetention(copy);
+    copy.doomed |= copy.onlyInMemory || hasExpired(copy.job) || isBeyondRetention(copy);
     if (copy.may(Phase.HELD)
         && world.time().millis() >= Math.max(copy.earliestExpiryMillis, copy.extendedMillis)) {
       mayExpire(copy);
@@ -180,9 +180,18 @@ final class JobQueue {
     }
     if (copy.restored
         && copy.may(Phase.HELD)
-        && (copy.offset < partition(copy).purged() || isBeyondRetention(copy))) {
+        && (copy.offset < partition(copy).purged()
+            || isBeyondRetention(copy)
+            || copy.onlyInMemory)) {
       // A lease can be restored only while the topic has its message.
       copy.allow(Phase.DROPPED);
+    }
+    if (copy.waitsAgainMillis > 0) {
+      copy.latestRetryMillis =
+          Math.max(copy.latestRetryMillis, nowMillis() + copy.waitsAgainMillis);
+    }
+    if (copy.restored && copy.may(Phase.READY) && copy.maxLosses >= plan.fatalLosses()) {
+      copy.allow(Phase.DYING);
     }
     if (copy.may(Phase.DYING)) {
       copy.allow(Phase.DEAD);
@@ -267,7 +276,7 @@ final class JobQueue {
     copy.latestExpiryMillis =
         Math.max(copy.latestExpiryMillis, nowMillis() + Math.max(again, plan.deadlineMillis()));
     if (again > 0 && copy.maxFailures > 0) {
-      copy.latestRetryMillis = nowMillis() + Math.max(again, plan.backoffMillis(copy.maxFailures));
+      copy.waitsAgainMillis = Math.max(again, plan.backoffMillis(copy.maxFailures));
     }
   }
 

@@ -91,6 +91,13 @@ final class JobWorkers {
 
   void restarted(boolean lossy) {
     receipts = new Receipts(10_000);
+    // A delayed job that a power cut took out of its topic may return to the same offset.
+    List.of(held, former)
+        .forEach(grants ->
+            grants.removeIf(grant ->
+                lossy
+                    && grant.copy.job.message.isDelayed()
+                    && !grant.copy.job.copies.contains(grant.copy)));
     former.forEach(grant -> grant.used &= !lossy);
   }
 
@@ -131,6 +138,9 @@ final class JobWorkers {
       fetch.stopWaiting();
       if (leases.isEmpty()) {
         queue.refresh();
+      }
+      if (free && leases.isEmpty() && !queue.paused) {
+        queue.copies.forEach(copy -> copy.waitsAgainMillis = 0);
       }
       if (free) {
         checks.progress(leases);

@@ -69,8 +69,8 @@ public final class JobWorkload implements SimulationWorkload {
 
   @Override
   public void restarted(boolean lossy) {
-    workers.restarted(lossy);
     queue.restarted(lossy);
+    workers.restarted(lossy);
     if (queue.established && random.nextBoolean()) {
       queue.jobs.forEach(checks::status);
     }
@@ -100,6 +100,13 @@ public final class JobWorkload implements SimulationWorkload {
     for (int i = 0; i < FINAL_ROUNDS; i++) {
       queue.refresh();
       workers.drain();
+      if (i > 0
+          && queue.jobs.stream().allMatch(this::hasEnded)
+          && queue.copies.stream()
+              .noneMatch(
+                  copy -> copy.may(Phase.HELD) || copy.latestRetryMillis > queue.nowMillis())) {
+        break;
+      }
       long until =
           queue.copies.stream()
               .filter(JobCopy::mayBeOpen)
@@ -111,9 +118,13 @@ public final class JobWorkload implements SimulationWorkload {
     }
     for (ModelJob job : queue.jobs) {
       checks.status(job);
-      boolean owed = job.stored && !job.mayBeCanceled && !queue.hasExpired(job);
-      boolean ended = job.copies.isEmpty() ? !owed : job.copies.stream().noneMatch(JobCopy::isOpen);
-      world.check(ended || job.untracked || !world.hasRoom(), "%s never ends", job);
+      world.check(hasEnded(job) || !world.hasRoom(), "%s never ends", job);
     }
+  }
+
+  private boolean hasEnded(ModelJob job) {
+    boolean owed = job.stored && !job.mayBeCanceled && !queue.hasExpired(job);
+    return job.untracked
+        || (job.copies.isEmpty() ? !owed : job.copies.stream().noneMatch(JobCopy::isOpen));
   }
 }

@@ -1,14 +1,11 @@
 package io.blipmq.journal.workload;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogStats;
-import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.topic.Partition;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationWorkload;
 import io.blipmq.journal.SimulationWorld;
@@ -16,7 +13,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Scatters small messages among traffic that nobody keeps, so that the journal compacts them and
@@ -118,26 +114,7 @@ public final class SparseWorkload implements SimulationWorkload {
 
   /** Reads from the journal itself, because the broker's memory could hide a loss. */
   private void checkKept() {
-    var read = new CompletableFuture<LogPage>();
-    Partition partition = world.broker().topic(KEPT).partitions().getFirst();
-    partition.read(
-        0,
-        partition.visible(),
-        0,
-        Integer.MAX_VALUE,
-        new MessageLog.PageListener() {
-          @Override
-          public void read(LogPage page) {
-            read.complete(page);
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            read.completeExceptionally(reason);
-          }
-        });
-    world.await(read);
-    LogPage page = read.resultNow();
+    LogPage page = world.readJournal(world.broker().topic(KEPT).partitions().getFirst());
     for (int i = 0; i < page.size(); i++) {
       kept.remove(page.offset(i), page.message(i).text());
     }
