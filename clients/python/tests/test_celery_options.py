@@ -12,7 +12,7 @@ from blipmq._client import path
 from blipmq.celery import Transport
 from celery import Celery, chord, group
 from celery.app.task import Context
-from celery.exceptions import ChordError, ImproperlyConfigured
+from celery.exceptions import ImproperlyConfigured
 from celery.exceptions import TimeoutError as ResultTimeout
 from kombu import Connection, Exchange, Queue
 from kombu.exceptions import OperationalError
@@ -111,7 +111,7 @@ class CeleryOptionsTest(BrokerTest):
         self.assertEqual(
             values(task("add", 1, 1) | group(task("add", 1), task("add", 2)), task("quiet", 5)), [[3, 4], 5]
         )
-        with self.assertRaisesRegex((ChordError, TypeError), "unsupported operand"):
+        with self.assertRaisesRegex(TypeError, "unsupported operand"):
             values(task("add", 1, None), task("add", 1, 1))
         until(lambda: not self.chord_topics())
         topic = self.client.request("GET", path("topics", f"results/celery/apps/{self.name}/0"))
@@ -180,6 +180,18 @@ class CeleryOptionsTest(BrokerTest):
             app.GroupResult("group", [slow, broken]).get(PATIENCE)
         with self.assertRaises(ResultTimeout):
             app.GroupResult("outer", [app.GroupResult("inner", [slow])]).get(0.05)
+        with self.assertRaisesRegex(OSError, "broken"):
+            app.GroupResult("never sent", [slow], parent=app.AsyncResult("broken")).get(PATIENCE)
+
+    def test_a_waiting_caller_gets_the_error_of_the_part_that_failed(self):
+        app = self.app()
+        result, (part,) = self.send_chord(app, 1)
+        with self.assertLogs("blipmq"), self.assertRaisesRegex(OSError, "broken"):
+            result.get(
+                PATIENCE,
+                interval=0.01,
+                on_interval=lambda *_: app.backend.mark_as_failure(part.id, OSError("broken"), request=part),
+            )
 
     def test_on_message_sees_every_state(self):
         app = self.app()

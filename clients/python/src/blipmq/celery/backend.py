@@ -139,10 +139,25 @@ class Backend(KeyValueStoreBackend):
         for task_id, member in members.items():
             if task_id not in awaited:
                 yield task_id, member._cache or {"status": states.PENDING, "result": None}
-        for task_id, meta in self._as_completed(awaited, timeout, interval, on_message, on_interval):
-            awaited[task_id]._maybe_set_cache(meta)
-            if task_id in members:
-                yield task_id, meta
+
+        def report(meta: Json) -> None:
+            if on_message and meta.get("task_id") in awaited:
+                on_message(meta)
+
+        ends = self._as_completed(
+            [*awaited, *_ancestors(result)], timeout, interval, on_message and report, on_interval
+        )
+        while awaited:
+            task_id, meta = next(ends)
+            if task_id in awaited:
+                ended = [task_id]
+            else:
+                # After a failure earlier in its chain, the group is never sent.
+                ended = list(awaited) if meta["status"] == states.FAILURE else []
+            for each in ended:
+                awaited.pop(each)._maybe_set_cache(meta)
+                if each in members:
+                    yield each, meta
         yield from ((each.id, list(each.results)) for each in result.results if isinstance(each, ResultSet))
 
     def _as_completed(
@@ -180,6 +195,9 @@ class Backend(KeyValueStoreBackend):
                 meta = self.decode_result(Message(state).payload)
                 if meta["status"] == states.SUCCESS:
                     self._cache[task_id] = meta
+                elif meta["status"] in states.PROPAGATE_STATES and on_interval:
+                    # Celery raises a parent's error here, which is the cause of a ChordError.
+                    on_interval()
                 if meta["status"] in states.READY_STATES:
                     del pending[task_id]
                     yield task_id, meta
@@ -262,6 +280,13 @@ class Backend(KeyValueStoreBackend):
 def _tasks_of(group: Any) -> Iterator[Any]:
     for member in group.results:
         yield from _tasks_of(member) if isinstance(member, ResultSet) else [member]
+
+
+def _ancestors(result: Any) -> Iterator[str]:
+    """Yields the ids of the tasks that precede a result in its chain."""
+    while (result := getattr(result, "parent", None)) is not None:
+        if not isinstance(result, ResultSet):
+            yield result.id
 
 
 def _shape(results: Iterable[Any]) -> list[Any]:
