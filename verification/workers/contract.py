@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Runs the scenarios of the worker contract against every kind of worker.
 
 Requires Celery, JAVA_HOME, a built checkout with the Node.js package, and clients/python/src on PYTHONPATH.
