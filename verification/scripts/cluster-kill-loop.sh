@@ -4,6 +4,9 @@
 # took until publishes were confirmed again. The load comes by the native protocol, MQTT, HTTP and
 # Redis, and goes on while a node is killed and while it returns.
 #
+# Without --delay, each kill waits for a compaction, every fifth leader returns empty and copies a
+# snapshot, and every tenth round restores and checks a backup.
+#
 #   verification/scripts/cluster-kill-loop.sh [--delay MILLISECONDS] [rounds [seed]]
 #
 # 200 rounds unless told otherwise. With --delay, it runs in the network of cluster-faults.sh and

@@ -6,6 +6,8 @@
 # settled or deleted does not come back, order holds, no running job starts a second time, and each
 # job's status and result match what its worker did.
 #
+# Four kills in five wait for a compaction. Every 20 rounds, it restores and checks a backup.
+#
 #   verification/scripts/kill-loop.sh [rounds [seed]]        200 rounds unless told otherwise
 #
 # Ends with 0 if every promise was kept; else with 1, and the journal is left where it says.

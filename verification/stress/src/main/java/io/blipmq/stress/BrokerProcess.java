@@ -53,7 +53,9 @@ final class BrokerProcess extends DaemonProcess {
     return this;
   }
 
-  /** Returns a free port other than the broker's two. */
+  Path journalFolder() { return folder.resolve("wal"); }
+
+/** Returns a free port other than the broker's two. */
   int sparePort() {
     return sparePort;
   }

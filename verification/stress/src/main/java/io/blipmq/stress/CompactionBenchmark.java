@@ -200,8 +200,7 @@ final class CompactionBenchmark {
     BlockingQueue<byte[]> arrived = new LinkedBlockingQueue<>();
     BitSet expected = numbers(0, QUIET);
     try (MqttClient session = session(arrived)) {
-      while (!expected.isEmpty()
-          && arrived.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS) instanceof byte[] payload) {
+      while (!expected.isEmpty()) { byte[] payload = arrived.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS); if (payload == null) { break; }
         expected.clear(NumberedPayloads.number(payload));
       }
       session.disconnect();

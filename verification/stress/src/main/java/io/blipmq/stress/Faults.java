@@ -120,7 +120,7 @@ final class Faults {
   }
 
   /** Makes a node the leader, so that consumers read its journal and show whether it is intact. */
-  private void letLead(Machine node) {
+  void letLead(Machine node) {
     cluster.awaitHealthy();
     cluster.moveLeader(node);
     expectService();
