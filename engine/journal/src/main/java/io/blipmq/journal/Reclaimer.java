@@ -131,8 +131,7 @@ final class Reclaimer {
     Map<Long, SegmentUsage> byId = new HashMap<>();
     segments.forEach(one -> byId.put(one.id(), one));
     pins.replaceAll(pin ->
-        pin.withTopicBytes(
-            Objects.requireNonNull(byId.get(pin.segment())).requiredBytes(pin.topic())));
+        pin.withTopicBytes(Objects.requireNonNull(byId.get(pin.segment())).requiredBytes(pin)));
   }
 
   /** Evicts the history that takes too much space, and starts a compaction if one is worthwhile. */

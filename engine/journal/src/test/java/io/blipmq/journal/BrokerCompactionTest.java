@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
@@ -95,5 +96,37 @@ final class BrokerCompactionTest {
     at.broker().admin().delete("quiet");
     at.crashAfterReading(Duration.ofSeconds(2));
     assertThat(at.poll(at.subscribe("quiet", GROUP))).extracting(Got::text).isEqualTo(unsettled);
+  }
+
+  @Test
+  void aFullJournalNamesDelayedMessagesAndNotTheGroupOfTheirTopic() {
+    at.subscribe("jobs", GROUP);
+    do {
+      at.publish("jobs", "x");
+    } while (at.publish("jobs", Message.builder(TEXT).delayMillis(86_400_000)) == null);
+    at.seconds(3);
+    assertThat(at.journal().health().reason()).contains("the delayed backlog of topic jobs holds");
+  }
+
+  @Test
+  void delayedMessagesSurviveTheirSegments() {
+    at.subscribe("later", GROUP);
+    at.publish("later", Message.builder("reminder").delayMillis(86_400_000));
+    scatter("busy");
+    assertThat(at.journal().segments().getFirst().bytes()).isLessThan(SEGMENT / 2);
+    at.restart();
+    at.advance(Duration.ofDays(1));
+    at.seconds(3);
+    assertThat(at.poll(at.subscribe("later", GROUP)))
+        .extracting(Got::text)
+        .containsExactly("reminder");
+  }
+
+  @Test
+  void aRoundDuringTheShutdownKeepsUnsettledMessages() {
+    List<String> unsettled = scatter("busy");
+    at.seconds(10);
+    at.closeDuringARound();
+    assertThat(at.poll(at.subscribe("busy", GROUP))).extracting(Got::text).isEqualTo(unsettled);
   }
 }

@@ -6,9 +6,12 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,6 +67,31 @@ final class BrokerOnDisk {
     while (journal.stepReading()) {}
     disk = disk.afterProcessEnd();
     start();
+  }
+
+  /**
+   * Restarts cleanly. A reclaim round runs after the groups have ended, as during a last
+   * checkpoint.
+   */
+  void closeDuringARound() {
+    kill();
+    journal = Journal.openStepped(config, disk);
+    InvocationHandler calls =
+        (_, method, arguments) -> {
+          if (method.getName().equals("close")) {
+            pump();
+          }
+          return method.invoke(journal, arguments);
+        };
+    var log =
+        (MessageLog)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {MessageLog.class}, calls);
+    broker = Broker.open(brokerConfig, Optional.of(log), time.environment());
+    time.advance(Duration.ofSeconds(2));
+    broker.runTimers();
+    broker.close();
+    restart();
   }
 
   /** Another broker, on what the disk has. */

@@ -53,9 +53,11 @@ final class BrokerProcess extends DaemonProcess {
     return this;
   }
 
-  Path journalFolder() { return folder.resolve("wal"); }
+  Path journalFolder() {
+    return folder.resolve("wal");
+  }
 
-/** Returns a free port other than the broker's two. */
+  /** Returns a free port other than the broker's two. */
   int sparePort() {
     return sparePort;
   }

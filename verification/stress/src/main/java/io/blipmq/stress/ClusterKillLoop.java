@@ -20,13 +20,16 @@ import org.eclipse.paho.client.mqttv3.MqttException;
  * faults, how often, and the seed. Exits with 0 if every guarantee held.
  */
 final class ClusterKillLoop {
-  private static final int DRAIN_ROUNDS = 10; private static final int WIPE_ROUNDS = 5;
+  private static final int DRAIN_ROUNDS = 10;
+  private static final int WIPE_ROUNDS = 5;
 
   private final Random random;
   private final ClusterProcesses cluster;
   private final KillLoopLoad load;
   private final OtherProtocols others;
-  private final KillLoopWorkers workers; private final KillLoopCompaction compaction; private int snapshots;
+  private final KillLoopWorkers workers;
+  private final KillLoopCompaction compaction;
+  private int snapshots;
   private final FailoverProbe probe = new FailoverProbe();
   private final List<Long> outagesMillis = new ArrayList<>();
 
@@ -36,7 +39,8 @@ final class ClusterKillLoop {
     load =
         new KillLoopLoad(cluster::client, new Promises(Durability.REPLICATED, false), seed, true);
     others = new OtherProtocols(load);
-    workers = new KillLoopWorkers(load, seed); compaction = new KillLoopCompaction(load, cluster::client, folder, jar);
+    workers = new KillLoopWorkers(load, seed);
+    compaction = new KillLoopCompaction(load, cluster::client, folder, jar);
   }
 
   /** Runs the test. */
@@ -60,7 +64,10 @@ final class ClusterKillLoop {
           System.exit(1);
         });
     try {
-      loop.run(faults, rounds, arguments[2].equals("loopback") && faults.equals(List.of(Fault.LEADER_KILLED)));
+      loop.run(
+          faults,
+          rounds,
+          arguments[2].equals("loopback") && faults.equals(List.of(Fault.LEADER_KILLED)));
       System.out.println("cluster: passed: " + loop.summary());
       System.exit(0);
     } catch (AssertionError | Exception e) {
@@ -76,7 +83,9 @@ final class ClusterKillLoop {
         .formatted(
             load.summary(),
             others.summary(),
-            workers.summary(), compaction.summary(), snapshots,
+            workers.summary(),
+            compaction.summary(),
+            snapshots,
             sorted.get(sorted.size() / 2),
             sorted.getLast());
   }
@@ -101,29 +110,40 @@ final class ClusterKillLoop {
   }
 
   /** Kills the leader during a compaction. Now and then it returns empty, and has to lead again. */
-private void killCompacting(Faults faults, int round, boolean last) throws IOException, InterruptedException {
-if (round % DRAIN_ROUNDS == 0 || last) { compaction.checkBackup(String.join(",", cluster.addresses())); }
-Machine leader = cluster.leader();
-compaction.kill(leader.broker(), random);
-faults.expectService();
-boolean wiped = round % WIPE_ROUNDS == 0 || last;
-if (wiped) { KillLoop.delete(leader.broker().journalFolder()); }
-leader.broker().start();
-if (wiped) {
-cluster.await("a snapshot", () -> leader.broker().output().contains("cluster_copy_begins"));
-faults.letLead(leader);
-snapshots++;
-}
-}
+  private void killCompacting(Faults faults, int round, boolean last)
+      throws IOException, InterruptedException {
+    if (round % DRAIN_ROUNDS == 0 || last) {
+      compaction.checkBackup(String.join(",", cluster.addresses()));
+    }
+    Machine leader = cluster.leader();
+    compaction.kill(leader.broker(), random);
+    faults.expectService();
+    boolean wiped = round % WIPE_ROUNDS == 0 || last;
+    if (wiped) {
+      KillLoop.delete(leader.broker().journalFolder());
+    }
+    leader.broker().start();
+    if (wiped) {
+      cluster.await("a snapshot", () -> leader.broker().output().contains("cluster_copy_begins"));
+      faults.letLead(leader);
+      snapshots++;
+    }
+  }
 
-private void run(List<Fault> faults, int rounds, boolean compacts)
+  private void run(List<Fault> faults, int rounds, boolean compacts)
       throws IOException, InterruptedException, MqttException {
     final long begun = System.nanoTime();
-    if (compacts) { cluster.nodes().forEach(node -> node.broker().with("BLIPMQ_WAL_MAX_BYTES", "64MiB")); } cluster.start();
+    if (compacts) {
+      cluster.nodes().forEach(node -> node.broker().with("BLIPMQ_WAL_MAX_BYTES", "64MiB"));
+    }
+    cluster.start();
     cluster.awaitHealthy();
     setUp("the MQTT session", () -> others.subscribe(cluster.addresses()));
     setUp("topics and groups", load::begin);
-    if (compacts) { setUp("the sparse jobs", compaction::begin); } others.publish(cluster.addresses());
+    if (compacts) {
+      setUp("the sparse jobs", compaction::begin);
+    }
+    others.publish(cluster.addresses());
     workers.begin(cluster.addresses());
     var _ = load.start(() -> probe.run(cluster.client(Duration.ofMinutes(5))));
     for (int round = 1; round <= rounds; round++) {
@@ -132,7 +152,11 @@ private void run(List<Fault> faults, int rounds, boolean compacts)
       load.pause(50 + random.nextInt(1_500));
       var next = new Faults(cluster, load, probe);
       probe.takeOutageMillis();
-      if (compacts) { killCompacting(next, round, round == rounds); } else { next.inflict(fault); }
+      if (compacts) {
+        killCompacting(next, round, round == rounds);
+      } else {
+        next.inflict(fault);
+      }
       cluster.awaitHealthy();
       next.expectService();
       outagesMillis.add(probe.takeOutageMillis());
@@ -151,12 +175,17 @@ private void run(List<Fault> faults, int rounds, boolean compacts)
           cluster.figure(cluster.leader(), "term"));
       load.check();
       if (round % DRAIN_ROUNDS == 0 || fault != Fault.LEADER_KILLED || round == rounds) {
-        drain(); } }
-compaction.checkCoverage(compacts ? rounds : 0); }
-
-private void drain() { load.drain(); load.withoutPublishers(compaction::drain);
-        load.withoutPublishers(workers::drain);
-        cluster.await("the MQTT session to get what was confirmed", others.hasArrived());
-        load.check();
+        drain();
       }
+    }
+    compaction.checkCoverage(compacts ? rounds : 0);
+  }
+
+  private void drain() {
+    load.drain();
+    load.withoutPublishers(compaction::drain);
+    load.withoutPublishers(workers::drain);
+    cluster.await("the MQTT session to get what was confirmed", others.hasArrived());
+    load.check();
+  }
 }

@@ -200,7 +200,11 @@ final class CompactionBenchmark {
     BlockingQueue<byte[]> arrived = new LinkedBlockingQueue<>();
     BitSet expected = numbers(0, QUIET);
     try (MqttClient session = session(arrived)) {
-      while (!expected.isEmpty()) { byte[] payload = arrived.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS); if (payload == null) { break; }
+      while (!expected.isEmpty()) {
+        byte[] payload = arrived.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        if (payload == null) {
+          break;
+        }
         expected.clear(NumberedPayloads.number(payload));
       }
       session.disconnect();

@@ -22,7 +22,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class KillLoop {
   private static final String[] POLICIES = {"always", "every_n:16", "interval_ms:20", "none"};
-  private static final int DRAIN_ROUNDS = 25; private static final int BACKUP_ROUNDS = 20;
+  private static final int DRAIN_ROUNDS = 25;
+  private static final int BACKUP_ROUNDS = 20;
 
   private final int rounds;
   private final Random random;
@@ -30,7 +31,8 @@ final class KillLoop {
   private final BrokerProcess broker;
   private final KillLoopLoad load;
   private final KillLoopList list;
-  private final KillLoopWorkers workers; private final KillLoopCompaction compaction;
+  private final KillLoopWorkers workers;
+  private final KillLoopCompaction compaction;
 
   private KillLoop(Path folder, Path jar, int rounds, long seed) {
     this.rounds = rounds;
@@ -43,7 +45,8 @@ final class KillLoop {
         .withJvmFlag("-XX:TieredStopAtLevel=1");
     load = new KillLoopLoad(broker::client, promises, seed, false);
     list = new KillLoopList(broker::port);
-    workers = new KillLoopWorkers(load, seed); compaction = new KillLoopCompaction(load, broker::client, folder, jar);
+    workers = new KillLoopWorkers(load, seed);
+    compaction = new KillLoopCompaction(load, broker::client, folder, jar);
   }
 
   /** Runs the test. */
@@ -61,7 +64,11 @@ final class KillLoop {
       System.out.println(
           "kill-loop: passed: "
               + String.join(
-                  ", ", loop.load.summary(), loop.list.summary(), loop.workers.summary(), loop.compaction.summary()));
+                  ", ",
+                  loop.load.summary(),
+                  loop.list.summary(),
+                  loop.workers.summary(),
+                  loop.compaction.summary()));
       delete(folder);
     } catch (AssertionError | RuntimeException e) {
       System.out.println("kill-loop: " + loop.load.summary());
@@ -80,15 +87,22 @@ final class KillLoop {
       broker.with("FSYNC_POLICY", policy);
       Duration start = broker.start();
       if (round == 1) {
-        load.begin(); compaction.begin();
+        load.begin();
+        compaction.begin();
         workers.begin(List.of("127.0.0.1:" + broker.port()));
       }
       load.join();
       list.join();
       LockSupport.parkNanos(Duration.ofMillis(50 + random.nextInt(1_200)).toNanos());
-      if (round % BACKUP_ROUNDS == 0 || round == rounds) { compaction.checkBackup("127.0.0.1:" + broker.port()); }
-// Some kills come before the broker's first maintenance, and so before any compaction.
-if (random.nextInt(5) == 0) { broker.kill(); } else { compaction.kill(broker, random); }
+      if (round % BACKUP_ROUNDS == 0 || round == rounds) {
+        compaction.checkBackup("127.0.0.1:" + broker.port());
+      }
+      // Some kills come before the broker's first maintenance, and so before any compaction.
+      if (random.nextInt(5) == 0) {
+        broker.kill();
+      } else {
+        compaction.kill(broker, random);
+      }
       load.brokerDied();
       list.brokerDied();
       load.check();
@@ -107,7 +121,8 @@ if (random.nextInt(5) == 0) { broker.kill(); } else { compaction.kill(broker, ra
         drain();
       }
     }
-    drain(); compaction.checkCoverage(rounds);
+    drain();
+    compaction.checkCoverage(rounds);
   }
 
   /** Waits until every expected message has arrived, and a full journal has space again. */
@@ -116,7 +131,8 @@ if (random.nextInt(5) == 0) { broker.kill(); } else { compaction.kill(broker, ra
     list.drain();
     load.drain();
     load.withoutPublishers(workers::drain);
-    load.withoutPublishers(compaction::drain); load.withoutPublishers(this::awaitSpace);
+    load.withoutPublishers(compaction::drain);
+    load.withoutPublishers(this::awaitSpace);
     if (broker.stop() != 0) {
       throw new AssertionError("the broker ended with an error: " + broker.errors());
     }

@@ -1,35 +1,36 @@
 package io.blipmq.stress;
 
-import io.blipmq.api.BlipMQ;
-import java.util.function.Function;
-import io.blipmq.api.Delivery;
-import java.nio.file.Files;
-import java.util.concurrent.locks.LockSupport;
-import io.blipmq.api.Settlement;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.stream.IntStream;
 import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import java.time.Duration;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.function.BooleanSupplier;
-import java.util.concurrent.CompletionException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Random;
 import java.util.List;
-import io.blipmq.api.Consumer;
+import java.util.Random;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
- * Keeps a kill loop's journal compacting. It publishes large batches, in each of which one small job
- * keeps failing until the next drain. No confirmed job may be lost and no settled one may come back,
- * on the broker or in a restored backup.
+ * Keeps a kill loop's journal compacting. It publishes large batches, in each of which one small
+ * job keeps failing until the next drain. No confirmed job may be lost and no settled one may come
+ * back, on the broker or in a restored backup.
  */
 final class KillLoopCompaction {
   private static final String TOPIC = "sparse";
-  private static final SubscribeOptions GROUP = SubscribeOptions.group("sparse").withMaxRetries(1_000_000).from(new StartPosition.Earliest());
+  private static final SubscribeOptions GROUP =
+      SubscribeOptions.group("sparse").withMaxRetries(1_000_000).from(new StartPosition.Earliest());
   private static final int BATCH = 8;
   private static final int LARGE_BYTES = 48 << 10;
   private static final int MAX_WAITING = 64;
@@ -52,37 +53,76 @@ final class KillLoopCompaction {
   private int killsAtSwap;
   private int restores;
 
-  KillLoopCompaction(KillLoopLoad load, Function<Duration, BlipMQ> broker, Path folder, Path jar) { this.load = load; this.broker = broker; this.folder = folder; this.jar = jar; }
+  KillLoopCompaction(KillLoopLoad load, Function<Duration, BlipMQ> broker, Path folder, Path jar) {
+    this.load = load;
+    this.broker = broker;
+    this.folder = folder;
+    this.jar = jar;
+  }
 
   /** Starts the publisher and the worker, which run until the program ends. */
   void begin() {
     BlipMQ client = broker.apply(Duration.ofMinutes(5));
     client.subscribe(TOPIC, GROUP).close();
-    var _ = load.start(() -> { while (true) { load.asPublisher(() -> load.unlessFull(() -> publish(client))); load.pause(load.isForCluster() ? 50 : 10); } });
-    var _ = load.start(() -> { while (true) { work(); load.pause(50); } });
+    var _ =
+        load.start(() -> {
+          while (true) {
+            load.asPublisher(() -> load.unlessFull(() -> publish(client)));
+            load.pause(load.isForCluster() ? 50 : 10);
+          }
+        });
+    var _ =
+        load.start(() -> {
+          while (true) {
+            work();
+            load.pause(50);
+          }
+        });
   }
 
-  private static boolean fails(int number) { return number % BATCH == BATCH / 2; }
+  private static boolean fails(int number) {
+    return number % BATCH == BATCH / 2;
+  }
 
   private void publish(BlipMQ client) {
-    if (owed().stream().filter(number -> !fails(number)).count() > MAX_WAITING) { return; }
+    if (owed().stream().filter(number -> !fails(number)).count() > MAX_WAITING) {
+      return;
+    }
     int first = next;
     next += BATCH;
-    try { client.topic(TOPIC).publishBatch(IntStream.range(first, next).mapToObj(number -> NumberedPayloads.message(number, fails(number) ? 200 : LARGE_BYTES)).toList()).join(); } catch (CompletionException e) {
-if (e.getCause() instanceof BlipException.TimedOut) {
-// The broker was down for too long. The jobs may arrive, but are not owed.
-return; }
-throw e; }
-    synchronized (this) { confirmed.set(first, next); }
+    try {
+      client
+          .topic(TOPIC)
+          .publishBatch(
+              IntStream.range(first, next)
+                  .mapToObj(
+                      number -> NumberedPayloads.message(number, fails(number) ? 200 : LARGE_BYTES))
+                  .toList())
+          .join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof BlipException.TimedOut) {
+        // The broker was down for too long. The jobs may arrive, but are not owed.
+        return;
+      }
+      throw e;
+    }
+    synchronized (this) {
+      confirmed.set(first, next);
+    }
   }
 
   /** Works until the broker is gone. */
   private void work() {
-    try (BlipMQ client = broker.apply(Duration.ZERO); Consumer consumer = client.subscribe(TOPIC, GROUP)) {
-      while (true) { settle(consumer, consumer.receiveBatch(MAX_WAITING, RETRY)); }
+    try (BlipMQ client = broker.apply(Duration.ZERO);
+        Consumer consumer = client.subscribe(TOPIC, GROUP)) {
+      while (true) {
+        settle(consumer, consumer.receiveBatch(MAX_WAITING, RETRY));
+      }
     } catch (BlipException | CompletionException e) {
       // The caller connects again. A worker that never succeeds fails the drain.
-    } catch (InterruptedException e) { throw new IllegalStateException(e); }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   private void settle(Consumer consumer, List<Delivery> jobs) {
@@ -98,18 +138,30 @@ throw e; }
       }
       accepted.or(numbers);
     }
-    if (!done.isEmpty()) { consumer.settle(new Settlement.Accept(done)).join(); }
-    synchronized (this) { settled.or(numbers); }
-    if (!failed.isEmpty()) { consumer.settle(Settlement.Retry.after(failed, RETRY)).join(); }
+    if (!done.isEmpty()) {
+      consumer.settle(new Settlement.Accept(done)).join();
+    }
+    synchronized (this) {
+      settled.or(numbers);
+    }
+    if (!failed.isEmpty()) {
+      consumer.settle(Settlement.Retry.after(failed, RETRY)).join();
+    }
   }
 
   private static int unsettledNumber(Delivery job, BitSet settled) {
     int number = NumberedPayloads.number(job.payload());
-    if (settled.get(number)) { throw new AssertionError("sparse job " + number + " was settled, and has come back"); }
+    if (settled.get(number)) {
+      throw new AssertionError("sparse job " + number + " was settled, and has come back");
+    }
     return number;
   }
 
-  private synchronized BitSet owed() { var owed = (BitSet) confirmed.clone(); owed.andNot(accepted); return owed; }
+  private synchronized BitSet owed() {
+    var owed = (BitSet) confirmed.clone();
+    owed.andNot(accepted);
+    return owed;
+  }
 
   /** Lets the failing jobs succeed, and waits for all jobs. Call it while publishers are paused. */
   void drain() {
@@ -119,21 +171,31 @@ throw e; }
   }
 
   /**
-   * Kills a broker while it writes a compacted file, or right after that file has gone, while the broker deletes the replaced segments.
-   * Kills it anyway if no compaction begins in time.
+   * Kills a broker while it writes a compacted file, or right after that file has gone, while the
+   * broker deletes the replaced segments. Kills it anyway if no compaction begins in time.
    */
   void kill(BrokerProcess victim, Random random) {
     Path copy = victim.journalFolder().resolve("compacting");
     long deadline = System.nanoTime() + PATIENCE.toNanos() / (load.isForCluster() ? 1 : 3);
     boolean begun = await(() -> Files.exists(copy), deadline);
-    if (random.nextInt(3) == 0) { await(() -> !Files.exists(copy), deadline); } else { LockSupport.parkNanos(random.nextInt(10_000_000)); }
+    if (random.nextInt(3) == 0) {
+      await(() -> !Files.exists(copy), deadline);
+    } else {
+      LockSupport.parkNanos(random.nextInt(10_000_000));
+    }
     victim.kill();
-    if (Files.exists(copy)) { killsDuringCopy++; } else if (begun) { killsAtSwap++; }
+    if (Files.exists(copy)) {
+      killsDuringCopy++;
+    } else if (begun) {
+      killsAtSwap++;
+    }
   }
 
   private static boolean await(BooleanSupplier condition, long deadlineNanos) {
     while (!condition.getAsBoolean()) {
-      if (deadlineNanos - System.nanoTime() < 0) { return false; }
+      if (deadlineNanos - System.nanoTime() < 0) {
+        return false;
+      }
       LockSupport.parkNanos(500_000);
     }
     return true;
@@ -143,19 +205,28 @@ throw e; }
   void checkBackup(String address) throws IOException, InterruptedException {
     BitSet missing;
     BitSet settledBefore;
-    synchronized (this) { missing = owed(); settledBefore = (BitSet) settled.clone(); }
+    synchronized (this) {
+      missing = owed();
+      settledBefore = (BitSet) settled.clone();
+    }
     String backup = folder.resolve("backup").toString();
     command("backup", backup, "--addr", address);
     missing.and(owed());
     command("wal", "verify", backup);
     Path restored = Files.createDirectory(folder.resolve("restored"));
-    try (var copy = new BrokerProcess(restored, jar).with("BLIPMQ_WAL_RECOVERY", "strict").withJvmFlag("-XX:TieredStopAtLevel=1")) {
+    try (var copy =
+        new BrokerProcess(restored, jar)
+            .with("BLIPMQ_WAL_RECOVERY", "strict")
+            .withJvmFlag("-XX:TieredStopAtLevel=1")) {
       command("restore", backup, "--wal", copy.journalFolder().toString());
       copy.start();
-      try (BlipMQ client = copy.client(); Consumer consumer = client.subscribe(TOPIC, GROUP)) {
+      try (BlipMQ client = copy.client();
+          Consumer consumer = client.subscribe(TOPIC, GROUP)) {
         while (!missing.isEmpty()) {
           List<Delivery> jobs = consumer.receiveBatch(MAX_WAITING, PATIENCE);
-          if (jobs.isEmpty()) { throw new AssertionError("sparse jobs that the restored backup lacks: " + missing); }
+          if (jobs.isEmpty()) {
+            throw new AssertionError("sparse jobs that the restored backup lacks: " + missing);
+          }
           jobs.forEach(job -> missing.clear(unsettledNumber(job, settledBefore)));
           consumer.settle(new Settlement.Accept(jobs)).join();
         }
@@ -166,17 +237,30 @@ throw e; }
   }
 
   private void command(String... arguments) throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1", "-jar", jar.toString()));
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-jar",
+                jar.toString()));
     command.addAll(List.of(arguments));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (process.waitFor() != 0) { throw new AssertionError(List.of(arguments) + " failed: " + output); }
+    if (process.waitFor() != 0) {
+      throw new AssertionError(List.of(arguments) + " failed: " + output);
+    }
   }
 
   /** Fails a run of 20 or more kills if fewer than half of them have hit a compaction. */
   void checkCoverage(int kills) {
-    if (kills >= 20 && killsDuringCopy + killsAtSwap < kills / 2) { throw new AssertionError("too few kills have hit a compaction: " + summary()); }
+    if (kills >= 20 && killsDuringCopy + killsAtSwap < kills / 2) {
+      throw new AssertionError("too few kills have hit a compaction: " + summary());
+    }
   }
 
-  synchronized String summary() { return "%,d sparse jobs, %d kills during a compaction's copy and %d at its swap, %d backups restored".formatted(confirmed.cardinality(), killsDuringCopy, killsAtSwap, restores); }
+  synchronized String summary() {
+    return "%,d sparse jobs, %d kills during a compaction's copy and %d at its swap, %d backups restored"
+        .formatted(confirmed.cardinality(), killsDuringCopy, killsAtSwap, restores);
+  }
 }

@@ -87,6 +87,11 @@ public interface LogNeeds {
       long lastOffset,
       long bytes,
       long topicBytes) {
+    /** Returns whether it is for delayed messages, whose {@code topicBytes} are counted apart. */
+    public boolean isDelayed() {
+      return partition == LogRecord.Delay.PARTITION;
+    }
+
     public Pin withTopicBytes(long estimate) {
       return new Pin(segment, topic, partition, firstOffset, lastOffset, bytes, estimate);
     }

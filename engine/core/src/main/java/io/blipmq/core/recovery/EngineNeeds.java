@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,19 +92,40 @@ public record EngineNeeds(
 
   @Override
   public String heaviest(List<Pin> found) {
-    return bytesByTopic(found).entrySet().stream()
-        .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed())
-        .limit(MAX_TOPICS)
-        .flatMap(entry -> awake(entry.getKey()).map(t -> of(t, entry.getValue())).stream())
+    Map<Integer, Long> queued = bytesByTopic(found, false);
+    var errors =
+        new Holder(
+            queued.getOrDefault(LogRecord.Publish.ERRORS, 0L), "the error text of failed jobs");
+    return Stream.of(
+            largest(queued, this::of),
+            largest(
+                bytesByTopic(found, true),
+                (topic, bytes) ->
+                    new Holder(bytes, "the delayed backlog of topic " + topic.name())),
+            Stream.of(errors))
+        .flatMap(holders -> holders)
+        .filter(held -> held.bytes() > 0)
         .max(Comparator.comparingLong(Holder::bytes))
         .map(held -> "%s holds %d bytes of it".formatted(held.name(), held.bytes()))
         .orElse("");
   }
 
-  private static Map<Integer, Long> bytesByTopic(List<Pin> pins) {
+  private Stream<Holder> largest(
+      Map<Integer, Long> bytes, BiFunction<BrokerTopic, Long, Holder> holder) {
+    return bytes.entrySet().stream()
+        .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed())
+        .limit(MAX_TOPICS)
+        .flatMap(entry ->
+            awake(entry.getKey()).map(topic -> holder.apply(topic, entry.getValue())).stream());
+  }
+
+  private static Map<Integer, Long> bytesByTopic(List<Pin> pins, boolean delayed) {
     Map<Integer, Long> bytes = new HashMap<>();
     Map<Integer, Long> lastSegments = new HashMap<>();
     for (Pin pin : pins) {
+      if (pin.isDelayed() != delayed) {
+        continue;
+      }
       Long last = lastSegments.put(pin.topic(), pin.segment());
       if (last == null || last != pin.segment()) {
         bytes.merge(pin.topic(), pin.topicBytes(), Long::sum);
@@ -112,12 +135,7 @@ public record EngineNeeds(
   }
 
   private Holder of(BrokerTopic topic, long bytes) {
-    String otherwise =
-        topic.hasDeadLetters()
-            ? "dead-letter topic "
-            : topic.delayed() > 0
-                ? "the delayed backlog or retention of topic "
-                : "the retention of topic ";
+    String otherwise = topic.hasDeadLetters() ? "dead-letter topic " : "the retention of topic ";
     return subscriptions.reading(topic.name()).stream()
         .limit(MAX_SUBSCRIPTIONS)
         .map(one ->

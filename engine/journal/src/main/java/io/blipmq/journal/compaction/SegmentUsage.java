@@ -1,6 +1,7 @@
 package io.blipmq.journal.compaction;
 
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -70,11 +71,15 @@ public final class SegmentUsage {
     return isSampled() ? bytesOf(points(LogNeeds.Need.REQUIRED).size() + history().count()) : bytes;
   }
 
-  /** Returns the bytes of a topic's required messages. */
-  public long requiredBytes(int topic) {
+  /** Returns the required bytes of a pin's topic: its delayed messages, or else the others. */
+  public long requiredBytes(LogNeeds.Pin pin) {
     return isSampled()
         ? bytesOf(
-            points(LogNeeds.Need.REQUIRED).stream().filter(point -> point.topic() == topic).count())
+            points(LogNeeds.Need.REQUIRED).stream()
+                .filter(point ->
+                    point.topic() == pin.topic()
+                        && (point.partition() == LogRecord.Delay.PARTITION) == pin.isDelayed())
+                .count())
         : bytes;
   }
 
