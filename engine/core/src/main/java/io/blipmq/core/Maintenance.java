@@ -2,6 +2,7 @@ package io.blipmq.core;
 
 import io.blipmq.api.PartitionStats;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.recovery.Checkpoint;
@@ -155,6 +156,7 @@ final class Maintenance extends Timeout {
     try {
       step.run();
     } catch (RuntimeException e) {
+      Blocking.survived(e);
       long now = registry.services().nanos();
       if (failures++ == 0 || now - lastFailureLogNanos >= FAILURE_LOG_PERIOD_NANOS) {
         lastFailureLogNanos = now;

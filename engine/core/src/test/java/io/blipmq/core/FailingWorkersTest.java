@@ -144,6 +144,42 @@ final class FailingWorkersTest {
   }
 
   @Test
+  void aMissedDeadlineDoesNotMakeUsedReceiptsValid() {
+    publish("job");
+    loseWorkers(1);
+    List<Job> first = receive("a", 1);
+    send(new Verdict.Retry(0, ""), first);
+    send(FAIL, receive("a", 1));
+    kill();
+    assertThat(send(FAIL, first)).isZero();
+  }
+
+  @Test
+  void aLeaseThatExpiresBeforeAnyWorkerReturnsIsNotRenewedByTheNextRestart() {
+    publish("job");
+    assertThat(receive("lost", 1)).hasSize(1);
+    kill();
+    engine.advance(Duration.ofSeconds(31));
+    kill();
+    assertThat(receive("a", 1)).extracting(Job::attempt).containsExactly(2);
+  }
+
+  @Test
+  void aRunningJobOutlivesItsTtlThroughARestart() {
+    engine.publish(
+        "t",
+        Message.builder("job")
+            .createdMillis(engine.broker.clock().millis())
+            .ttlMillis(1_000)
+            .build());
+    List<Job> running = receive("a", 1);
+    kill();
+    engine.advance(Duration.ofSeconds(5));
+    assertThat(engine.reader("t", SubscribeOptions.group("g")).poll()).isEmpty();
+    assertThat(send(ACK, running)).isOne();
+  }
+
+  @Test
   void afterTwoDeploymentsOneWorkerFillsItsSlotsWithinSeconds() {
     publish("a", "b", "c");
     loseWorkers(2);

@@ -97,6 +97,19 @@ final class FetchTest extends BacklogFixture {
   }
 
   @Test
+  void anUrgentRetryThatIsReadAgainComesBeforeNormalJobs() {
+    createGroup(GroupSettings.unchanged());
+    publish("t/urgent", 0, BACKLOG);
+    options = options.withPriority("t/urgent");
+    assertThat(send(new Verdict.Retry(60_000, ""), receive(1).getFirst())).isTrue();
+    work(BACKLOG - 1);
+    publish("t/normal", 0, 1);
+    engine.time.advance(Duration.ofMinutes(1));
+    engine.broker.runTimers();
+    assertThat(receive(1)).extracting(Job::topic).containsExactly("t/urgent");
+  }
+
+  @Test
   void aTopicOnDiskTakesTurnsWithOneInMemory() {
     createGroup(GroupSettings.unchanged());
     publish("t/old", 0, BACKLOG);

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Timeout;
  */
 final class SimulationTest {
   private static final boolean CAMPAIGN = Boolean.getBoolean("blipmq.campaign");
-  private static final int HISTORIES = CAMPAIGN ? 100_000 : 300;
-  private static final int BRIEF_HISTORIES = CAMPAIGN ? 200 : 2;
+  private static final int HISTORIES = CAMPAIGN ? 100_000 : 600;
+  private static final int BRIEF_HISTORIES = CAMPAIGN ? 200 : 5;
   private static final int MAX_FAILURES = Integer.getInteger("blipmq.failures", 100);
   private static final int PROGRESS = 1_000;
 

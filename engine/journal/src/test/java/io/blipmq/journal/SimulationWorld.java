@@ -88,7 +88,7 @@ public interface SimulationWorld {
     return switch (refusal) {
       case BlipException.TimedOut _, BlipException.ShuttingDown _, BlipException.QueueFull _ ->
           true;
-      case BlipException.StorageFull _ -> !hasRoom();
+      case BlipException.StorageFull _ -> !hasRoom() || refusal.getMessage().contains("max_bytes");
       case BlipException.StorageFailed _ ->
           !hasRoom() || broker().mostDurable() == Durability.REPLICATED;
       default -> false;

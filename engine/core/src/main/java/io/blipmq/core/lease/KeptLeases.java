@@ -15,6 +15,7 @@ import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliveryRecorder;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.UnackedMessage;
+import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
@@ -25,6 +26,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -79,6 +81,25 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
   public void started() {
     startNanos = subscription.services().nanos();
     unread = true;
+    // If no worker comes, the end of these leases must still be recorded.
+    subscription.cursors().stream()
+        .filter(cursor -> cursor.attempts != null)
+        .flatMap(cursor -> cursor.requireAttempts().holders().values().stream())
+        .mapToLong(holder -> dueNanos(holder, startNanos))
+        .min()
+        .ifPresent(due -> subscription.services().timers().schedule(new FirstDeadline(), due));
+  }
+
+  /** Restores the leases when the first of them expires. */
+  private final class FirstDeadline extends Timeout {
+    @Override
+    protected void fire() {
+      subscription.lock.run(() -> {
+        if (!subscription.hasEnded()) {
+          var ignored = readAll();
+        }
+      });
+    }
   }
 
   /** Returns the time since the journal was replayed, when all deadlines began again. */
@@ -107,7 +128,12 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
     }
     long now = subscription.services().nanos();
     long due = dueNanos(holder, now);
-    if (due <= now || !subscription.keepsLeases()) {
+    if (due <= now
+        || !subscription
+            .keepsLeases()) { // Record the end of the lease, or the next restart would renew it.
+      Attempts row = Objects.requireNonNull(unacked.cursor.storedAttempts(unacked.offset));
+      row.overdue = true;
+      unacked.cursor.requireAttempts().store(row, 0);
       return false;
     }
     LeaseOwner owner = leases(holder.peer()).returningOwner(holder.owner());

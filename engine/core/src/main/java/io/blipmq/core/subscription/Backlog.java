@@ -165,7 +165,7 @@ public final class Backlog implements BacklogReader.Owner {
       }
       boolean ahead = cursor.outOfTurn.isAhead(walker.offset);
       Outcome unwanted = ahead ? null : whyUnwanted(message, expired);
-      if (unwanted != null) {
+      if (unwanted != null && (message == null || !cursor.awaitsHolder(walker.offset))) {
         cursor.passOver(walker.offset++, unwanted);
         continue;
       }
@@ -290,7 +290,7 @@ public final class Backlog implements BacklogReader.Owner {
     while (standsBefore(visible)) {
       boolean empty = walker.message() == null;
       long deadline = walker.deadlineNanos();
-      if (!empty && (deadline == 0 || now < deadline)) {
+      if (!empty && (deadline == 0 || now < deadline || cursor.awaitsHolder(walker.offset))) {
         break;
       }
       cursor.passOver(walker.offset++, empty ? Outcome.MEMORY : Outcome.EXPIRED);

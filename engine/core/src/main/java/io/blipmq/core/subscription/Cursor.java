@@ -209,6 +209,13 @@ public final class Cursor extends PartitionReader {
         && subscription.wants(this, message);
   }
 
+  /** Whether an offset has a lease from before the restart that is not restored yet. */
+  public boolean awaitsHolder(long offset) {
+    return attempts != null
+        && !attempts.holders().isEmpty()
+        && attempts.holders().containsKey(offset);
+  }
+
   boolean readsDeadLetters() {
     return deadLetters;
   }

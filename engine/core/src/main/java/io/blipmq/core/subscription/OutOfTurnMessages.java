@@ -50,6 +50,13 @@ public final class OutOfTurnMessages {
     if (!available) {
       return false;
     }
+    if (unacked == null && unread && cursor.awaitsHolder(offset)) {
+      // Neither its TTL nor a new filter ends a running job.
+      unacked = enterAhead(offset, message);
+      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
+        return false;
+      }
+    }
     if (cursor.brokerTopic().isExpired(message)) {
       cursor.counters.countExpired();
       cursor.discard(offset, offset + 1, Outcome.EXPIRED);

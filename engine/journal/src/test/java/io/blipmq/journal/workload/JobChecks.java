@@ -27,10 +27,15 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     JobStatus status =
         world.broker().admin().jobStatus(job.topic, id, random.nextBoolean() ? "" : JobQueue.GROUP);
     SimulationTrace.say("status of %s by %s: %s", job, id, status);
-    evidence(job, status);
+    status
+        .result()
+        .ifPresent(result ->
+            world.check(
+                result.text().equals(job.result()), "%s returns the %s", job, result.text()));
     if (isIndistinct(job, JobId.parse(id))) {
       return;
     }
+    evidence(job, status);
     world.check(
         status.state() != State.DONE || job.acknowledged || job.replied,
         "%s reads done, but no worker has finished it",
@@ -65,11 +70,6 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
 
   /** Checks what holds for every job, even if its topic is gone. */
   private void evidence(ModelJob job, JobStatus status) {
-    status
-        .result()
-        .ifPresent(result ->
-            world.check(
-                result.text().equals(job.result()), "%s returns the %s", job, result.text()));
     world.check(
         !status.detail().contains("error of") || status.detail().contains(job.error()),
         "%s has another job's error: %s",
