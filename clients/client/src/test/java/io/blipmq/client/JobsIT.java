@@ -314,6 +314,8 @@ final class JobsIT {
       frozen.advance(Duration.ofMillis(10));
       silent.positions();
       pass(32, 1_000);
+      // The silent listener gets nothing, so the job goes to another worker.
+      assertThat(worker(true, GROUP).receive(LONG).map(Delivery::attempt)).contains(2);
       await().atMost(LONG).until(() -> stats().redelivered() == 1);
       finish.countDown();
     }

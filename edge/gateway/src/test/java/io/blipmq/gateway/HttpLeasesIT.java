@@ -171,4 +171,20 @@ final class HttpLeasesIT {
     send("ack", waiting.join().receipts(), "");
     assertThat(receive("&worker=w").payloads()).containsExactly("next");
   }
+
+  @Test
+  void aNewSuspectJoinsALongJobIfNoIdleWorkerTakesIt() {
+    publish("suspect");
+    receive("&preset=jobs");
+    server.advance(Duration.ofSeconds(30));
+    receive("");
+    server.advance(Duration.ofSeconds(20));
+    publish("long");
+    receive("&worker=w");
+    server.advance(Duration.ofSeconds(10));
+
+    assertThat(receive("&worker=w").payloads()).isEmpty();
+    server.advance(Duration.ofSeconds(3));
+    assertThat(receive("&worker=w").payloads()).containsExactly("suspect");
+  }
 }

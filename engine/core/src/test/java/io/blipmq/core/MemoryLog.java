@@ -35,6 +35,7 @@ final class MemoryLog implements MessageLog {
   private volatile boolean delaysRefused;
   private volatile boolean checkpointDue;
   private int reads;
+  private volatile boolean olderMember;
   private int replayFrom;
 
   /** What follows the log in a replay. */
@@ -276,6 +277,16 @@ final class MemoryLog implements MessageLog {
   /** Whether appends are refused within the call, as a closed log does. */
   void refuseAtOnce(@Nullable BlipException reason) {
     refusal = reason;
+  }
+
+  /** Whether the log acts as a cluster with a member of an older release. */
+  void olderMember(boolean present) {
+    olderMember = present;
+  }
+
+  @Override
+  public boolean supports(LogRecord record) {
+    return !olderMember;
   }
 
   @Override

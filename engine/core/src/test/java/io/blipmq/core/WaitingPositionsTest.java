@@ -9,6 +9,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.Failure;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.report.MessageStatus;
 import io.blipmq.core.report.Retries;
 import io.blipmq.core.report.SubscriptionReport;
@@ -279,5 +280,29 @@ final class WaitingPositionsTest {
     kill(false);
     assertThat(new SubscriptionReport(group()).status(partition(), 0, null))
         .contains(new MessageStatus.Waiting(5, Duration.ofHours(1)));
+  }
+
+  @Test
+  void attemptsStayInTheTableWhileAClusterHasAnOlderMember() {
+    log().olderMember(true);
+    blockKey(1);
+    kill(true);
+    assertThat(log().records()).noneMatch(LogRecord.AttemptRows.class::isInstance);
+    assertThat(engine.broker.table(AttemptStore.TABLE).entries()).hasSize(1);
+    assertThat(work(worker::ack)).isEmpty();
+    engine.advance(Duration.ofHours(1));
+    assertThat(work(worker::ack).getFirst().attempt()).isEqualTo(2);
+    assertThat(engine.broker.table(AttemptStore.TABLE).entries()).isEmpty();
+  }
+
+  @Test
+  void aLowerPriorityWaitsWhileUrgentPositionsAreRead() {
+    worker = engine.reader("p/+", GROUP.withPriority("p/urgent"));
+    worker.consumer.refill();
+    engine.publish("p/urgent", Collections.nCopies(400, Message.of("job")).toArray(Message[]::new));
+    assertThat(work(this::failForAnHour)).hasSize(400);
+    engine.publish("p/normal", "last");
+    engine.advance(Duration.ofHours(1));
+    assertThat(work(worker::ack)).hasSize(401).extracting(Engine.Got::text).endsWith("last");
   }
 }

@@ -4,6 +4,7 @@ import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.timer.Timeout;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,7 +88,8 @@ public final class Isolation extends Timeout {
       return true;
     }
     boolean idle = holdsNothing();
-    if (!(idle || (isTrial(suspect) && isQuiet())) || !worker.admitSuspect(this)) {
+    if (!(idle || (isTrial(suspect) && isQuiet() && mayJoin(suspect)))
+        || !worker.admitSuspect(this)) {
       blocked = true;
       return false;
     }
@@ -109,20 +111,28 @@ public final class Isolation extends Timeout {
     return subscription.keepsLeases() && !worker.isEmbedded() && suspect.attempts().isNewSuspect();
   }
 
-  /** Returns whether the worker has started nothing lately; if it has, the timer asks again. */
+  /** Returns whether the worker has started nothing lately. */
   private boolean isQuiet() {
-    long quietNanos =
-        TRIAL_NANOS
-            + consumers.stream()
-                .flatMap(consumer -> consumer.inFlight.all().stream())
-                .mapToLong(held -> held.sinceNanos)
-                .max()
-                .orElseThrow();
-    if (quietNanos <= subscription.services().nanos()) {
+    return isOver(held().mapToLong(held -> held.sinceNanos).max().orElseThrow());
+  }
+
+  /** A suspect endangers ordinary messages, so idle workers get the first chance to take it. */
+  private boolean mayJoin(UnackedMessage suspect) {
+    return held().allMatch(UnackedMessage::isSuspect)
+        || isOver(suspect.setAside ? suspect.sinceNanos : subscription.services().nanos());
+  }
+
+  /** Returns whether a trial's time has passed since then; if not, sets the timer for its end. */
+  private boolean isOver(long sinceNanos) {
+    if (sinceNanos + TRIAL_NANOS <= subscription.services().nanos()) {
       return true;
     }
-    subscription.services().timers().schedule(this, quietNanos);
+    subscription.services().timers().schedule(this, sinceNanos + TRIAL_NANOS);
     return false;
+  }
+
+  private Stream<UnackedMessage> held() {
+    return consumers.stream().flatMap(consumer -> consumer.inFlight.all().stream());
   }
 
   /** Notes that a message is now in flight with the worker. */

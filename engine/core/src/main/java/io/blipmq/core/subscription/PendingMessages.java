@@ -196,6 +196,8 @@ final class PendingMessages {
     }
     suspect.state = UnackedMessage.State.WAITING;
     suspect.ackDeadlineNanos = subscription.services().nanos();
+    suspect.sinceNanos = suspect.setAside ? suspect.sinceNanos : suspect.ackDeadlineNanos;
+    suspect.setAside = true;
     subscription.suspects.add(suspect);
   }
 

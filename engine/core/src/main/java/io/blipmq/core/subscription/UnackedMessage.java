@@ -71,6 +71,9 @@ public final class UnackedMessage extends Timeout {
   /** Whether the timer for its backoff is set. */
   boolean timed;
 
+  /** Whether it is a suspect that has waited for an idle worker since {@link #sinceNanos}. */
+  boolean setAside;
+
   /** The consumer that holds the message, or held it last. */
   public @Nullable ConsumerState consumer;
 

@@ -187,6 +187,7 @@ public final class UnackedMessages {
             || unacked.state == UnackedMessage.State.WAITING
         : unacked.state;
     unacked.attempt++;
+    unacked.setAside = false;
     if (!unacked.delivered) {
       enter(unacked);
     }
