@@ -28,6 +28,9 @@ final class SettlementRecorder implements MessageLog.AppendListener {
   private List<ConsumerState.RecordedListener> next = new ArrayList<>();
   private int underWay;
 
+  /** A cursor that is in {@code changed}, which spares most acknowledgements the lookup. */
+  private @Nullable Cursor lastChanged;
+
   /** Skips one flush after a failure, so that a refusing log is not retried in a tight loop. */
   private boolean justFailed;
 
@@ -41,18 +44,23 @@ final class SettlementRecorder implements MessageLog.AppendListener {
 
   /** Includes a cursor in the next round. */
   void changed(Cursor cursor) {
-    changed.add(cursor);
+    if (cursor != lastChanged) {
+      changed.add(cursor);
+      lastChanged = cursor;
+    }
   }
 
   /** Forgets a cursor whose topic is gone. */
   void forget(Cursor cursor) {
     changed.remove(cursor);
+    lastChanged = null;
   }
 
   /** Pauses during recovery, so that recovered settlements are not written again. */
   void pause(boolean reading) {
     paused = reading;
     changed.clear();
+    lastChanged = null;
   }
 
   boolean isPaused() {
@@ -74,6 +82,7 @@ final class SettlementRecorder implements MessageLog.AppendListener {
     written.clear();
     written.addAll(changed);
     changed.clear();
+    lastChanged = null;
     failure = null;
     AttemptStore attempts = subscription.attempts();
     if (attempts != null) {

@@ -40,6 +40,7 @@ public final class Subscription {
   public static final long CONSUMER_BYTES = 512;
 
   private volatile Identity identity;
+  private final boolean named;
   private final EngineServices services;
   private final DeadLetterPublisher deadLetters;
   public final DeferringLock lock = new DeferringLock(this::flush);
@@ -78,6 +79,7 @@ public final class Subscription {
       DeadLetterPublisher deadLetters,
       Function<Subscription, LeaseRestorer> leases) {
     this.identity = identity;
+    this.named = identity.group().isPresent();
     this.settings = settings;
     this.defaults = settings;
     this.filter = new GroupFilter(MessageFilter.parse(identity.filter()));
@@ -114,7 +116,7 @@ public final class Subscription {
 
   /** Returns whether this subscription is a group. */
   public boolean named() {
-    return identity.group().isPresent();
+    return named;
   }
 
   /** Returns whether this subscription's settlements are written to the journal. */
