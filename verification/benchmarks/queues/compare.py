@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Compares QoS 1 throughput and empty jobs a second with another built checkout, in turns.
 
 Each broker serves its own checkout's Python package; both get this checkout's load generator.

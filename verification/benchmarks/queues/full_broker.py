@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Fills the memory or the journal with jobs, and lets a Java, Python or Node.js worker drain it.
 
 Checks the refusal, the explanation, that each job runs once, and every result. Run npm ci in clients/node first.

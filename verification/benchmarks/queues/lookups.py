@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Measures the cost of a result among few and among many jobs, and lets many callers wait at once."""
 
 import argparse

@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Measures the cost of a job's status among few and among many jobs in the same state."""
 
 import argparse

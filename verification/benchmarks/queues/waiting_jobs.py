@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Fills a queue with delayed jobs, retrying jobs and jobs behind one failing key, a third each.
 
 Prints their cost and the rate of healthy jobs beside them. Then kills the broker, and checks that all jobs run.
