@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipt;
@@ -141,6 +142,26 @@ final class FailingWorkersTest {
     kill();
     assertThat(send(ACK, second)).isZero();
     assertThat(send(ACK, third)).isOne();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aUsedReceiptDoesNotSettleAReplayedJob(boolean killFirst) {
+    publish("job");
+    List<Job> first = receive("a", 1);
+    assertThat(send(ACK, first)).isOne();
+    if (killFirst) {
+      kill();
+    }
+    engine.broker.admin().seek("t", "g", new StartPosition.Earliest());
+    engine.settle();
+    if (!killFirst) {
+      kill();
+    }
+    assertThat(send(ACK, first)).isZero();
+    List<Job> again = receive("a", 1);
+    kill();
+    assertThat(send(ACK, again)).isOne();
   }
 
   @Test

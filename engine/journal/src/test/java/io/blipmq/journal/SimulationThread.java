@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import io.blipmq.core.port.Blocking;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ForkJoinPool;
@@ -74,7 +75,7 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
 
   @Override
   public void survived(Throwable failure) {
-    SimulationTrace.say("failure: %s", failure);
+    SimulationTrace.say("failure: %s%n%s", failure, List.of(failure.getStackTrace()));
     survived = survived == null ? failure : survived;
   }
 

@@ -258,7 +258,7 @@ record JobLookup(
       case REJECTED, RETRIES ->
           dead(group, partition, offset, message, follow)
               .orElse(
-                  message == null && group.keepsDeadLetters()
+                  (message == null || offset < partition.firstKept()) && group.keepsDeadLetters()
                       ? unknown("it failed, may have been resent, and is no longer stored")
                       : JobStatus.of(State.DEAD).withDetail("its dead letter is not stored"));
       case FORGOTTEN ->

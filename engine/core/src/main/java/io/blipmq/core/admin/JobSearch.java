@@ -90,9 +90,13 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
       case SAME_TIME -> earlier == 0;
       case EARLIER_IN_WINDOW -> earlier > 0 && earlier < window;
       case LATER_IN_WINDOW -> {
-        // Windows follow the system clock, and the age of a time in the future says nothing.
+        // Windows follow the system clock, so only a jump back between the two needs their ages.
+        boolean jumpedBack =
+            clock.hasJumped()
+                && id.createdMillis() <= clock.millis()
+                && clock.millis() < createdMillis;
         long older =
-            clock.hasJumped() && earlier < 0 && clock.ageMillis(createdMillis) > 0
+            jumpedBack
                 ? clock.ageMillis(createdMillis) - clock.ageMillis(id.createdMillis())
                 : earlier;
         yield older > -Math.min(RACE_MILLIS, window) && older < window;

@@ -269,7 +269,10 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
 
   /** Whether a message is unsettled and not in flight, and this owner was not its last holder. */
   private boolean isFree(@Nullable Cursor cursor, long offset, String owner, boolean acknowledges) {
-    if (cursor == null || subscription.hasEnded() || isUsed(cursor, offset, owner, acknowledges)) {
+    if (cursor == null
+        || subscription.hasEnded()
+        || cursor.wasReplayed(offset)
+        || isUsed(cursor, offset, owner, acknowledges)) {
       return false;
     }
     UnackedMessage unacked = cursor.taken.findDelivered(offset);

@@ -69,6 +69,12 @@ public final class Cursor extends PartitionReader {
    */
   long recoveredEnd;
 
+  /** Offsets before this one may have been settled before a seek back that recovery has seen. */
+  private long replayedEnd;
+
+  /** Whether the cursor has been moved since the broker started. */
+  boolean sought;
+
   final Outcomes outcomes;
 
   /** The cursor has read or skipped every offset from this one up to its position. */
@@ -207,6 +213,12 @@ public final class Cursor extends PartitionReader {
   boolean wants(long offset, Message message) {
     return (offset >= recoveredEnd || !settledOffsets.contains(offset))
         && subscription.wants(this, message);
+  }
+
+  /** Whether a seek is known to have ended all deliveries of an offset from before the restart. */
+  public boolean wasReplayed(long offset) {
+    return sought
+        || (offset < replayedEnd && subscription.keepsLeases() && storedAttempts(offset) == null);
   }
 
   /** Whether an offset has a lease from before the restart that is not restored yet. */
@@ -405,6 +417,9 @@ public final class Cursor extends PartitionReader {
   void recover(LogRecord.Settle record) {
     if (attempts != null) {
       attempts.recover(record);
+    }
+    if (!placed && record.whole() && record.floor() < settledOffsets.floor()) {
+      replayedEnd = Math.max(replayedEnd, recoveredEnd);
     }
     start = placed ? record.floor() : Math.min(start, record.floor());
     long floor = Math.min(settledOffsets.floor(), record.floor());

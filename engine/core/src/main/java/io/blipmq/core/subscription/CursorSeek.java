@@ -86,6 +86,7 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
     cursor.start = Long.MAX_VALUE;
     skipBefore(readPosition.offset());
     cursor.forgetUnsettled();
+    cursor.sought = true;
     cursor.settledOffsets = new SettledOffsets(readPosition.offset());
     backlog.moveTo(readPosition);
 

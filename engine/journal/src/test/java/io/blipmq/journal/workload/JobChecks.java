@@ -100,7 +100,7 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     JobCopy original = job.copies.getFirst();
     return isWithoutRecord(job, status.state())
         && !JobId.parse(id).hasPosition()
-        && !original.isOpen()
+        && (!original.isOpen() || original.onlyInMemory)
         && isGone(original);
   }
 
@@ -142,6 +142,7 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
           state != State.RETRYING
               || copy.minFailures == 0
               || status.lastError().isPresent()
+              || (copy.restored && queue.isBeyondRetention(copy))
               || !world.hasRoom(),
           "%s is retrying without a last error",
           job);

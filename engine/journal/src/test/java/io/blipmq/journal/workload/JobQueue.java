@@ -206,7 +206,7 @@ final class JobQueue {
     }
   }
 
-  private boolean isBeyondRetention(JobCopy copy) {
+  boolean isBeyondRetention(JobCopy copy) {
     return plan.retention() > 0 && copy.offset < partition(copy).visible() - plan.retention();
   }
 

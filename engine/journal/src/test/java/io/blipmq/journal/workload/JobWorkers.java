@@ -91,12 +91,15 @@ final class JobWorkers {
 
   void restarted(boolean lossy) {
     receipts = new Receipts(10_000);
-    // A delayed job that a power cut took out of its topic may return to the same offset.
+    // A receipt names an offset and a creation time. After a power cut, a delayed job can get both.
     List.of(held, former)
         .forEach(grants ->
             grants.removeIf(grant ->
                 lossy
-                    && grant.copy.job.message.isDelayed()
+                    && queue.jobs.stream()
+                        .anyMatch(job ->
+                            job.message.isDelayed()
+                                && job.message.createdMillis() == grant.message.createdMillis())
                     && !grant.copy.job.copies.contains(grant.copy)));
     former.forEach(grant -> grant.used &= !lossy);
   }
