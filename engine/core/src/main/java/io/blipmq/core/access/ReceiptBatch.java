@@ -110,6 +110,13 @@ final class ReceiptBatch implements RecordedListener {
     }
   }
 
+  /** A journal that has lost its end gives an earlier run's offset to another message. */
+  private boolean namesSameMessage(Receipt receipt, Place place) {
+    return !receipts.isOfEarlierRun(receipt)
+        || (short) place.leases().createdMillis(place.partition(), receipt.offset())
+            == receipt.created();
+  }
+
   private void awaitJournal() {
     unrecorded.addAndGet(changed.size() + failed.size());
     failed.values().forEach(lease -> lease.afterRecorded(this));
@@ -143,7 +150,7 @@ final class ReceiptBatch implements RecordedListener {
     if (!done && receipts.hasReturned(receipt)) {
       late.add(receipt);
     }
-    if (!done && verdict instanceof Verdict.Acknowledge) {
+    if (!done && verdict instanceof Verdict.Acknowledge && namesSameMessage(receipt, place)) {
       done =
           place
               .leases()

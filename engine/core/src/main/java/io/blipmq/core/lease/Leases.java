@@ -3,6 +3,7 @@ package io.blipmq.core.lease;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliveryAdmission;
@@ -318,6 +319,18 @@ public final class Leases {
         done += latest ? dispose(lease, Disposition.ACCEPT) : 0;
       }
       return done;
+    });
+  }
+
+  /** Returns when a delivered, unsettled message was created; 0 if there is none at the offset. */
+  public long createdMillis(Partition partition, long offset) {
+    return subscription.lock.call(() -> {
+      Cursor cursor = subscription.cursor(partition);
+      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(offset);
+      Attempts row = cursor == null ? null : cursor.storedAttempts(offset);
+      return unacked != null
+          ? unacked.message.createdMillis()
+          : row == null ? 0 : row.createdMillis;
     });
   }
 

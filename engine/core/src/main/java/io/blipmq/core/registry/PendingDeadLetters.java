@@ -244,7 +244,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
                   ? 0L
                   : discard(letters, letters.eviction().readRanges(before)));
       logEviction(letters, count, "the journal needs their space");
-    } catch (BlipException.QueueFull | BlipException.StorageFull e) {
+    } catch (BlipException.QueueFull | BlipException.StorageFull | BlipException.StorageFailed e) {
       // No space for the tracking group yet. The dead letters stay, and the journal asks again.
     }
   }

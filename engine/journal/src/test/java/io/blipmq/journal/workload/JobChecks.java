@@ -142,7 +142,7 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
           state != State.RETRYING
               || copy.minFailures == 0
               || status.lastError().isPresent()
-              || (copy.restored && queue.isBeyondRetention(copy))
+              || (world.life() > 0 && queue.isBeyondRetention(copy))
               || !world.hasRoom(),
           "%s is retrying without a last error",
           job);

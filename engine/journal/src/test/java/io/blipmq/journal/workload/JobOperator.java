@@ -201,6 +201,10 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
   }
 
   private void replay(JobCopy copy) {
+    if (copy.mayHaveBeen(Phase.HELD) && !world.hasRoom()) {
+      // A full disk may have refused the record that ended its lease.
+      copy.allow(Phase.HELD);
+    }
     copy.job.ambiguous |= copy.mayHaveBeen(Phase.DEAD);
     if (copy.offset >= queue.partition(copy).firstKept()) {
       copy.become(Phase.READY);

@@ -258,8 +258,9 @@ final class JobQueue {
         restarted(copy, lossy);
       }
     }
-    seen.forEach((topic, next) ->
-        Arrays.setAll(next, i -> Math.min(next[i], partition(topic, i).visible())));
+    // An offset that was empty, because the journal had failed, may have its message after all.
+    seen.values().forEach(next -> Arrays.fill(next, 0));
+    copies.forEach(copy -> seen.get(copy.job.topic)[copy.partition] = copy.offset + 1);
   }
 
   private void restarted(JobCopy copy, boolean lossy) {
