@@ -61,6 +61,7 @@ final class Protocols {
             config.redis().ackDeadline(),
             config.redis().exact(),
             config.redis().trimDeclared(),
+            config.redis().ackUndelivered(),
             sentinel);
     return all(config.http(), config.mqtt(), redis, more);
   }

@@ -38,6 +38,10 @@ final class StreamBroker implements AutoCloseable {
   private final List<Jedis> clients = new ArrayList<>();
 
   StreamBroker(Path folder, Duration ackDeadline) throws IOException {
+    this(folder, new RedisConfig(ackDeadline, false, "mymaster"));
+  }
+
+  StreamBroker(Path folder, RedisConfig redis) throws IOException {
     var environment =
         new Environment(
             nanos::get, () -> Instant.EPOCH.plusNanos(nanos.get()), new Random(1), true);
@@ -46,7 +50,7 @@ final class StreamBroker implements AutoCloseable {
     var config =
         GatewayConfig.on(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .withEventLoops(2)
-            .withRedis(new RedisConfig(ackDeadline, false, "mymaster"));
+            .withRedis(redis);
     gateway = Gateway.start(config, engine, Authenticator.OPEN);
   }
 

@@ -7,6 +7,7 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.table.Table;
+import io.blipmq.gateway.connection.config.RedisConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -229,24 +230,24 @@ final class StreamDeliveryIT {
     assertThat(redis.xpending("s", "g").getTotal()).isZero();
   }
 
-  @ParameterizedTest(name = "from a release without marks: {0}")
+  @ParameterizedTest(name = "redis.ack_undelivered = {0}")
   @ValueSource(booleans = {false, true})
-  void xackSettlesWhatAnotherProtocolsGroupMayHaveDelivered(boolean upgraded) throws IOException {
+  void xackSettlesAnUnrecordedDeliveryOnlyOnRequest(boolean enabled) throws IOException {
     redis.xgroupDestroy("s", "g");
     broker.engine.subscribe("s", SubscribeOptions.group("g"), () -> {}).close();
     StreamEntryID before = add("s", "before");
-    if (upgraded) {
-      var _ = next("ann");
-      Table marks = broker.engine.table("redis/delivered");
-      marks.entries().keySet().forEach(row -> marks.remove(row, Table.NOBODY));
-    }
-    restart(HOUR);
-    StreamEntryID after = add("s", "after");
-    restart(HOUR);
+    var _ = next("ann");
+    Table marks = broker.engine.table("redis/delivered");
+    marks.entries().keySet().forEach(row -> marks.remove(row, Table.NOBODY));
+    broker.close();
+    broker = new StreamBroker(folder, new RedisConfig(HOUR, false, "mymaster", false, enabled));
+    redis = broker.client();
+    add("s", "after");
 
-    assertThat(redis.xack("s", "g", after)).isZero();
-    assertThat(redis.xack("s", "g", before)).isEqualTo(upgraded ? 1 : 0);
-    assertThat(text(next("bob"))).isEqualTo(upgraded ? "after" : "before");
+    assertThat(redis.xack("s", "g", before)).isEqualTo(enabled ? 1 : 0);
+    assertThat(redis.xack("s", "g", before)).isZero();
+    assertThat(broker.engine.table("redis/delivered").entries()).isEmpty();
+    assertThat(text(next("bob"))).isEqualTo(enabled ? "after" : "before");
   }
 
   @Test

@@ -20,6 +20,7 @@ public final class RedisProtocol implements Protocol {
   private final Duration ackDeadline;
   private final boolean exact;
   private final boolean trimDeclared;
+  private final boolean ackUndelivered;
   private final Sentinel sentinel;
   private volatile @Nullable PendingPushes pendingPushes;
   private volatile @Nullable CommandTable table;
@@ -31,9 +32,15 @@ public final class RedisProtocol implements Protocol {
    * @param ackDeadline for the groups that Redis clients create
    * @param exact whether every move stores its value in a list, so that none is retried
    * @param trimDeclared whether XADD trims a declared topic without the permission to manage
+   * @param ackUndelivered whether XACK settles entries that have no recorded delivery
    */
   public RedisProtocol(
-      Duration ackDeadline, boolean exact, boolean trimDeclared, Sentinel sentinel) {
+      Duration ackDeadline,
+      boolean exact,
+      boolean trimDeclared,
+      boolean ackUndelivered,
+      Sentinel sentinel) {
+    this.ackUndelivered = ackUndelivered;
     this.trimDeclared = trimDeclared;
     this.exact = exact;
     this.sentinel = sentinel;
@@ -42,7 +49,7 @@ public final class RedisProtocol implements Protocol {
 
   /** Creates the protocol with retries for moved values. */
   public RedisProtocol(Duration ackDeadline, Sentinel sentinel) {
-    this(ackDeadline, false, false, sentinel);
+    this(ackDeadline, false, false, false, sentinel);
   }
 
   /** Creates the protocol for a follower, which answers as a replica and as a Sentinel. */
@@ -94,7 +101,7 @@ public final class RedisProtocol implements Protocol {
     if (table != null) {
       return;
     }
-    Keyspace keys = Keyspace.open(services.broker(), ackDeadline, exact);
+    Keyspace keys = Keyspace.open(services.broker(), ackDeadline, exact, ackUndelivered);
     RedisContext context = new RedisContext(services, keys);
     Channels channels = new Channels(services.broker());
     CommandTable commands = new CommandTable(channels, sentinel);

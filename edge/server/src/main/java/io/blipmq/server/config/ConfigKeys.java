@@ -544,6 +544,13 @@ final class ConfigKeys {
           false,
           "Lets `XADD` trim a declared topic that has no groups, if the client may publish to it"
               + " and read it. Otherwise, that takes the permission to manage.");
+  static final ConfigKey<Boolean> REDIS_ACK_UNDELIVERED =
+      key(
+          "redis.ack_undelivered",
+          truth(),
+          false,
+          "Lets `XACK` settle entries that have no recorded delivery, such as those read before"
+              + " an upgrade from a release older than 1.0.0.");
   static final ConfigKey<String> REDIS_MASTER_NAME =
       key(
           "redis.master_name",

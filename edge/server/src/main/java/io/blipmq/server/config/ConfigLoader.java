@@ -143,7 +143,8 @@ final class ConfigLoader {
                 millis(ConfigKeys.REDIS_ACK_DEADLINE_MS),
                 get(ConfigKeys.REDIS_EXACT),
                 get(ConfigKeys.REDIS_MASTER_NAME),
-                get(ConfigKeys.REDIS_TRIM_DECLARED)));
+                get(ConfigKeys.REDIS_TRIM_DECLARED),
+                get(ConfigKeys.REDIS_ACK_UNDELIVERED)));
   }
 
   /** Returns the configured connection limit, or a lower one if the heap is too small for it. */

@@ -31,21 +31,11 @@ final class DeliveredMark {
     this.key = Integer.toString(group.id());
     Message row = table.get(key);
     if (row != null) {
-      end = Math.min(streamEnd, end(row));
+      end = Math.min(streamEnd, Long.parseLong(row.headers().get(END).orElseThrow()));
     } else if (CreatedGroups.isRemembered(broker, group)) {
       store(streamEnd);
-    } else {
-      end = Math.min(streamEnd, AssumedMarks.end(table, group));
     }
     endBeforeRestart = end;
-  }
-
-  static Message row(GroupAccess group, long end) {
-    return CreatedGroups.row(group).header(END, Long.toString(end)).build();
-  }
-
-  static long end(Message row) {
-    return Long.parseLong(row.headers().get(END).orElseThrow());
   }
 
   boolean coversBeforeRestart(long offset) {
@@ -67,7 +57,8 @@ final class DeliveredMark {
   private void store(long offset) {
     end = offset;
     try {
-      table.put(key, row(group, offset), Table.NOBODY);
+      table.put(
+          key, CreatedGroups.row(group).header(END, Long.toString(offset)).build(), Table.NOBODY);
     } catch (BlipException.QueueFull e) {
       // Reading frees memory, so the read must succeed. The next one stores the mark.
     }

@@ -1,6 +1,7 @@
 package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.LeaseHolders;
@@ -27,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * key order, deadlines and the memory limit, and wakes blocked reads.
  */
 public final class Group {
+  private static final Logger LOG = Logger.of(Group.class);
+
   /** The memory charged for a group in addition to its subscription, in bytes. */
   private static final int BYTES = 512;
 
@@ -62,11 +65,13 @@ public final class Group {
   private final Consumers consumers;
   private final DeliveredMark delivered;
   private final Duration ackDeadline;
+  private final boolean ackUndelivered;
   private final PendingList pending;
   private final CompletableFuture<?> restored;
 
   private long sweptMillis;
   private boolean closed;
+  private boolean ignoredAckLogged;
 
   /** The last delivered ID; null until the group has delivered an entry or been moved. */
   private volatile @Nullable StreamId lastDelivered;
@@ -76,6 +81,7 @@ public final class Group {
     this.reader = reader;
     this.engine = engine;
     this.ackDeadline = streams.keys.ackDeadline;
+    this.ackUndelivered = streams.keys.ackUndelivered;
     this.leases = engine.leases(new Leases.Terms(LeaseHolders.REDIS, ackDeadline, lease -> {}));
     this.pending = new PendingList(broker, engine, leases, reader);
     this.consumers = new Consumers(broker.budget(), streams.consumerBytes, pending::hasEntries);
@@ -248,12 +254,22 @@ public final class Group {
     List<StreamId> late = new ArrayList<>(0);
     for (StreamId id : ids) {
       long offset = id.sequence();
-      if (pending.find(id) == null
-          && offset >= 0
-          && (delivered.coversBeforeRestart(offset)
-              ? engine.unsettled(offset, offset + 1) > 0
-              : engine.wasDelivered(offset))) {
+      if (pending.find(id) != null || offset < 0) {
+        continue;
+      }
+      if ((ackUndelivered || delivered.coversBeforeRestart(offset))
+          ? engine.unsettled(offset, offset + 1) > 0
+          : engine.wasDelivered(offset)) {
         late.add(id);
+      } else if (!ignoredAckLogged
+          && offset < reader.end()
+          && engine.unsettled(offset, offset + 1) > 0) {
+        ignoredAckLogged = true;
+        LOG.warn(
+            "event=stream_ack_ignored topic={} group={} reason=\"the entry has no recorded"
+                + " delivery; if it was read before an upgrade, set redis.ack_undelivered\"",
+            engine.topic(),
+            engine.name());
       }
     }
     return late;

@@ -29,13 +29,17 @@ public final class Keyspace {
   /** The ack deadline in groups that have none of their own. */
   final Duration ackDeadline;
 
+  /** Whether XACK settles entries that have no recorded delivery. */
+  final boolean ackUndelivered;
+
   final Expirations expirations;
   private final Watches watches;
   private final Table declared;
   private final Lists lists;
   private final Streams streams;
 
-  private Keyspace(Broker broker, Duration ackDeadline, boolean exact) {
+  private Keyspace(Broker broker, Duration ackDeadline, boolean exact, boolean ackUndelivered) {
+    this.ackUndelivered = ackUndelivered;
     this.broker = broker;
     this.engine = broker.access(LocalCaller.BROKER);
     this.ackDeadline = ackDeadline;
@@ -53,7 +57,13 @@ public final class Keyspace {
    * @param exact whether every move stores its value in a list, so that none is retried
    */
   public static Keyspace open(Broker broker, Duration ackDeadline, boolean exact) {
-    Keyspace keys = new Keyspace(broker, ackDeadline, exact);
+    return open(broker, ackDeadline, exact, false);
+  }
+
+  /** Opens a keyspace, whose XACK settles any unsettled entry if {@code ackUndelivered} is set. */
+  public static Keyspace open(
+      Broker broker, Duration ackDeadline, boolean exact, boolean ackUndelivered) {
+    Keyspace keys = new Keyspace(broker, ackDeadline, exact, ackUndelivered);
     keys.declared.entries().keySet().stream()
         .filter(name -> !broker.hasTopic(name))
         .forEach(name -> keys.declared.remove(name, Table.NOBODY));

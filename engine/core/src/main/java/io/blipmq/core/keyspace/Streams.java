@@ -44,7 +44,6 @@ public final class Streams {
 
   /** Loads the state of earlier runs from the broker's tables, and removes obsolete rows. */
   void recover() {
-    AssumedMarks.recover(broker, keys.engine);
     dropStoredDefaults();
     DeletedEntries.removeOrphans(
         broker.table(DeletedEntries.TABLE),
@@ -54,7 +53,7 @@ public final class Streams {
       groups
           .entries()
           .forEach((number, row) -> {
-            if (!AssumedMarks.isOwnRow(number) && !isGroup(number, row)) {
+            if (!isGroup(number, row)) {
               groups.remove(number, Table.NOBODY);
             }
           });

@@ -9,9 +9,19 @@ import java.time.Duration;
  * @param exact whether every move stores its value in a list, so that none is retried
  * @param masterName the name under which Sentinel clients find the leader
  * @param trimDeclared whether XADD trims a declared topic without the permission to manage
+ * @param ackUndelivered whether XACK settles entries that have no recorded delivery
  */
 public record RedisConfig(
-    Duration ackDeadline, boolean exact, String masterName, boolean trimDeclared) {
+    Duration ackDeadline,
+    boolean exact,
+    String masterName,
+    boolean trimDeclared,
+    boolean ackUndelivered) {
+  /** Creates settings with which XACK settles only delivered entries. */
+  public RedisConfig(Duration ackDeadline, boolean exact, String masterName, boolean trimDeclared) {
+    this(ackDeadline, exact, masterName, trimDeclared, false);
+  }
+
   /** Creates settings that protect declared topics from trimming. */
   public RedisConfig(Duration ackDeadline, boolean exact, String masterName) {
     this(ackDeadline, exact, masterName, false);
