@@ -49,6 +49,57 @@ once() {
   "$java_home/bin/java" $command_flags "$option" -jar "$home/blipmq.jar" "$@" --addr "127.0.0.1:$port"
 }
 
+# api <method> <path> [curl's options] ...
+api() {
+  method=$1 path=$2
+  shift 2
+  curl -q -fsS --noproxy '*' --max-time 20 -X "$method" "$@" "http://127.0.0.1:$port/api/v1/$path"
+}
+
+# member <name>: prints that text member of the JSON in $job
+member() {
+  printf '%s\n' "$job" | sed -n "s/.*\"$1\":\"\([^\"]*\)\".*/\1/p"
+}
+
+# The requests of the Python and Node.js packages for one job and its result.
+train_jobs() {
+  lines='Content-Type: application/x-ndjson'
+  awaited='{"watch":"training","wait_ms":1,"items":[{"ref":"a","topic":"jobs","id":"0:0","group":"workers"}]}'
+  api GET topics/jobs/groups/workers 2>/dev/null || api PUT topics/jobs/groups/workers -d '{"preset":"jobs"}'
+  api POST 'topics/jobs/messages?ids=true' -H "$lines" \
+    -d '{"payload":"1","headers":{"blip-keep-result":"true","blip-dedup-id":"1"}}'
+  api GET topics/jobs/groups/workers
+  api POST lookup -d "$awaited"
+  job=$(api POST 'topics/jobs/receive?group=workers&preset=jobs&worker=training&max=1')
+  api POST 'topics/results%2Fjobs/messages?ids=true' -H "$lines" \
+    -d "{\"payload\":\"2\",\"ttl_ms\":60000,\"headers\":{\"correlation-data\":\"$(member correlation-data)\"}}"
+  api POST topics/jobs/ack -d "{\"receipts\":[\"$(member receipt)\"]}"
+  api POST lookup -d "$awaited"
+  api GET 'topics/jobs/messages/0:0?group=workers'
+}
+
+# resp <word> ...: prints a Redis command
+resp() {
+  printf '*%d\r\n' $#
+  for word; do printf '$%d\r\n%s\r\n' ${#word} "$word"; done
+}
+
+train_redis() {
+  {
+    resp HELLO 3
+    resp LPUSH list a b c
+    resp RPOP list
+    resp BRPOP list 1
+    resp BLMOVE list processing RIGHT LEFT 1
+    resp LREM processing 1 c
+    resp BRPOP list 0.01
+    resp XGROUP CREATE stream workers 0 MKSTREAM
+    resp XADD stream '*' payload a
+    resp XREADGROUP GROUP workers training STREAMS stream '>'
+    resp QUIT
+  } | curl -q -sS --noproxy '*' --max-time 20 "telnet://127.0.0.1:$port"
+}
+
 tries=0
 until once stats; do
   tries=$((tries + 1))
@@ -63,6 +114,10 @@ for qos in 0 1; do
   "$java_home/bin/java" $command_flags -XX:TieredStopAtLevel=1 -jar "$home/blipmq.jar" bench \
     --target "mqtt://127.0.0.1:$port" --qos $qos --rate 2000 --warmup 0s --duration 500ms || true
 done
+if command -v curl >/dev/null; then
+  train_jobs || true
+  train_redis || true
+fi
 printf 'three\n' | once "-XX:AOTCacheOutput=$work/command.aot" pub training --qos 1 --lines -
 
 kill -TERM $daemon
