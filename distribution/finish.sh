@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The last step of a release: the changes of the version, files for monitoring and containers, the
-# libraries, the Java runtime in the bill of materials, and the checksums.
+# libraries, the rest of the bill of materials, and the checksums.
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 release=$root/distribution/target/release
@@ -26,14 +26,7 @@ done
 normalize "$libraries"
 pack "blipmq-$version-maven.tar.gz" "$libraries" io
 
-runtime=$stage/blipmq-$version-$platform/runtime/release
-field() {
-  sed -n "s/^$1=\"\(.*\)\"/\1/p" "$runtime"
-}
-bom=blipmq-$version.cdx.json
-java='{"type":"platform","name":"openjdk","version":"'$(field JAVA_VERSION)'",'
-java+='"licenses":[{"expression":"GPL-2.0-only WITH Classpath-exception-2.0"}]}'
-grep -q '"name":"openjdk"' "$bom" || sed -i "0,/^  \"components\" : \[/s||&\n    $java,|" "$bom"
+"$root/distribution/sbom.sh" "blipmq-$version.cdx.json" "$stage"
 
 find . -type f ! -name SHA256SUMS -printf '%P\n' | sort | xargs sha256sum >SHA256SUMS
 cat SHA256SUMS
