@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Builds the Python wheel and the npm archive of a release, from copies of their sources.
+# Builds the Python wheel and the npm archive of a release, from copies of their sources. If FOLDER has
+# the archives of the broker, it also builds the packages blipmq-server.
 #
 #   distribution/packages.sh [FOLDER]
 #
@@ -38,3 +39,5 @@ for file in "blipmq-${version/-SNAPSHOT/.dev0}-py3-none-any.whl" "blipmq-$versio
     exit 1
   }
 done
+
+[[ ! -f $release/blipmq-$version.tar.gz ]] || "$root/distribution/server/build.sh" "$release" "$python"

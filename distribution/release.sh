@@ -30,11 +30,11 @@ normalize() {
   find "$1" -exec touch --no-dereference --date "$timestamp" {} +
 }
 
-# pack <archive> <folder> <what to pack of it> ...: into the release, compressed if it ends in .gz; prints
+# pack <archive> <folder> <what to pack of it> ...: into the release, compressed if it ends in gz; prints
 # its size
 pack() {
   local archive=$release/$1 folder=$2 compress=cat
-  [[ $1 != *.gz ]] || compress="gzip --no-name"
+  [[ $1 != *gz ]] || compress="gzip --no-name"
   shift 2
   tar --create --directory "$folder" --sort=name --format=gnu --owner=0 --group=0 --numeric-owner \
     "$@" | $compress >"$archive"

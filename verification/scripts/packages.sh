@@ -28,7 +28,7 @@ expect "the Python producer" "export for customer 7" "$(python3 producer.py)"
 kill "${started[-1]}"
 wait "${started[-1]}" || fail "the Python worker did not stop cleanly"
 
-npm install --silent --no-audit --no-fund --prefix . "$release"/blipmq-*.tgz
+npm install --silent --no-audit --no-fund --prefix . "$release"/blipmq-[0-9]*.tgz
 snippet clients/node/README.md 'queue.work(' >worker.mjs
 snippet clients/node/README.md 'job.result(' >producer.mjs
 node worker.mjs &

@@ -5,4 +5,5 @@ export { type Handler, Job, type JobOptions } from './job.js';
 export { Message, type PublishOptions } from './payload.js';
 export { type EnqueueOptions, Queue, type QueueOptions, Topic, type TopicOptions } from './queue.js';
 export type { Status } from './results.js';
+export { startBroker, type TestBroker, type TestBrokerOptions } from './testing.js';
 export { Worker, type WorkOptions } from './worker.js';

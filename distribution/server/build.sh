@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# Repacks each archive of a release as the wheel and the npm archive blipmq-server. They have no start-up
+# caches, because Java rejects a cache once an installer has changed the times of the jars.
+#
+#   distribution/server/build.sh FOLDER PYTHON      FOLDER has the archives, and PYTHON the module wheel
+set -euo pipefail
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
+release=$(realpath "$1")
+python=$2
+# shellcheck source=distribution/release.sh
+source "$root/distribution/release.sh"
+summary='The BlipMQ broker and its command line'
+wheel_version=${version/-SNAPSHOT/.dev0}
+work=$stage/server
+
+# repack <suffix of the archive> <platform of the wheel> <more members of package.json>
+repack() {
+  rm -rf "$work"
+  local info=$work/wheel/blipmq_server-$wheel_version.dist-info home=$work/blipmq-$version$1
+  mkdir -p "$work/package" "$info"
+  tar --extract --file "$release/blipmq-$version$1.tar.gz" --directory "$work" --exclude '*.aot'
+  # Neither format has symbolic links.
+  cp -rL "$home"/{bin,blipmq.jar,cluster,lib,licenses,LICENSE} "$work/package"
+  [[ ! -d $home/runtime ]] || cp -rL "$home/runtime" "$work/package"
+
+  cp -r --link "$work/package" "$work/wheel/blipmq_server"
+  cp "$root/distribution/server/__main__.py" "$work/wheel/blipmq_server"
+  touch "$work/wheel/blipmq_server/__init__.py"
+  printf '%s\n' 'Metadata-Version: 2.1' 'Name: blipmq-server' "Version: $wheel_version" "Summary: $summary" \
+    'License: Apache-2.0; see licenses/README.md for bundled software' 'Requires-Python: >=3.10' >"$info/METADATA"
+  printf '%s\n' 'Wheel-Version: 1.0' 'Generator: blipmq' 'Root-Is-Purelib: false' "Tag: py3-none-$2" >"$info/WHEEL"
+  printf '%s\n' '[console_scripts]' 'blipmq = blipmq_server.__main__:main' >"$info/entry_points.txt"
+
+  cat >"$work/package/package.json" <<JSON
+{
+  "name": "blipmq-server",
+  "version": "$version",
+  "description": "$summary",
+  "license": "SEE LICENSE IN licenses/README.md",
+  "bin": { "blipmq": "bin/blipmq" },
+  $3
+}
+JSON
+  normalize "$work"
+  SOURCE_DATE_EPOCH=$(date --date "$timestamp" +%s) "$python" -m wheel pack --dest-dir "$release" "$work/wheel"
+  pack "blipmq-server-$version$1.tgz" "$work" package
+  rm -rf "$work"
+}
+
+repack "-$platform" "manylinux_2_17_$(uname -m)" \
+  "\"os\": [\"linux\"], \"cpu\": [\"${platform#linux-}\"], \"libc\": [\"glibc\"]"
+repack '' any '"os": ["!win32"]'

@@ -1,0 +1,113 @@
+#!/usr/bin/env bash
+# Installs blipmq-server with pip and npm outside the checkout, and runs each README's job and the test
+# fixtures with it. If this user may mount, the machine's Java is hidden from the commands under test.
+#
+#   verification/scripts/server-packages.sh FOLDER
+repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
+# shellcheck source=verification/scripts/broker.sh
+source "$repository/verification/scripts/broker.sh"
+# shellcheck source=verification/scripts/manual.sh
+source "$repository/verification/scripts/manual.sh"
+
+release=$(realpath "$1")
+unset BLIPMQ_LAUNCHER
+mkdir "$work"/{app,empty,tmp}
+cd "$work/app"
+
+hides_java=true
+unshare --mount mount --bind "$work/empty" /usr/lib/jvm 2>/dev/null || hides_java=false
+$hides_java || echo "server packages: cannot hide this machine's Java" >&2
+
+# use <command>: makes it the blipmq command, in a mount namespace without Java
+use() {
+  blipmq=$1
+  $hides_java || return 0
+  blipmq=$work/without-java
+  cat >"$blipmq" <<EOF
+#!/bin/sh
+exec env -u JAVA_HOME HOME="$work/empty" PATH=/usr/bin:/bin unshare --mount sh -c '
+  mount --bind "\$HOME" /usr/lib/jvm && mount --bind "\$HOME" /opt && exec "\$0" "\$@"' "$1" "\$@"
+EOF
+  chmod +x "$blipmq"
+}
+
+pip_install() {
+  /usr/bin/python3 -m pip install --quiet --no-index --root-user-action=ignore --target "$@"
+}
+
+npm_install() {
+  npm install --loglevel error --offline --no-audit --no-fund --cache "$work/npm" --prefix "$@"
+}
+
+# run_job <installed command> <interpreter> <producer> <the worker's arguments> ...
+run_job() {
+  use "$1"
+  start broker
+  [[ $(readlink "/proc/$broker/exe") == */blipmq?server/runtime/bin/java ]] || fail "$1 runs another Java"
+  BLIPMQ_ADDR=127.0.0.1:$port "$2" "${@:4}" 2>"$work/worker.err" &
+  started+=($!)
+  expect "$3" "export for customer 7" "$(BLIPMQ_ADDR=127.0.0.1:$port "$2" "$3")"
+  kill "${started[-1]}"
+  wait "${started[-1]}"
+  stop broker
+}
+
+export PYTHONPATH=$work/site
+pip_install "$PYTHONPATH" --find-links "$release" blipmq blipmq-server
+snippet clients/python/README.md '@exports.worker' >app.py
+snippet clients/python/README.md 'from app import' >producer.py
+run_job "$PYTHONPATH/bin/blipmq" python3 producer.py -m blipmq worker app
+
+npm_install . "$release"/blipmq-[0-9]*.tgz "$release"/blipmq-server-*-linux-*.tgz
+snippet clients/node/README.md 'queue.work(' >worker.mjs
+snippet clients/node/README.md 'job.result(' >producer.mjs
+# This run also checks the collector that the manual recommends.
+BLIPMQ_JAVA_OPTS='-XX:+UseShenandoahGC -XX:ShenandoahGCMode=generational -XX:SoftMaxHeapSize=128m' \
+  run_job "$PWD/node_modules/.bin/blipmq" node producer.mjs worker.mjs
+
+# A fixture deletes its folder once its broker has ended, also after a failed start or a killed test.
+snippet docs/testing.md 'blipmq_broker' >test_job.py
+snippet docs/testing.md 'startBroker' >job.test.mjs
+cat >>test_job.py <<'EOF'
+
+def test_reports_a_bad_setting():
+    import pytest
+    from blipmq.testing import start_broker
+    with pytest.raises(RuntimeError, match="nonsense"), start_broker({"BLIPMQ_PORT": "nonsense"}):
+        pass
+EOF
+cat >>job.test.mjs <<'EOF'
+test('reports a bad setting', () => assert.rejects(startBroker({ settings: { BLIPMQ_PORT: 'nonsense' } }), /nonsense/));
+test('exits without stop()', () => startBroker());
+EOF
+export TMPDIR=$work/tmp
+web-python -m pytest --quiet test_job.py
+timeout 180 node job.test.mjs >"$work/node-test.err"
+python3 -c $'import os, blipmq.testing\nwith blipmq.testing.start_broker(): os._exit(0)'
+deadline=$((SECONDS + 30))
+while compgen -G "$TMPDIR/blipmq-*" >/dev/null; do
+  ((SECONDS < deadline)) || fail "a fixture left its broker behind"
+  sleep 0.1
+done
+
+wanted=$("$blipmq" --version)
+linux=$(echo "$release"/blipmq-server-*-linux-*.tgz)
+PYTHONPATH=$work/portable
+pip_install "$PYTHONPATH" "$release"/blipmq_server-*-any.whl
+npm_install "$work/portable" "${linux%-linux-*}.tgz"
+for portable in "$work"/portable/{bin,node_modules/.bin}/blipmq; do
+  expect "$portable --version" "$wanted" "$("$portable" --version)"
+  use "$portable"
+  ! $hides_java || [[ $("$blipmq" --version 2>&1) == *'requires Java 25'* ]] || fail "$portable does not ask for Java"
+done
+
+# pip starts processes without end on a shallow clone, which the checkout may be, so this is a new repository.
+git init --quiet "$work/git"
+(cd "$repository" && cp -r --parents clients/python/{pyproject.toml,README.md,src} "$work/git")
+git -C "$work/git" add .
+git -C "$work/git" -c user.name=test -c user.email=test@example.com commit --quiet --message 'Add the client'
+PYTHONPATH=$work/from-git
+pip_install "$PYTHONPATH" --no-build-isolation "git+file://$work/git#subdirectory=clients/python"
+python3 -c 'from blipmq import Queue'
+
+echo "server packages: passed"
