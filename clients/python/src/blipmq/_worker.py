@@ -17,6 +17,7 @@ from collections import deque
 from collections.abc import Hashable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
+from types import TracebackType
 from typing import Literal, NoReturn, get_args
 
 from ._background import PerProcess, Pool, log, reactor
@@ -156,7 +157,9 @@ class Worker:
     def __enter__(self) -> Worker:  # noqa: PYI034 - Self needs Python 3.11
         return self.start()
 
-    def __exit__(self, *error: object) -> None:
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
         self.stop()
 
     async def __aenter__(self) -> Worker:  # noqa: PYI034 - Self needs Python 3.11

@@ -148,20 +148,28 @@ final class PackagesSystemTest {
     runNodeTests();
   }
 
-@ParameterizedTest
-@MethodSource("recordings")
-@Tag("slow")
-void releasedNamesAndArgumentsRemain(Path release) throws Exception {
-assumeNode();
-compareApi(release, "python", pythonWith("celery"), "python_api.py");
-compareApi(release, "node", "node", "node-api.mjs");
-}
+  @ParameterizedTest
+  @MethodSource("recordings")
+  @Tag("slow")
+  void releasedNamesAndArgumentsRemain(Path release) throws Exception {
+    assumeNode();
+    compareApi(release, "python", pythonWith("celery"), "python_api.py");
+    compareApi(release, "node", "node", "node-api.mjs");
+  }
 
-private void compareApi(Path release, String language, String interpreter, String script) throws IOException, InterruptedException {
-unpack(release, language, Version.RELEASED);
-Path source = Path.of(language, "src");
-expectSuccess(start(language, "", interpreter, RELEASES.resolveSibling(script).toAbsolutePath().toString(), clients.resolve(source).toString(), CLIENTS.resolve(source).toString()));
-}
+  private void compareApi(Path release, String language, String interpreter, String script)
+      throws IOException, InterruptedException {
+    unpack(release, language, Version.RELEASED);
+    Path source = Path.of(language, "src");
+    expectSuccess(
+        start(
+            language,
+            "",
+            interpreter,
+            RELEASES.resolveSibling(script).toAbsolutePath().toString(),
+            clients.resolve(source).toString(),
+            CLIENTS.resolve(source).toString()));
+  }
 
   private void runPythonTests() throws IOException, InterruptedException {
     expectSuccess(start("python/tests", "", pythonWith("sys"), "-m", "unittest", "test_jobs"));
@@ -191,15 +199,14 @@ expectSuccess(start(language, "", interpreter, RELEASES.resolveSibling(script).t
   }
 
   static List<Arguments> releases() throws IOException {
-return recordings().stream().flatMap(release -> Stream.of(Version.values()).map(it -> Arguments.of(release, it))).toList();
-}
+    return recordings().stream()
+        .flatMap(release -> Stream.of(Version.values()).map(it -> Arguments.of(release, it)))
+        .toList();
+  }
 
-static List<Path> recordings() throws IOException {
+  static List<Path> recordings() throws IOException {
     try (Stream<Path> releases = Files.list(RELEASES)) {
-      return releases
-          .filter(release -> Files.exists(release.resolve(RECORDING)))
-          .sorted()
-          .toList();
+      return releases.filter(release -> Files.exists(release.resolve(RECORDING))).sorted().toList();
     }
   }
 
