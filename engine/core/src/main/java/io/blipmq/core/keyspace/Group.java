@@ -58,6 +58,7 @@ public final class Group {
   /** A pending entry: who has it, for how long, and how often it has been delivered. */
   public record PendingInfo(StreamId id, String consumer, long idleMillis, long deliveries) {}
 
+  private final Streams streams;
   private final Broker broker;
   private final EntryReader reader;
   private final GroupAccess engine;
@@ -77,6 +78,7 @@ public final class Group {
   private volatile @Nullable StreamId lastDelivered;
 
   Group(Streams streams, EntryReader reader, GroupAccess engine) {
+    this.streams = streams;
     this.broker = streams.keys.broker;
     this.reader = reader;
     this.engine = engine;
@@ -427,7 +429,10 @@ public final class Group {
   synchronized void close() {
     if (!closed) {
       closed = true;
-      leases.giveBack(leases.list(null, 0, Integer.MAX_VALUE));
+      // At a shutdown, returning a kept lease would erase its holder from the journal.
+      if (!streams.isClosed() || !leases.areKept()) {
+        leases.giveBack(leases.list(null, 0, Integer.MAX_VALUE));
+      }
       pending.forgetDeleted(entry -> true);
       consumers.clear();
       broker.budget().takeState(-BYTES);

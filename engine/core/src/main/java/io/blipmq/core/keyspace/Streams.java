@@ -113,6 +113,10 @@ public final class Streams {
     }
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
   void close() {
     closed = true;
     broker.cancel(sweep);
