@@ -37,7 +37,13 @@ import picocli.CommandLine.Parameters;
       "  blipmq restore /backup/blipmq --wal blipmq.wal"
     })
 public final class BackupCommand implements Callable<Integer> {
+  /** A journal that is short of space may end several backups before their first new byte. */
+  private static final int MAX_STALLS = 20;
+
   private final Blipmq blipmq;
+
+  /** The number of attempts in a row that have loaded nothing. */
+  private int stalls;
 
   @Parameters(index = "0", paramLabel = "<folder>", description = "Where to put the backup.")
   private Path folder = Path.of("");
@@ -70,17 +76,19 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  /** Downloads the backup. Returns false if the connection was lost after some progress. */
+  /** Downloads the backup. Returns false if it broke off, and another attempt is worthwhile. */
   private boolean isDone(BackupDownload download) throws IOException {
     long before = download.loaded();
     // Connecting reports a wrong address or key, and waits for a broker that is starting.
-    try (BlipMQ _ = blipmq.connect(Blipmq.SHORT)) {
+    BlipMQ connection = blipmq.connect(Blipmq.SHORT);
+    try (connection) {
       download.run(
           new RemoteBackup(blipmq.api(), blipmq.shell().interruption()),
           () -> WalFolder.opened(() -> BackupDownload.open(folder)));
       return true;
     } catch (BlipException.Disconnected | BlipException.Closed | BlipException.ShuttingDown e) {
-      if (download.loaded() == before || blipmq.shell().interruption().requested()) {
+      stalls = download.loaded() == before ? stalls + 1 : 0;
+      if (download.total() == 0 || stalls > MAX_STALLS || blipmq.shell().interruption().requested()) {
         throw e;
       }
       return false;

@@ -6,6 +6,7 @@ import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.shell.Interruption;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -61,11 +62,20 @@ public final class RemoteBackup implements BackupSource {
   @Override
   public String sha256(String backup, String file) {
     String path = HttpApi.path("backups", backup, "files", file);
-    String digest =
-        String.valueOf(
-            remote(() -> api.http("HEAD", path, Map.of())).getHeaderField("Repr-Digest"));
+    String digest = String.valueOf(remote(() -> headers(path)).getHeaderField("Repr-Digest"));
     return HexFormat.of()
         .formatHex(Base64.getDecoder().decode(digest.replaceFirst("^sha-256=:(.*):$", "$1")));
+  }
+
+  private HttpURLConnection headers(String path) throws IOException {
+    try {
+      return api.http("HEAD", path, Map.of());
+    } catch (BlipException refused) {
+      // Only the body of an error tells that the backup has ended, and HEAD gets no body.
+      HttpURLConnection response = api.http("GET", path, Map.of());
+      response.getInputStream().close();
+      return response;
+    }
   }
 
   @Override
