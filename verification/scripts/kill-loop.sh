@@ -14,4 +14,5 @@
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 
+PROGRAM_JAVA_OPTS='-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1'
 program stress io.blipmq.stress.KillLoop "$broker_jar" "${1:-200}" ${2+"$2"}

@@ -42,7 +42,14 @@ final class KillLoop {
         .with("BLIPMQ_WAL_SEGMENT_SIZE_BYTES", Integer.toString(1 << 20))
         .with("BLIPMQ_WAL_MAX_BYTES", Integer.toString(64 << 20))
         .withJvmFlag("-Xmx192m")
+        .withJvmFlag("-XX:+UseSerialGC")
         .withJvmFlag("-XX:TieredStopAtLevel=1");
+    if (rounds > DRAIN_ROUNDS) {
+      // The clean stop of the first drain writes this start-up cache.
+      broker
+          .withJvmFlag("-XX:+AutoCreateSharedArchive")
+          .withJvmFlag("-XX:SharedArchiveFile=" + folder.resolve("broker.jsa"));
+    }
     load = new KillLoopLoad(broker::client, promises, seed, false);
     list = new KillLoopList(broker::port);
     workers = new KillLoopWorkers(load, seed);

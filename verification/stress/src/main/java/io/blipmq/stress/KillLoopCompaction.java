@@ -17,6 +17,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -34,6 +35,7 @@ final class KillLoopCompaction {
   private static final int BATCH = 8;
   private static final int LARGE_BYTES = 48 << 10;
   private static final int MAX_WAITING = 64;
+  private static final int ALLOWED_BATCHES = 16;
   private static final Duration RETRY = Duration.ofSeconds(2);
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -46,6 +48,9 @@ final class KillLoopCompaction {
   private final BitSet confirmed = new BitSet();
   private final BitSet accepted = new BitSet();
   private final BitSet settled = new BitSet();
+
+  /** The batches that may still be published. Only the wait for a compaction has no limit. */
+  private final AtomicInteger allowance = new AtomicInteger(ALLOWED_BATCHES);
 
   private volatile boolean draining;
   private int next;
@@ -68,7 +73,7 @@ final class KillLoopCompaction {
         load.start(() -> {
           while (true) {
             load.asPublisher(() -> load.unlessFull(() -> publish(client)));
-            load.pause(load.isForCluster() ? 50 : 10);
+            load.pause(20);
           }
         });
     var _ =
@@ -85,7 +90,8 @@ final class KillLoopCompaction {
   }
 
   private void publish(BlipMQ client) {
-    if (owed().stream().filter(number -> !fails(number)).count() > MAX_WAITING) {
+    if (owed().stream().filter(number -> !fails(number)).count() > MAX_WAITING
+        || allowance.getAndUpdate(left -> Math.max(0, left - 1)) == 0) {
       return;
     }
     int first = next;
@@ -177,6 +183,7 @@ final class KillLoopCompaction {
   void kill(BrokerProcess victim, Random random) {
     Path copy = victim.journalFolder().resolve("compacting");
     long deadline = System.nanoTime() + PATIENCE.toNanos() / (load.isForCluster() ? 1 : 3);
+    allowance.set(Integer.MAX_VALUE);
     boolean begun = await(() -> Files.exists(copy), deadline);
     if (random.nextInt(3) == 0) {
       await(() -> !Files.exists(copy), deadline);
@@ -184,6 +191,7 @@ final class KillLoopCompaction {
       LockSupport.parkNanos(random.nextInt(10_000_000));
     }
     victim.kill();
+    allowance.set(ALLOWED_BATCHES);
     if (Files.exists(copy)) {
       killsDuringCopy++;
     } else if (begun) {
@@ -210,8 +218,20 @@ final class KillLoopCompaction {
       settledBefore = (BitSet) settled.clone();
     }
     String backup = folder.resolve("backup").toString();
+    allowance.set(ALLOWED_BATCHES);
     command("backup", backup, "--addr", address);
     missing.and(owed());
+    load.withoutPublishers(() -> {
+      try {
+        restore(backup, missing, settledBefore);
+      } catch (IOException | InterruptedException e) {
+        throw new IllegalStateException(e);
+      }
+    });
+  }
+
+  private void restore(String backup, BitSet missing, BitSet settledBefore)
+      throws IOException, InterruptedException {
     command("wal", "verify", backup);
     Path restored = Files.createDirectory(folder.resolve("restored"));
     try (var copy =
@@ -242,6 +262,7 @@ final class KillLoopCompaction {
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-jar",
                 jar.toString()));
     command.addAll(List.of(arguments));

@@ -3,6 +3,7 @@ package io.blipmq.stress;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 
 /**
@@ -11,6 +12,7 @@ import java.util.function.IntSupplier;
  */
 final class KillLoopList {
   private static final int PIPELINE = 8;
+  private static final long PAUSE_NANOS = 10_000_000;
 
   private final IntSupplier port;
   private final BitSet confirmed = new BitSet();
@@ -42,6 +44,7 @@ final class KillLoopList {
         for (int i = 1; i < PIPELINE; i++) {
           take(redis);
         }
+        LockSupport.parkNanos(PAUSE_NANOS);
       }
     } catch (IOException e) {
       // The broker has been killed.

@@ -74,6 +74,7 @@ final class KillLoopLoad implements AutoCloseable {
   private final boolean cluster;
   private volatile boolean delays = true;
   private volatile boolean alive;
+  private volatile boolean drainsGroups;
   private volatile long lastDrainedNanos;
   private int temporary;
   private final AtomicInteger deleted = new AtomicInteger();
@@ -105,6 +106,10 @@ final class KillLoopLoad implements AutoCloseable {
   /** Whether the broker is running and should be kept busy. */
   boolean alive() {
     return alive;
+  }
+
+  boolean drainsGroups() {
+    return drainsGroups;
   }
 
   boolean isForCluster() {
@@ -345,6 +350,7 @@ final class KillLoopLoad implements AutoCloseable {
 
   /** Pauses the publishers and drains all groups. Throws if a message is still missing. */
   void drain() {
+    drainsGroups = true;
     withoutPublishers(() -> {
       publishers.forEach(KillLoopPublisher::awaitAnswers);
       for (int attempt = 1; ; attempt++) {
@@ -361,6 +367,7 @@ final class KillLoopLoad implements AutoCloseable {
         System.out.println("draining again: " + owed.get().getMessage());
       }
     });
+    drainsGroups = false;
   }
 
   /** Waits until no number is missing, and fails once their count has stopped falling. */

@@ -70,7 +70,10 @@ final class KillLoopOutcomes {
       check(job);
       ended.add(job);
       check(ended.get(number - random.nextInt(Math.min(number + 1, 30))));
-      load.pause(20);
+      // The groups drain until they are quiet, and one of them reads these jobs' dead letters.
+      do {
+        load.pause(20);
+      } while (load.drainsGroups());
     }
   }
 

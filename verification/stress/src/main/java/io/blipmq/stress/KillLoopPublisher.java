@@ -36,7 +36,7 @@ final class KillLoopPublisher implements AutoCloseable {
   void run() {
     while (!closed) {
       load.asPublisher(this::publishOne);
-      load.pause(random.nextInt(load.isForCluster() ? 32 : 3));
+      load.pause(random.nextInt(load.isForCluster() ? 32 : 12));
     }
   }
 

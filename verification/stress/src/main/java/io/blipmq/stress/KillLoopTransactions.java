@@ -75,7 +75,7 @@ final class KillLoopTransactions {
       }
       read(redis);
     }
-    load.pause(load.isForCluster() ? 50 : 1);
+    load.pause(load.isForCluster() ? 50 : 10);
   }
 
   /**

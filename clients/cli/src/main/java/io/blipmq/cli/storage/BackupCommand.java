@@ -88,7 +88,9 @@ public final class BackupCommand implements Callable<Integer> {
       return true;
     } catch (BlipException.Disconnected | BlipException.Closed | BlipException.ShuttingDown e) {
       stalls = download.loaded() == before ? stalls + 1 : 0;
-      if (download.total() == 0 || stalls > MAX_STALLS || blipmq.shell().interruption().requested()) {
+      if (download.total() == 0
+          || stalls > MAX_STALLS
+          || blipmq.shell().interruption().requested()) {
         throw e;
       }
       return false;
