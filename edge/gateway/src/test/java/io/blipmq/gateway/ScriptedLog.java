@@ -39,6 +39,12 @@ abstract class ScriptedLog implements MessageLog {
     listener.read(new LogPage(new long[0], new Message[0], 0, request.to(), 0, List.of()));
   }
 
+  /** This log reads nothing back, so delayed messages must stay in memory. */
+  @Override
+  public boolean supports(LogRecord record) {
+    return !(record instanceof LogRecord.DelayedPositions);
+  }
+
   @Override
   public void reclaim(LogNeeds needs) {}
 

@@ -11,6 +11,7 @@ import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
+import io.blipmq.api.Schedule;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine.Got;
@@ -228,6 +229,30 @@ class JobFactsTest {
     worker.ack(last);
     String child = enqueue(job("child").headers(last.message().headers()));
     assertThat(states(soon, child)).containsExactly(State.DONE, State.WAITING);
+  }
+
+  @Test
+  void aPlainIdNamesNeitherADelayedJobNorOneWithAResult() {
+    engine.advance(Duration.ofSeconds(1));
+    Message lost = job("lost").build();
+    enqueue(job("kept").keepResult());
+    enqueue(job("delayed").createdMillis(lost.createdMillis()).delay(Duration.ofSeconds(1)));
+    engine.advance(Duration.ofSeconds(2));
+    assertThat(states(JobId.of(lost, 0, 0).text(), JobId.of(lost, 0, 1).text()))
+        .containsOnly(State.UNKNOWN);
+    assertThat(states("0:0", "0:1")).containsOnly(State.WAITING);
+  }
+
+  @Test
+  void theHeadersOfADelayedJobCanBePassedOn() {
+    enqueue(job("a").delay(Duration.ofSeconds(1)));
+    engine.advance(Duration.ofSeconds(2));
+    Message child = job("child").headers(take().message().headers()).build();
+    publish(child);
+    publish(child);
+    assertThat(worker.poll()).hasSize(2);
+    assertThat(Schedule.of("s", "* * * * *", "t", child).message().headers().get(Message.DEDUP_ID))
+        .isEmpty();
   }
 
   @Test

@@ -54,6 +54,12 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
 
   /** Returns whether the message at the id's position is its job. */
   boolean isAtPosition(BrokerTopic jobs, Message message) {
+    // A delayed job's id has no position, and that of a job with a kept result has a fingerprint.
+    if (id.hasPosition()
+        && id.createdMillis() != 0
+        && (message.isDelayed() || (id.fingerprint() == 0 && KeptResults.isWanted(message)))) {
+      return false;
+    }
     return (id.fingerprint() == 0 || id.fingerprint() == JobId.fingerprint(message))
         && (id.createdMillis() == 0
             || id.createdMillis() == message.createdMillis()
