@@ -37,3 +37,15 @@ export class Timeout extends BlipError {}
 export class Reject extends Error {
   override name = 'Reject';
 }
+
+/** Throw this in a handler to put the job back for `delay` milliseconds, without using up a retry. */
+export class RetryLater extends Error {
+  override name = 'RetryLater';
+  readonly delay: number;
+
+  constructor(delay: number) {
+    super(`retry after ${delay} ms`);
+    if (!(delay >= 0 && delay <= 365 * 86_400_000)) throw new RangeError(`delay is ${delay}; use 0 milliseconds to 365 days`);
+    this.delay = delay;
+  }
+}

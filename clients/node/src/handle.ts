@@ -21,6 +21,8 @@ async function within<T>(promise: Promise<T>, millis: number): Promise<T | undef
   return Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }
 
+export type Cancellation = 'not_started' | 'may_have_started' | 'running' | 'ended';
+
 /** A published job. Store its `id` to ask for it later with `Queue.job`. */
 export class JobHandle<Result = unknown> {
   readonly topic: string;
@@ -57,6 +59,22 @@ export class JobHandle<Result = unknown> {
     const { result, detail = NO_RESULT } = await this.#done(timeout);
     if (!result) throw new JobFailed(`job ${this.id} is done, but has no result: ${(await this.#note()) ?? detail}`);
     return new Message<Result>(result).data;
+  }
+
+  /** Cancels the job. A running one is dropped once its handler, whose signal aborts, returns. */
+  async cancel(): Promise<Cancellation> {
+    return (await this.#change<{ outcome: Cancellation }>('cancel')).outcome;
+  }
+
+  /** Ends the job's backoff or delay. Resolves to false if it waits for neither. */
+  async retryNow(): Promise<boolean> {
+    return (await this.#change<{ retried: boolean }>('retry')).retried;
+  }
+
+  async #change<Answer>(verb: string): Promise<Answer> {
+    if (this.#candidates.length > 0) await this.#report();
+    const { client, group } = this.#source;
+    return client.request<Answer>('POST', path(['topics', this.topic, 'messages', this.id, verb], { group }));
   }
 
   #item(topic = this.topic): Item {

@@ -40,7 +40,7 @@ export class Job<Data = unknown> extends Message<Data> {
     return job;
   }
 
-  /** Aborts once the lease is lost or the job has timed out. Another worker may then be running it. */
+  /** Aborts once the job is canceled, has timed out or has lost its lease. Another worker may be running it. */
   get signal(): AbortSignal {
     return (this.#controller ??= new AbortController()).signal;
   }

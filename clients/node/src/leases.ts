@@ -24,6 +24,7 @@ export interface Source {
 
 interface Listener {
   lost: (receipt: string) => void;
+  canceled: (receipt: string) => void;
   settled: () => void;
   error: (error: unknown) => void;
 }
@@ -33,6 +34,8 @@ export class Leases {
   readonly keeper: KeptGroup;
   /** How many outcomes the broker has not confirmed yet. */
   unsettled = 0;
+  /** Whether the group has a limit, which jobs that are fetched ahead would defeat. */
+  limited = false;
   /** How often to extend: three times within the group's deadline. */
   interval = MAX_INTERVAL_MILLIS;
   readonly #source: Source;
@@ -63,7 +66,9 @@ export class Leases {
       wait: `${waitMillis}ms`,
     });
     const began = performance.now();
-    const messages = member(await client.direct<{ messages: Fields[] }>('POST', target), 'messages');
+    const answer = await client.direct<{ messages: Fields[]; limited?: boolean }>('POST', target);
+    const messages = member(answer, 'messages');
+    this.limited = answer.limited ?? false;
     const receipts = messages.flatMap(({ receipt }) => receipt ?? []);
     if (receipts.length > 0 && performance.now() - began > waitMillis + OVERDUE_MILLIS) {
       const { unknown, late = [] } = await this.#extend(receipts);
@@ -85,6 +90,10 @@ export class Leases {
     // The round trip replaces unpaired surrogates, which the broker refuses.
     const text = Buffer.from(reason.slice(0, MAX_REASON_LENGTH)).toString();
     this.#add(receipt, JSON.stringify({ reason: text, dead_letter: final }));
+  }
+
+  postpone(receipt: string, millis: number): void {
+    this.#add(receipt, JSON.stringify({ postpone: true, delay_ms: Math.ceil(millis) }));
   }
 
   /** Returns a message that has not been started. That uses up no attempt. */
@@ -141,13 +150,14 @@ export class Leases {
   async #extendAll(): Promise<void> {
     const held = [...this.#held];
     while (held.length > 0) {
-      const { unknown } = await this.#extend(held.splice(0, MAX_RECEIPTS));
+      const { unknown, canceled = [] } = await this.#extend(held.splice(0, MAX_RECEIPTS));
       this.keeper.drop(unknown);
+      for (const receipt of canceled) this.#listener.canceled(receipt);
       for (const receipt of unknown) if (this.#held.delete(receipt)) this.#listener.lost(receipt);
     }
   }
 
-  async #extend(receipts: string[]): Promise<{ unknown: string[]; late?: string[] }> {
+  async #extend(receipts: string[]): Promise<{ unknown: string[]; late?: string[]; canceled?: string[] }> {
     const { client, pattern } = this.#source;
     const answer = await client.direct<{ unknown: string[] }>('POST', path(['topics', pattern, 'extend']), { receipts });
     member(answer, 'unknown');

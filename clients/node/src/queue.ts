@@ -28,6 +28,16 @@ export interface EnqueueOptions extends PublishOptions {
   priority?: string;
 }
 
+/** A limit of 0 removes it, and one that is omitted stays as it is. */
+export interface Limits {
+  /** How many jobs may start in each period. */
+  rateLimit?: number;
+  /** The period of `rateLimit`, in milliseconds. Default: 1,000. */
+  per?: number;
+  /** How many jobs may run at a time. */
+  maxRunning?: number;
+}
+
 const TOPIC_OPTIONS = ['client', 'address', 'apiKey', 'tls', 'timeout'];
 const PUBLISH_OPTIONS = ['key', 'delay', 'ttl', 'dedupId', 'headers'];
 const ENQUEUE_OPTIONS = [...PUBLISH_OPTIONS, 'keepResult', 'priority'];
@@ -61,6 +71,20 @@ export class Queue<Data = unknown, Result = unknown> {
   job(id: string, { priority }: { priority?: string } = {}): JobHandle<Result> {
     const candidates = priority === undefined ? this.#source.priority.toReversed() : [];
     return new JobHandle(this.#source, this.#topic(priority), id, candidates);
+  }
+
+  /** Limits all workers of this queue together. */
+  async setLimits(limits: Limits): Promise<void> {
+    warnOfUnknown('setLimits', limits, ['rateLimit', 'per', 'maxRunning']);
+    const { rateLimit, per = 1_000, maxRunning } = limits;
+    for (const [name, value] of Object.entries({ rateLimit, per, maxRunning })) {
+      // JSON would turn NaN into null, which removes a limit.
+      if (value !== undefined && !Number.isInteger(value)) throw new RangeError(`${name} is ${value}; use a whole number`);
+    }
+    const rate = rateLimit === undefined ? {} : { rate_limit: rateLimit, rate_period_ms: per };
+    const { client, pattern, group } = this.#source;
+    await this.#ensureGroup();
+    await client.request('PUT', path(['topics', pattern, 'groups', group]), { ...rate, max_running: maxRunning });
   }
 
   /** Declares a recurring job. Declaring it again changes nothing, so call this at every start. */

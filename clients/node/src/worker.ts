@@ -3,7 +3,7 @@
 import { AsyncResource } from 'node:async_hooks';
 import { types } from 'node:util';
 import { member, path } from './client.js';
-import { BlipError, ProxyRefused, Refused, Reject, Unavailable, WrongAnswer } from './errors.js';
+import { BlipError, ProxyRefused, Refused, Reject, RetryLater, Unavailable, WrongAnswer } from './errors.js';
 import { describe, type Handler, Job, replyTo } from './job.js';
 import { Leases, type Source, TICK_MILLIS } from './leases.js';
 import { warn } from './options.js';
@@ -57,6 +57,7 @@ interface Held {
   /** Whether it has had to wait behind another job. */
   parked: boolean;
   lost?: boolean;
+  canceled?: boolean;
   timedOutAt?: number;
   /** Jobs with the same key that were delivered with this one, and must run after it. */
   successors: Held[];
@@ -112,6 +113,7 @@ export class Worker {
     this.#jobMillis = 2 * PREFETCH_MILLIS * concurrency;
     this.#leases = new Leases(source, this.#timeout, {
       lost: (receipt) => this.#lost(receipt),
+      canceled: (receipt) => this.#canceled(receipt),
       settled: () => this.#advance(),
       error: this.#onError,
     });
@@ -179,6 +181,7 @@ export class Worker {
   }
 
   #ahead(): number {
+    if (this.#leases.limited) return 0;
     return Math.min(MAX_PREFETCH, Math.floor((PREFETCH_MILLIS * this.#concurrency) / this.#jobMillis));
   }
 
@@ -227,7 +230,7 @@ export class Worker {
       this.#waiting.shift();
       // This comes before the check, so the keeper never returns a job that passes it.
       this.#leases.keeper.keep(held.receipt);
-      if (held.lost || this.#isOverdue(held) || (held.parked && Date.now() >= held.expires)) {
+      if (held.lost || held.canceled || this.#isOverdue(held) || (held.parked && Date.now() >= held.expires)) {
         this.#release([held, ...held.successors]);
       } else if (this.#oneSlotPerJob && inHandlers.has(held.identity)) {
         this.#release(held.successors.splice(0));
@@ -269,11 +272,10 @@ export class Worker {
       // The resource keeps one job's AsyncLocalStorage from the next job.
       const result = await new AsyncResource('BlipJob').runInAsyncScope(() => this.#callHandler(job));
       // A handler that has seen the abort may have returned without doing its work.
-      if (!held.lost) this.#leases.ack(receipt, replyTo(job, result));
+      if (!held.lost) this.#leases.ack(receipt, held.canceled ? undefined : replyTo(job, result));
       done = !held.lost;
     } catch (error) {
-      if (!held.lost) this.#leases.fail(receipt, describe(error), error instanceof Reject);
-      if (held.timedOutAt === undefined || error !== job.signal.reason) this.#onError(error, job);
+      this.#threw(held, error);
     }
     this.#lastFinished = performance.now();
     // Rise at once after a slow job, and fall gradually.
@@ -285,6 +287,15 @@ export class Worker {
     this.#stuck.delete(held);
     inHandlers.delete(held.identity);
     this.#advance();
+  }
+
+  #threw({ job, receipt, lost, canceled, timedOutAt }: Held, error: unknown): void {
+    if (error instanceof RetryLater) {
+      if (!lost) this.#leases.postpone(receipt, error.delay);
+      return;
+    }
+    if (!lost) this.#leases.fail(receipt, describe(error), error instanceof Reject);
+    if (!canceled && (timedOutAt === undefined || error !== job.signal.reason)) this.#onError(error, job);
   }
 
   #tick(): void {
@@ -349,9 +360,20 @@ export class Worker {
     for (const { receipt } of jobs) this.#leases.release(receipt);
   }
 
-  #lost(receipt: string): void {
+  #find(receipt: string): Held | undefined {
     const all = [...this.#running, ...this.#waiting].flatMap((first) => [first, ...first.successors]);
-    const held = all.find((each) => each.receipt === receipt);
+    return all.find((each) => each.receipt === receipt);
+  }
+
+  #canceled(receipt: string): void {
+    const held = this.#find(receipt);
+    if (!held) return;
+    held.canceled = true;
+    held.job.abort(new BlipError(`job ${held.job.id} was canceled`));
+  }
+
+  #lost(receipt: string): void {
+    const held = this.#find(receipt);
     if (!held || held.lost) return;
     const error = new BlipError(`job ${held.job.id} is no longer leased to this worker`);
     held.lost = true;

@@ -1,9 +1,9 @@
 """Background jobs and topics on a BlipMQ broker."""
 
 from ._client import Client
-from ._errors import BlipError, JobFailed, Refused, Reject, Unavailable
+from ._errors import BlipError, JobFailed, Refused, Reject, RetryLater, Unavailable
 from ._events import Follower
-from ._handle import JobHandle, Status
+from ._handle import Cancellation, JobHandle, Status
 from ._job import Job
 from ._payload import Message
 from ._queue import Queue, Topic, run
@@ -11,6 +11,7 @@ from ._worker import Worker
 
 __all__ = [
     "BlipError",
+    "Cancellation",
     "Client",
     "Follower",
     "Job",
@@ -20,6 +21,7 @@ __all__ = [
     "Queue",
     "Refused",
     "Reject",
+    "RetryLater",
     "Status",
     "Topic",
     "Unavailable",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import timedelta
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -49,3 +50,13 @@ class JobFailed(BlipError):
 
 class Reject(Exception):
     """Raise this in a handler to make the job a dead letter without further attempts."""
+
+
+class RetryLater(Exception):
+    """Raise this in a handler to put the job back for `delay` seconds, without using up a retry."""
+
+    def __init__(self, delay: float | timedelta) -> None:
+        super().__init__(delay)
+        self.seconds = delay.total_seconds() if isinstance(delay, timedelta) else delay
+        if not 0 <= self.seconds <= 365 * 86400:
+            raise ValueError(f"delay is {delay}; use 0 seconds to 365 days")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import time
+from collections.abc import Callable
 
 from ._client import Client, member, path
 
@@ -22,6 +23,7 @@ class Extender:
         self._settings_read = -math.inf
         #: How often to extend: three times within the group's deadline.
         self.interval = MAX_INTERVAL_SECONDS
+        self.on_canceled: Callable[[str], None] = lambda receipt: None
 
     def read_settings(self, max_age: float = SETTINGS_SECONDS) -> None:
         if time.monotonic() - self._settings_read >= max_age:
@@ -37,4 +39,6 @@ class Extender:
             answer = self.client.request("POST", path("topics", self.pattern, "extend"), body, timeout=0)
             unknown += member(answer, "unknown")
             late += answer.get("late", [])
+            for receipt in answer.get("canceled", []):
+                self.on_canceled(receipt)
         return unknown, late

@@ -17,6 +17,7 @@ from ._results import ENDED, MAX_POLL_SECONDS, MIN_POLL_SECONDS, OLD_BROKER_SECO
 from ._settlements import NO_RESULT_KEY
 
 Status = Literal["scheduled", "waiting", "running", "retrying", "done", "dead", "dropped", "unknown"]
+Cancellation = Literal["not_started", "may_have_started", "running", "ended"]
 
 NO_RESULT = "it lacked keep_result=True, the result has expired or was evicted, or the worker could not publish it"
 
@@ -58,6 +59,23 @@ class JobHandle:
             raise self._no_result(report)
         return Message(report["result"]).data
 
+    def cancel(self) -> Cancellation:
+        """Cancels the job. A running one is dropped once its handler, which sees `job.canceled`, returns."""
+        outcome: Cancellation = member(self._change("cancel"), "outcome")
+        return outcome
+
+    def retry_now(self) -> bool:
+        """Ends the job's backoff or delay. Returns False if it waits for neither."""
+        return bool(member(self._change("retry"), "retried"))
+
+    async def acancel(self) -> Cancellation:
+        """Like `cancel`, for async code."""
+        return await self._client._in_thread(self.cancel)
+
+    async def aretry_now(self) -> bool:
+        """Like `retry_now`, for async code."""
+        return await self._client._in_thread(self.retry_now)
+
     async def astatus(self) -> Status:
         """Like `status`, for async code."""
         return await self._client._in_thread(self.status)
@@ -76,6 +94,10 @@ class JobHandle:
     @property
     def _target(self) -> str:
         return path("topics", self.topic, "messages", self.id, group=self._group)
+
+    def _change(self, verb: str) -> Json:
+        self._locate(JobHandle._report)
+        return self._client.request("POST", path("topics", self.topic, "messages", self.id, verb, group=self._group))
 
     def _report(self) -> Json:
         def read(handle: JobHandle) -> Json:

@@ -24,6 +24,8 @@ class Job(Message):
         self.attempt: int = fields["attempt"]
         #: True once the lease is lost or the job has timed out. Another worker may be running it.
         self.lost = False
+        #: True once the worker has heard that the job was canceled. The handler should then return.
+        self.canceled = False
 
     @classmethod
     def of(

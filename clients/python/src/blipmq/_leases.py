@@ -62,6 +62,8 @@ class Leases:
         # When the deadlines last started; None while no timer is running.
         self._extended: float | None = None
         self._has_received = False
+        #: Whether the group has a limit, which jobs that are fetched ahead would defeat.
+        self.limited = False
 
     def receive(self, count: int, wait_seconds: float) -> list[Json]:
         """Leases up to `count` messages. Tries each node once, and then raises Unavailable."""
@@ -99,6 +101,9 @@ class Leases:
         reason = reason.encode(errors="backslashreplace").decode()
         self._add(Outcome(receipt, {"reason": reason[:MAX_REASON_LENGTH], "dead_letter": final}))
 
+    def postpone(self, receipt: str, seconds: float) -> None:
+        self._add(Outcome(receipt, {"postpone": True, "delay_ms": round(seconds * 1000)}))
+
     def release(self, receipt: str) -> None:
         """Returns a message that has not been started. That uses up no attempt."""
         self._add(Outcome(receipt, {"release": True}))
@@ -130,6 +135,7 @@ class Leases:
                 answer = self._client.request("POST", self._receiving(count, wait_seconds), timeout=0)
             messages: list[Json] = member(answer, "messages")
             self._has_received = True
+            self.limited = answer.get("limited", False)
             if time.monotonic() - began > wait_seconds + OVERDUE_SECONDS:
                 messages = self._still_leased(messages)
         except (Refused, WrongAnswer) as error:

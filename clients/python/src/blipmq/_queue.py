@@ -13,7 +13,7 @@ from ._errors import BlipError, Refused
 from ._events import EventStream, Follower
 from ._handle import JobHandle
 from ._job import Handler
-from ._payload import Duration, Json, Message, encode, set_times
+from ._payload import Duration, Json, Message, encode, millis, set_times
 from ._process import run_until_signal, sharing_loop
 from ._worker import OnStuck, Worker
 
@@ -134,6 +134,17 @@ class Queue:
         if priority is None:
             handle._candidates = list(reversed(self._topics.values()))
         return handle
+
+    def set_limits(self, *, rate_limit: int | None = None, per: Duration = 1, max_running: int | None = None) -> None:
+        """Limits all workers together: `rate_limit` starts in `per` seconds, and `max_running` jobs at a time.
+
+        A limit of 0 removes it, and one that is omitted stays as it is.
+        """
+        body = {} if rate_limit is None else {"rate_limit": rate_limit, "rate_period_ms": millis(per)}
+        if max_running is not None:
+            body["max_running"] = max_running
+        self._create_group()
+        self.client.request("PUT", path("topics", self._pattern, "groups", self.group), body)
 
     def schedule(
         self, name: str, cron: str, data: object = None, *, zone: str = "UTC", priority: str | None = None

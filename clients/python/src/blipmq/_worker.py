@@ -22,7 +22,7 @@ from typing import Literal, NoReturn, get_args
 
 from ._background import PerProcess, Pool, log, reactor
 from ._client import Client, member, path
-from ._errors import BlipError, Refused, Reject, Unavailable
+from ._errors import BlipError, Refused, Reject, RetryLater, Unavailable
 from ._job import Handler, Job, describe, has_expired, never_ran, reply_to, text_of
 from ._leases import TICK_SECONDS, Leases
 from ._payload import Json
@@ -126,6 +126,7 @@ class Worker:
                 self._ended.set_running_or_notify_cancel()
                 source = self._client, self.pattern, self._group, self._priority
                 self._leases = Leases(*source, self._lost, limit=self._timeout, on_settled=self._advance)
+                self._leases.extender.on_canceled = self._canceled
                 # Python waits for an executor's threads when it exits, but not for a Pool's.
                 self._pool: ThreadPoolExecutor | Pool = (
                     ThreadPoolExecutor(self._concurrency, "blipmq-job")
@@ -209,6 +210,12 @@ class Worker:
                         if held in self._running:
                             log.warning("job %s in %s is no longer leased to this worker", held.job.id, held.job.topic)
 
+    def _canceled(self, receipt: str) -> None:
+        with self._lock:
+            for first in (*self._running, *self._waiting):
+                for held in (first, *first.successors):
+                    held.job.canceled |= held.receipt == receipt
+
     def _advance(self) -> None:
         with self._lock:
             if self._ended is None or self._ended.done():
@@ -235,6 +242,7 @@ class Worker:
         """Returns how many jobs to fetch now."""
         now, unsettled = time.monotonic(), self._leases.unsettled
         ahead = min(MAX_PREFETCH, int(PREFETCH_SECONDS * self._concurrency / self._job_seconds))
+        ahead = 0 if self._leases.limited else ahead
         # A slow job's outcome goes out first, because the next job may block or end the process.
         settling = unsettled and not ahead and now - self._last_finished < TICK_SECONDS
         if settling or unsettled >= MAX_UNSETTLED or now < self._next_fetch:
@@ -261,7 +269,7 @@ class Worker:
             if held.parked:
                 # This comes before the check, so the keeper never returns a job that passes it.
                 self._leases.keeper.keep([held.receipt])
-            if held.job.lost or self._is_overdue(held) or (held.parked and has_expired(held.job)):
+            if held.job.lost or held.job.canceled or self._is_overdue(held) or (held.parked and has_expired(held.job)):
                 self._release(held)
             elif self._one_slot_per_job and _in_handlers.get().setdefault(held.identity, held) is not held:
                 self._release_successors(held)
@@ -410,10 +418,10 @@ class Worker:
                 if never_ran(self._handler, result):
                     error = Reject("the handler did not run, because it is a generator; remove its yield")
                 else:
-                    reply = reply_to(job, result)
+                    reply = None if job.canceled else reply_to(job, result)
             except BaseException as unfit:  # noqa: BLE001 - encoding can run the result's own code
                 error = Reject(f"the job ran, but its result cannot be sent: {text_of(unfit)}")
-        if error is not None and held.timed_out_at is None:
+        if error is not None and held.timed_out_at is None and not isinstance(error, RetryLater):
             with suppress(Exception):
                 log.error("attempt %d of job %s in %s failed", job.attempt, job.id, job.topic, exc_info=error)
         with self._lock:
@@ -424,6 +432,8 @@ class Worker:
                     following = held.successors.popleft()
                     following.successors, held.successors = held.successors, deque()
                     self._waiting.appendleft(following)
+            elif isinstance(error, RetryLater) and not job.lost:
+                self._leases.postpone(held.receipt, error.seconds)
             elif error is not None and not job.lost:
                 self._leases.fail(held.receipt, describe(error), final=isinstance(error, Reject))
             self._release_successors(held)

@@ -60,6 +60,10 @@ final class Attachment {
   private @Nullable Prefetch prefetch;
 
   private Duration extendUpTo = Duration.ZERO;
+
+  /** How many deliveries the listeners handle at a time; 0 without a listener. */
+  long concurrency;
+
   private Runnable cancelTimer = () -> {};
   private boolean reportDue;
   private long reportedNanos;
@@ -155,7 +159,7 @@ final class Attachment {
     }
     consumers.attached(number, this);
     carried.attached(answer.resumed().isPresent(), claimed, answer.resumed().orElse(List.of()));
-    if (!extendUpTo.isZero()) {
+    if (!extendUpTo.isZero() || concurrency > 0) {
       extendUpTo(extendUpTo);
     }
     ready.complete(null);
@@ -291,7 +295,11 @@ final class Attachment {
     }
     if (to.isTagged()) {
       flush();
-      to.tell(progress(ClientFrame.Progress.Kind.EXTEND_UP_TO, limit, new Ranges()));
+      var slots = new Ranges();
+      if (concurrency > 0) {
+        slots.add(0, concurrency);
+      }
+      to.tell(progress(ClientFrame.Progress.Kind.EXTEND_UP_TO, limit, slots));
       to.flush();
       if (unacked.count() > 0) {
         setTimer(REPORT_NANOS);

@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
@@ -70,6 +71,15 @@ final class RemoteAdmin extends AdminCalls {
       }
     }
     return topics;
+  }
+
+  @Override
+  public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
+    super.alterGroup(topicOrPattern, group, changes);
+    if (changes.hasLimits() && !groupSettings(topicOrPattern, group).hasLimits()) {
+      throw new BlipException.InvalidRequest(
+          "the broker has ignored rate_limit and max_running; upgrade it");
+    }
   }
 
   @Override

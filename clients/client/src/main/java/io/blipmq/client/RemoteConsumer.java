@@ -174,6 +174,11 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   }
 
   @Override
+  public void addConcurrency(int deliveries) {
+    clientSession.execute(() -> attachment.concurrency += deliveries);
+  }
+
+  @Override
   public void extendUpTo(Duration limit) {
     clientSession.execute(() -> attachment.extendUpTo(limit));
   }

@@ -85,4 +85,19 @@ public @interface BlipListener {
    * fails, the failure is logged and the job still counts as done.
    */
   boolean reply() default false;
+
+  /**
+   * How many jobs the whole group may start in each {@link #ratePeriod}. With 0 there is no limit,
+   * and with -1 the group's setting applies.
+   */
+  int rateLimit() default -1;
+
+  /** The period of the {@link #rateLimit}. */
+  String ratePeriod() default "1s";
+
+  /**
+   * How many jobs the whole group may run at a time. With 0 there is no limit, and with -1 the
+   * group's setting applies.
+   */
+  int maxRunning() default -1;
 }

@@ -10,6 +10,7 @@ import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
+import io.blipmq.api.RetryLaterException;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.TypedConsumer;
 import io.blipmq.api.codec.Codec;
@@ -109,6 +110,8 @@ final class ListenerHandler {
   private void callAndLog(Delivery delivery, Object argument) throws Exception {
     try {
       call(delivery, argument);
+    } catch (RetryLaterException e) {
+      throw e;
     } catch (Exception | Error e) {
       logFailure(delivery, e);
       LOGGED.set(e);

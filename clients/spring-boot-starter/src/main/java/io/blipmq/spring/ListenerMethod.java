@@ -1,6 +1,9 @@
 package io.blipmq.spring;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
@@ -30,6 +33,7 @@ final class ListenerMethod {
   private final SubscribeOptions subscription;
   private final ListenOptions options;
   private final boolean replies;
+  private final GroupSettings limits;
   private final List<String> resolvedSettings;
 
   /**
@@ -57,6 +61,7 @@ final class ListenerMethod {
       topic = TopicName.checkPattern(placeholders.apply(settings.topic()));
       subscription = subscription(settings, placeholders);
       options = ListenOptions.concurrent(settings.concurrency());
+      limits = limits(settings, placeholders);
     } catch (BlipException | IllegalArgumentException e) {
       throw new IllegalStateException("@BlipListener " + name() + ": " + e.getMessage(), e);
     }
@@ -153,5 +158,28 @@ final class ListenerMethod {
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
     return invocable.invoke(bean, argument);
+  }
+
+  private static GroupSettings limits(BlipListener settings, UnaryOperator<String> placeholders) {
+    GroupSettings limits = GroupSettings.unchanged();
+    if (settings.rateLimit() != -1) {
+      limits =
+          limits.withRateLimit(
+              settings.rateLimit(), Units.duration(placeholders.apply(settings.ratePeriod())));
+    }
+    limits = settings.maxRunning() == -1 ? limits : limits.withMaxRunning(settings.maxRunning());
+    if (!limits.toMap().isEmpty() && placeholders.apply(settings.group()).isEmpty()) {
+      throw new IllegalArgumentException("limits need a group; add group = \"workers\"");
+    }
+    return limits;
+  }
+
+  /** Subscribes, after setting the group's limits so that no delivery escapes them. */
+  Consumer subscribe(BlipMQ broker) {
+    if (!limits.toMap().isEmpty()) {
+      broker.subscribe(topic, subscription.withPrefetch(0)).close();
+      broker.topics().alterGroup(topic, subscription.group().orElseThrow(), limits);
+    }
+    return broker.subscribe(topic, subscription);
   }
 }

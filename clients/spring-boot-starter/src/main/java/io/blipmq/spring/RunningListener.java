@@ -85,7 +85,7 @@ final class RunningListener implements AutoCloseable {
   private boolean subscribe() {
     Consumer consumer;
     try {
-      consumer = broker.subscribe(method.topic(), method.subscription());
+      consumer = method.subscribe(broker);
     } catch (BlipException.TimedOut
         | BlipException.Disconnected
         | BlipException.NotLeader

@@ -194,6 +194,18 @@ final class OpenApiIT {
             LINES));
     call("publish", "post", messages, http.post(T + "/messages", "", "Content-Type", LINES), 400);
     call("status", "get", messages + "/{id}", http.get(T + "/messages/0:0"));
+    http.send("PUT", "/api/v1/topics/limited/groups/g", "{\"max_running\":1}").expect(204);
+    call(
+        "cancel",
+        "post",
+        messages + "/{id}/cancel",
+        http.post("/api/v1/topics/limited/messages/0:0/cancel", ""));
+    call(
+        "retry",
+        "post",
+        messages + "/{id}/retry",
+        http.post("/api/v1/topics/limited/messages/0:0/retry", ""));
+    http.send("DELETE", "/api/v1/topics/limited", "").expect(204);
     HttpPeer.Answer got = http.post(T + "/receive?group=g&wait=20s", "");
     String receive = "/api/v1/topics/{topic}/receive";
     call("receive", "post", receive, got);

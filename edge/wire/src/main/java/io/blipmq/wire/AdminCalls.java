@@ -23,6 +23,7 @@ import io.blipmq.api.Admin;
 import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrowseOptions;
+import io.blipmq.api.Cancellation;
 import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.DelayedMessage;
@@ -118,6 +119,13 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
       case "job.status" ->
           List.of(
               JobTags.of(admin.jobStatus(topic(in), in.require("id"), in.text(GROUP).orElse(""))));
+      case "job.cancel" ->
+          List.of(
+              JobTags.of(admin.cancelJob(topic(in), in.require("id"), in.text(GROUP).orElse(""))));
+      case "job.retry" ->
+          List.of(
+              JobTags.retried(
+                  admin.retryJob(topic(in), in.require("id"), in.text(GROUP).orElse(""))));
       case "explain.broker" -> rows(admin.explain());
       case "explain.topic" -> rows(admin.explain(topic(in)));
       case "explain.group" -> rows(admin.explain(pattern(in), group(in)));
@@ -306,6 +314,18 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
   public JobStatus jobStatus(String topic, String id, String group) {
     return JobTags.status(
         call("job.status", ofTopic(topic).with("id", id).with(GROUP, group)).getFirst());
+  }
+
+  @Override
+  public Cancellation cancelJob(String topic, String id, String group) {
+    return JobTags.cancellation(
+        call("job.cancel", ofTopic(topic).with("id", id).with(GROUP, group)).getFirst());
+  }
+
+  @Override
+  public boolean retryJob(String topic, String id, String group) {
+    Tags row = call("job.retry", ofTopic(topic).with("id", id).with(GROUP, group)).getFirst();
+    return row.requireNumber("retried") != 0;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.blipmq.wire;
 
+import io.blipmq.api.Cancellation;
 import io.blipmq.api.JobStatus;
 import java.time.Instant;
 import java.util.Arrays;
@@ -34,6 +35,21 @@ public final class JobTags {
         .with("last_error", status.lastError())
         .with(
             "last_failed_ms", status.lastFailed().map(time -> Long.toString(time.toEpochMilli())));
+  }
+
+  static Tags of(Cancellation outcome) {
+    return Tags.NONE.with("outcome", outcome.text());
+  }
+
+  static Cancellation cancellation(Tags row) {
+    return Arrays.stream(Cancellation.values())
+        .filter(known -> known.text().equals(row.require("outcome")))
+        .findFirst()
+        .orElse(Cancellation.MAY_HAVE_STARTED);
+  }
+
+  static Tags retried(boolean retried) {
+    return Tags.NONE.with("retried", retried ? 1 : 0);
   }
 
   /** Decodes a status. */

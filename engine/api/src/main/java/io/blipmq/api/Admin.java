@@ -232,6 +232,26 @@ public interface Admin extends Topics {
     return Job.poll(() -> jobStatus(topic, id, group), timeout);
   }
 
+  /**
+   * Cancels a job, and returns once that is stored. A running job holds its key until its worker
+   * stops; the worker can check {@link JobStatus#isCanceled}. Requires permission to subscribe to
+   * the group's topics, or to manage if the job is still delayed.
+   *
+   * @param group a group's name, or an empty string for all groups
+   * @throws BlipException.SubscriptionNotFound if no such group reads the topic
+   */
+  default Cancellation cancelJob(String topic, String id, String group) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not cancel jobs");
+  }
+
+  /**
+   * Ends a job's backoff or delay; returns false if it waits for neither. The arguments and
+   * permissions are those of {@link #cancelJob}.
+   */
+  default boolean retryJob(String topic, String id, String group) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not retry jobs");
+  }
+
   /** Explains how the broker's memory is being used. */
   Explanation explainMemory();
 

@@ -42,10 +42,14 @@ public final class BrokerSettings {
   /**
    * Sets the default ack deadline and retry settings for subscriptions.
    *
-   * @throws BlipException.InvalidRequest if they include {@link GroupSettings#withKeepLeases},
-   *     which only a group can set
+   * @throws BlipException.InvalidRequest if they include a limit or {@link
+   *     GroupSettings#withKeepLeases}, which only a group can set
    */
   public BrokerSettings withGroups(GroupSettings defaults) {
+    if (defaults.hasLimits()) {
+      throw new BlipException.InvalidRequest(
+          "rate_limit and max_running cannot be defaults of the broker; set them for each group");
+    }
     if (defaults.keepLeases().isPresent()) {
       throw new BlipException.InvalidRequest(
           "keep_leases cannot be a default of the broker; set it for each group, for example with"

@@ -9,12 +9,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings stored with a group: its ack deadline and retry behavior. Instances are immutable;
- * the {@code with…} methods return modified copies.
+ * The settings stored with a group: its ack deadline, retry behavior and limits. Instances are
+ * immutable; the {@code with…} methods return modified copies.
  *
  * <p>{@link Topics#alterGroup} changes only the settings that an instance contains. An instance
  * returned by {@link Topics#groupSettings} contains all settings, except that {@link
- * #retryBackoffMax} and {@link #keepLeases} are present only if the group sets them.
+ * #retryBackoffMax} and {@link #keepLeases}, like the limits, are present only if the group sets
+ * them.
  */
 public final class GroupSettings {
   private static final String ACK_DEADLINE = "ack_deadline_ms";
@@ -23,6 +24,9 @@ public final class GroupSettings {
   private static final String RETRY_BACKOFF_MAX = "retry_backoff_max_ms";
   private static final String MAX_LOST_WORKERS = "max_lost_workers";
   private static final String KEEP_LEASES = "keep_leases";
+  private static final String RATE_LIMIT = "rate_limit";
+  private static final String RATE_PERIOD = "rate_period_ms";
+  private static final String MAX_RUNNING = "max_running";
   private static final List<String> NAMES =
       List.of(
           ACK_DEADLINE,
@@ -30,7 +34,10 @@ public final class GroupSettings {
           RETRY_BACKOFF,
           RETRY_BACKOFF_MAX,
           MAX_LOST_WORKERS,
-          KEEP_LEASES);
+          KEEP_LEASES,
+          RATE_LIMIT,
+          RATE_PERIOD,
+          MAX_RUNNING);
 
   /** Stands for the broker's default. */
   private static final String DEFAULT = "";
@@ -147,6 +154,22 @@ public final class GroupSettings {
   }
 
   /**
+   * Limits the deliveries to all consumers together, retries included. They are spaced evenly over
+   * the period. A count of 0 removes the limit.
+   */
+  public GroupSettings withRateLimit(int count, Duration period) {
+    return with(RATE_LIMIT, count).with(RATE_PERIOD, millis(period));
+  }
+
+  /**
+   * Limits how many deliveries all consumers together may hold; 0 removes the limit. To count the
+   * jobs that run through a restart, also {@linkplain #withKeepLeases keep leases}.
+   */
+  public GroupSettings withMaxRunning(int jobs) {
+    return with(MAX_RUNNING, jobs);
+  }
+
+  /**
    * Returns these settings with the changes applied. Settings reset to their default are removed.
    */
   public GroupSettings with(GroupSettings changes) {
@@ -206,6 +229,26 @@ public final class GroupSettings {
     return number(KEEP_LEASES).map(value -> value != 0);
   }
 
+  /** Returns the maximum number of deliveries in each {@link #ratePeriod}, if there is a limit. */
+  public Optional<Integer> rateLimit() {
+    return number(RATE_LIMIT).filter(count -> count > 0).map(Long::intValue);
+  }
+
+  /** Returns the period of the {@link #rateLimit}; one second by default. */
+  public Duration ratePeriod() {
+    return Duration.ofMillis(number(RATE_PERIOD).orElse(1_000L));
+  }
+
+  /** Returns the maximum number of running jobs, if there is a limit. */
+  public Optional<Integer> maxRunning() {
+    return number(MAX_RUNNING).filter(jobs -> jobs > 0).map(Long::intValue);
+  }
+
+  /** Returns whether these settings limit the rate or the running jobs. */
+  public boolean hasLimits() {
+    return rateLimit().isPresent() || maxRunning().isPresent();
+  }
+
   private Optional<Long> number(String name) {
     return Optional.ofNullable(values.get(name))
         .filter(text -> !text.equals(DEFAULT))
@@ -215,7 +258,8 @@ public final class GroupSettings {
   /**
    * Returns the settings as decimal numbers under the names {@code ack_deadline_ms}, {@code
    * max_retries}, {@code retry_backoff_ms}, {@code retry_backoff_max_ms}, {@code max_lost_workers}
-   * and {@code keep_leases} (0 or 1). An empty value stands for the broker's default.
+   * and {@code keep_leases} (0 or 1). The limits are {@code rate_limit}, {@code rate_period_ms} and
+   * {@code max_running}. An empty value stands for the broker's default.
    */
   public Map<String, String> toMap() {
     return Collections.unmodifiableMap(values);

@@ -52,6 +52,16 @@ public final class Job {
     return status;
   }
 
+  /** Cancels the job in all groups; see {@link Admin#cancelJob}. */
+  public Cancellation cancel() {
+    return admin.cancelJob(topic, id, "");
+  }
+
+  /** Ends the job's backoff or delay; see {@link Admin#retryJob}. */
+  public boolean retryNow() {
+    return admin.retryJob(topic, id, "");
+  }
+
   /** Asks for a status until the job has ended or the timeout has passed. */
   static JobStatus poll(Supplier<JobStatus> source, Duration timeout) throws InterruptedException {
     long began = System.nanoTime();

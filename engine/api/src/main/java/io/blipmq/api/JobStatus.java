@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Reasons;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
@@ -136,5 +137,10 @@ public final class JobStatus {
   @Override
   public String toString() {
     return detail.isEmpty() ? state.text() : state.text() + ": " + detail;
+  }
+
+  /** Returns whether the job was canceled. It is still running until its worker stops. */
+  public boolean isCanceled() {
+    return state() != State.DEAD && detail().equals(Reasons.CANCELED);
   }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,7 @@ public final class Listening implements AutoCloseable {
   /** The deliveries that wait for the broker to confirm their lease. Closing ends the waits. */
   private final Set<Runnable> confirmations = ConcurrentHashMap.newKeySet();
 
+  private final AtomicInteger declared = new AtomicInteger();
   private volatile boolean closing;
   private int running;
   private int waiting;
@@ -79,7 +81,7 @@ public final class Listening implements AutoCloseable {
   static Listening start(
       Consumer consumer, Executor executor, ListenOptions options, DeliveryListener listener) {
     Listening listening = new Listening(consumer, executor, options, listener);
-    listening.extendUpTo(consumer.options().maxProcessingTime());
+    listening.declare(consumer.options().maxProcessingTime(), options.concurrency());
     listening.intake.pull();
     return listening;
   }
@@ -89,8 +91,9 @@ public final class Listening implements AutoCloseable {
     return consumer instanceof WorkTracker<?> tracker ? (WorkTracker<Delivery>) tracker : null;
   }
 
-  private void extendUpTo(Duration limit) {
+  private void declare(Duration limit, int concurrency) {
     if (tracker != null) {
+      tracker.addConcurrency(concurrency - declared.getAndSet(concurrency));
       tracker.extendUpTo(limit);
     }
   }
@@ -186,7 +189,7 @@ public final class Listening implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    extendUpTo(Duration.ZERO);
+    declare(Duration.ZERO, 0);
     if (reason == null) {
       ended.complete(null);
     } else {
@@ -442,6 +445,10 @@ public final class Listening implements AutoCloseable {
           grouped && delivery.message().keyOrNull() != null && lane(delivery) != null;
       if (takesBackKey && tracker == null && options.order() == ListenOptions.Order.KEY) {
         removeWaiting(delivery);
+      }
+      if (e instanceof RetryLaterException later) {
+        var returned = consumer.retryLater(delivery, later.delay());
+        return takesBackKey ? returned : null;
       }
       var answer =
           consumer.settle(

@@ -64,6 +64,7 @@ final class FormatRecords {
     records.add(new LogRecord.TopicPurged(1, List.of(1L, 0L)));
     records.add(new LogRecord.SubscriptionPaused(1, true));
     records.add(new LogRecord.SubscriptionAltered(1, Map.of("max_retries", "7")));
+    addJobControl(records);
     records.add(new LogRecord.Settle(1, 1, 0, 1, List.of()));
     records.add(new LogRecord.Settle(1, 1, 1, 0, List.of(1L, 2L, 5L, 9L)));
     records.add(new LogRecord.Settle(1, 1, 1, false, 0, List.of(11L, 12L)));
@@ -151,5 +152,15 @@ final class FormatRecords {
     outcomes.range(4, 9, Outcome.FILTERED);
     outcomes.range(0, 1, Outcome.REJECTED);
     return outcomes.build(0, 300);
+  }
+
+  private static void addJobControl(List<LogRecord> records) {
+    records.add(new LogRecord.SubscriptionAltered(1, Map.of("max_running", "3")));
+    records.add(
+        new LogRecord.TablePut(
+            "delayed/canceled", "jobs/d-1-1", Message.builder("").createdMillis(1).build()));
+    // A running job that was canceled.
+    records.add(
+        new LogRecord.AttemptRows(1, 1, 0, false, 1, List.of(2L, 1L << 32, 0L, 0L, 0L, 0L, 2L)));
   }
 }

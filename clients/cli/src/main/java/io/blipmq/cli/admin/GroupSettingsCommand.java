@@ -83,6 +83,24 @@ public final class GroupSettingsCommand implements Callable<Integer> {
   private @Nullable Boolean keepLeases;
 
   @Option(
+      names = "--rate-limit",
+      paramLabel = "N",
+      description = "How many jobs may start in each period, on all workers. 0: no limit.")
+  private @Nullable Integer rateLimit;
+
+  @Option(
+      names = "--rate-period",
+      paramLabel = "DURATION",
+      description = "The period of --rate-limit. Default: 1s.")
+  private @Nullable Duration ratePeriod;
+
+  @Option(
+      names = "--max-running",
+      paramLabel = "N",
+      description = "How many jobs may run at a time, on all workers. 0: no limit.")
+  private @Nullable Integer maxRunning;
+
+  @Option(
       names = "--preset",
       paramLabel = "jobs",
       description =
@@ -142,7 +160,14 @@ public final class GroupSettingsCommand implements Callable<Integer> {
       }
       base.putAll(GroupSettings.jobs().toMap());
     }
+    if (rateLimit != null) {
+      base.put("rate_limit", rateLimit.toString());
+    }
+    if (ratePeriod != null) {
+      base.put("rate_period_ms", Long.toString(ratePeriod.toMillis()));
+    }
     GroupSettings changes = GroupSettings.of(base);
+    changes = maxRunning == null ? changes : changes.withMaxRunning(maxRunning);
     changes = maxBackoff == null ? changes : changes.withRetryBackoffMax(maxBackoff);
     changes = keepLeases == null ? changes : changes.withKeepLeases(keepLeases);
     changes = deadline == null ? changes : changes.withAckDeadline(deadline);
@@ -174,6 +199,11 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     settings.retryBackoffMax().ifPresent(time -> words.put("retry backoff max", Units.text(time)));
     settings.maxLostWorkers().ifPresent(count -> words.put("max lost workers", count));
     settings.keepLeases().ifPresent(keep -> words.put("keep leases", keep));
+    settings
+        .rateLimit()
+        .ifPresent(
+            count -> words.put("rate limit", count + " in " + Units.text(settings.ratePeriod())));
+    settings.maxRunning().ifPresent(count -> words.put("max running", count));
     return words.entrySet().stream()
         .map(each -> "%-20s%16s\n".formatted(indent + each.getKey(), each.getValue()))
         .collect(Collectors.joining());

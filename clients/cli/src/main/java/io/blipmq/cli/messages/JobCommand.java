@@ -1,6 +1,8 @@
 package io.blipmq.cli.messages;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Cancellation;
 import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Units;
@@ -62,6 +64,12 @@ public final class JobCommand implements Callable<Integer> {
       description = "Wait up to this long for the job to end.")
   private @Nullable Duration wait;
 
+  @Option(names = "--cancel", description = "Cancel the job, by default in all groups.")
+  private boolean cancel;
+
+  @Option(names = "--retry-now", description = "End the job's backoff or delay.")
+  private boolean retryNow;
+
   public JobCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
   }
@@ -69,6 +77,16 @@ public final class JobCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var _ = JobId.parse(id); // refuses a malformed id before it connects
+    if (cancel || retryNow) {
+      if ((cancel && retryNow) || wait != null) {
+        throw new CommandException(
+            ExitCode.USAGE, "use only one of --cancel, --retry-now and --wait");
+      }
+      try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
+        change(broker.admin());
+      }
+      return ExitCode.OK;
+    }
     Duration timeout = wait == null ? Duration.ZERO : wait;
     JobStatus status;
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT.plus(timeout))) {
@@ -83,6 +101,31 @@ public final class JobCommand implements Callable<Integer> {
               : "the job is still " + status.state().text() + " after " + Units.text(timeout));
     }
     return ExitCode.OK;
+  }
+
+  private void change(Admin admin) throws IOException {
+    JsonWriter json = new JsonWriter().beginObject();
+    String text;
+    if (cancel) {
+      Cancellation outcome = admin.cancelJob(topic, id, group);
+      json.name("outcome").value(outcome.text());
+      text =
+          switch (outcome) {
+            case ENDED -> "not canceled: the job has ended, or is unknown";
+            case NOT_STARTED -> "canceled: the job had not started";
+            case MAY_HAVE_STARTED -> "canceled: the job may have started";
+            case RUNNING -> "canceled: the job runs until its worker stops";
+          };
+    } else {
+      boolean retried = admin.retryJob(topic, id, group);
+      json.name("retried").value(retried);
+      text = retried ? "the job is due now" : "the job is not waiting for a retry or a delay";
+    }
+    if (blipmq.json()) {
+      json.endObject().writeLineTo(blipmq.shell().out());
+    } else {
+      blipmq.shell().out().write((text + "\n").getBytes(StandardCharsets.UTF_8));
+    }
   }
 
   private void print(JobStatus status) throws IOException {

@@ -259,7 +259,10 @@ final class PushSession implements FrameSession {
           missing += consumer.extend(range.cursor(), checkedFrom(range), range.to(), frame.time());
         }
       }
-      case EXTEND_UP_TO -> consumer.extendUpTo(frame.time());
+      case EXTEND_UP_TO -> {
+        consumer.extendUpTo(frame.time());
+        consumer.concurrency(frame.ranges().isEmpty() ? 0 : frame.ranges().getFirst().to());
+      }
       case RELEASE -> {
         consumer.release();
         subscription.tellOfRevoked();

@@ -26,4 +26,10 @@ public interface WorkTracker<D> {
 
   /** Returns whether this particular attempt is still in flight with this consumer. */
   boolean isInFlight(D delivery);
+
+  /**
+   * Declares how many deliveries a listener handles at a time, or that it ends if negative. It
+   * applies from the next {@link #extendUpTo}.
+   */
+  default void addConcurrency(int deliveries) {}
 }

@@ -91,6 +91,11 @@ public final class Fetch {
     return leases.stall() == Leases.Stall.JOURNAL;
   }
 
+  /** Returns whether the group has a limit, so that its workers should not fetch ahead. */
+  public boolean isLimited() {
+    return consumer.subscription().ownSettings().hasLimits();
+  }
+
   /** Stops taking messages. Idempotent. */
   public void stopWaiting() {
     waiter.close();

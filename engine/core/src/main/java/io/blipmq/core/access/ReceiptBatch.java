@@ -31,6 +31,7 @@ final class ReceiptBatch implements RecordedListener {
   private final Verdict verdict;
   private final List<Receipt> unknown = new ArrayList<>();
   private final List<Receipt> late = new ArrayList<>();
+  private final List<Receipt> canceled = new ArrayList<>();
   private final Set<Subscription> changed = new LinkedHashSet<>();
 
   /** For each owner, one failed lease, through which the batch waits for its dead letters. */
@@ -168,7 +169,11 @@ final class ReceiptBatch implements RecordedListener {
     if (verdict instanceof Verdict.Retry || verdict instanceof Verdict.Reject) {
       failed.put(receipt.owner(), lease);
     }
+    if (verdict instanceof Verdict.Extend && leases.isCanceled(lease)) {
+      canceled.add(receipt);
+    }
     return switch (verdict) {
+      case Verdict.Postpone later -> leases.postpone(lease, later.delayMillis());
       case Verdict.Acknowledge ignored -> leases.acknowledge(List.of(lease)) > 0;
       case Verdict.Retry retry -> leases.retry(lease, retry.delayMillis(), retry.reason());
       case Verdict.Release ignored -> leases.release(lease);
@@ -183,7 +188,7 @@ final class ReceiptBatch implements RecordedListener {
   @Override
   public void recorded() {
     if (unrecorded.decrementAndGet() == 0) {
-      outcome.complete(new Verdict.Outcome(unknown, late));
+      outcome.complete(new Verdict.Outcome(unknown, late, canceled));
     }
   }
 

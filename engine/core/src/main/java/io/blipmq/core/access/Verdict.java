@@ -19,6 +19,9 @@ public sealed interface Verdict {
   /** The worker has not started on the messages. They return at once, and no attempt is counted. */
   record Release() implements Verdict {}
 
+  /** The messages return after a delay, and no failed attempt is counted. */
+  record Postpone(long delayMillis) implements Verdict {}
+
   /** The messages are to become dead letters. */
   record Reject(String reason) implements Verdict {}
 
@@ -34,6 +37,7 @@ public sealed interface Verdict {
    *
    * @param unknown the receipts for which nothing was done
    * @param late the receipts whose messages had returned to their group
+   * @param canceled the receipts that were extended, but whose workers should stop
    */
-  record Outcome(List<Receipt> unknown, List<Receipt> late) {}
+  record Outcome(List<Receipt> unknown, List<Receipt> late, List<Receipt> canceled) {}
 }

@@ -4,12 +4,14 @@ import io.blipmq.api.Admin;
 import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrowseOptions;
+import io.blipmq.api.Cancellation;
 import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.MessagePage;
@@ -567,6 +569,21 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
       }
     }
     return Admin.super.awaitJob(topic, id, group, timeout);
+  }
+
+  @Override
+  public Cancellation cancelJob(String topic, String id, String group) {
+    return job(topic, id, group).cancel(this::cancelDelayed);
+  }
+
+  @Override
+  public boolean retryJob(String topic, String id, String group) {
+    return job(topic, id, group).retry(this::deliverDelayed);
+  }
+
+  private JobChange job(String topic, String id, String group) {
+    return new JobChange(
+        registry, shared.explainer().finder(), caller, topic, JobId.parse(id), group);
   }
 
   /** Returns the lookups of jobs and keys for this caller. */

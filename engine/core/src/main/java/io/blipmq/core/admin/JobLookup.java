@@ -6,6 +6,7 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Reasons;
 import io.blipmq.core.admin.JobSearch.Match;
 import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.explain.MessageFinder.Found;
@@ -16,7 +17,9 @@ import io.blipmq.core.port.Outcome;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.report.MessageStatus;
 import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.JobControl;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.timer.EngineClock;
 import io.blipmq.core.topic.BrokerTopic;
@@ -127,6 +130,9 @@ record JobLookup(
         }
       }
     }
+    if (new CanceledDelays(registry).contains(topic, id)) {
+      return JobStatus.of(State.DROPPED).withDetail(Reasons.CANCELED);
+    }
     return missing(jobs, group, "it was cancelled, or is no longer stored");
   }
 
@@ -202,7 +208,9 @@ record JobLookup(
                       ? JobStatus.of(State.RETRYING).withAttempts(attempts)
                       : JobStatus.of(State.WAITING);
               case MessageStatus.InFlight held ->
-                  JobStatus.of(State.RUNNING).withAttempts(held.attempt());
+                  JobStatus.of(State.RUNNING)
+                      .withAttempts(held.attempt())
+                      .withDetail(isCanceled(group, partition, offset) ? Reasons.CANCELED : "");
               case MessageStatus.Waiting failed ->
                   JobStatus.of(State.RETRYING)
                       .withAttempts(failed.attempts())
@@ -216,6 +224,13 @@ record JobLookup(
                   passed(group, partition, offset, message, reason, follow);
             })
         .map(status -> withLastError(status, group, partition, offset));
+  }
+
+  private static boolean isCanceled(Subscription group, Partition partition, long offset) {
+    return group.lock.call(() -> {
+      Cursor cursor = group.cursor(partition);
+      return cursor != null && new JobControl(cursor, offset).isCanceled();
+    });
   }
 
   private JobStatus withLastError(
@@ -253,6 +268,7 @@ record JobLookup(
       case DAMAGE -> dropped.withDetail("the journal could not read it");
       case FILTERED, BEFORE_START, SKIPPED -> dropped.withDetail("the group has skipped it");
       case PURGED -> dropped.withDetail("its topic was purged");
+      case CANCELED -> dropped.withDetail(Reasons.CANCELED);
       case DISCARDED -> dropped.withDetail("a client deleted it");
       case ACKNOWLEDGED -> JobStatus.of(State.DONE);
       case REJECTED, RETRIES ->

@@ -112,7 +112,7 @@ public final class AttemptStore {
   }
 
   /** Returns false while a cluster has a member that reads only the table. */
-  boolean writesRows() {
+  public boolean writesRows() {
     return log.supports(ANY_ROWS);
   }
 

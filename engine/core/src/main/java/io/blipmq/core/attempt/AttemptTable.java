@@ -113,6 +113,15 @@ public final class AttemptTable {
     changed.run();
   }
 
+  /** Stores the row of a message that stays with its holder. */
+  public void storeHeld(Attempts row) {
+    keep(row);
+    row.backoffMillis = 0;
+    next.stored.add(row);
+    store.changed(this);
+    changed.run();
+  }
+
   /** Replaces a message's last error. {@link #store} must follow. */
   public void failed(Attempts row, Failure failure) {
     if (store.writesRows()) {

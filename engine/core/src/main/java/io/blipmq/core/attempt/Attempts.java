@@ -23,6 +23,7 @@ public final class Attempts {
 
   private static final int LOSSES_OF_A_SUSPECT = 2;
   private static final int OVERDUE = 1;
+  private static final int CANCELED = 2;
 
   public final long offset;
 
@@ -40,6 +41,9 @@ public final class Attempts {
 
   /** Whether an ack deadline has passed, so that a late acknowledgement may still arrive. */
   public boolean overdue;
+
+  /** Whether the message was canceled while a worker held it, and ends with that delivery. */
+  public boolean canceled;
 
   // The following fields are set when the payload leaves memory, and are not stored.
 
@@ -130,7 +134,7 @@ public final class Attempts {
         storedMillis,
         backoffMillis,
         error,
-        pair(returnedBy, overdue ? OVERDUE : 0));
+        pair(returnedBy, (overdue ? OVERDUE : 0) | (canceled ? CANCELED : 0)));
   }
 
   /** Reads the next row. */
@@ -148,6 +152,7 @@ public final class Attempts {
     long last = rows.next();
     attempts.returnedBy = (int) (last >> Integer.SIZE);
     attempts.overdue = (last & OVERDUE) != 0;
+    attempts.canceled = (last & CANCELED) != 0;
     return attempts;
   }
 

@@ -62,6 +62,23 @@ record GroupObstacles(Subscription subscription, Progress progress) {
     Severity limit = progress.inFlight() == 0 ? Severity.WARNING : Severity.INFO;
     return switch (refusal) {
       case PAUSED -> Optional.of(GroupCheck.paused(subscription, progress));
+      case RUNNING_LIMIT ->
+          finding(
+              "group-running-limit",
+              Severity.INFO,
+              "is at its limit of running jobs",
+              "max_running is %d.".formatted(subscription.ownSettings().maxRunning().orElse(0)),
+              "Raise max_running if more jobs may run at a time.");
+      case RATE_LIMIT ->
+          finding(
+              "group-rate-limit",
+              Severity.INFO,
+              "is at its rate limit",
+              "rate_limit is %d in %s."
+                  .formatted(
+                      subscription.ownSettings().rateLimit().orElse(0),
+                      Amounts.duration(subscription.ownSettings().ratePeriod())),
+              "Raise rate_limit if jobs may start more often.");
       case MEMORY ->
           finding(
               "group-out-of-memory",

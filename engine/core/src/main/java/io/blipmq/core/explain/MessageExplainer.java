@@ -203,6 +203,12 @@ record MessageExplainer(
               who + " was moved past it",
               "The group was moved to a position after this message.",
               "Move the group back if it needs the message.");
+      case CANCELED ->
+          finding(
+              "message-settled",
+              who + " will not get it: it was canceled",
+              "A client canceled the job.",
+              "");
       case PURGED, DISCARDED ->
           finding(
               "message-settled",

@@ -107,7 +107,7 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
     return Duration.ofNanos(subscription.services().nanos() - startNanos);
   }
 
-  /** Returns the time left of a lease that has not been restored yet; zero if it has expired. */
+  @Override
   public Duration left(Holder holder) {
     long now = subscription.services().nanos();
     return Duration.ofNanos(
@@ -273,6 +273,12 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
         || subscription.hasEnded()
         || cursor.wasReplayed(offset)
         || isUsed(cursor, offset, owner, acknowledges)) {
+      return false;
+    }
+    if (!acknowledges
+        && subscription.keepsLeases()
+        && subscription.admission.isAtRunningLimit()
+        && !cursor.isLeasedUnread(offset)) {
       return false;
     }
     UnackedMessage unacked = cursor.taken.findDelivered(offset);

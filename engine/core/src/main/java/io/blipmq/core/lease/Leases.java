@@ -9,6 +9,7 @@ import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliveryAdmission;
 import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Isolation;
+import io.blipmq.core.subscription.JobControl;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.subscription.UnackedMessage;
@@ -170,6 +171,11 @@ public final class Leases {
             && subscription.admission.admit(
                     DeliveryAdmission.Source.PICKED, cursor, message, null, taker.consumer)
                 == null) {
+          var job = new JobControl(cursor, offset);
+          if (job.isCanceled()) {
+            job.cancel();
+            return null;
+          }
           return taker.takeAt(cursor, offset, message);
         }
       }
@@ -254,7 +260,16 @@ public final class Leases {
           case null -> Stall.READY;
           case JOURNAL -> Stall.JOURNAL;
           case MEMORY -> Stall.MEMORY;
-          case PAUSED, KEY_LIMIT, SUSPECT, ISOLATED, NO_CREDIT, KEY_BUSY, BACKOFF, EMPTY ->
+          case PAUSED,
+              RUNNING_LIMIT,
+              RATE_LIMIT,
+              KEY_LIMIT,
+              SUSPECT,
+              ISOLATED,
+              NO_CREDIT,
+              KEY_BUSY,
+              BACKOFF,
+              EMPTY ->
               Stall.NONE;
         });
   }
@@ -377,6 +392,16 @@ public final class Leases {
    */
   public boolean retry(Lease lease, long delayMillis, String reason) {
     return disposeIfHeld(lease, new Disposition.Retry(delayMillis, reason));
+  }
+
+  /** Returns a lease for a time, without counting a failed attempt. */
+  public boolean postpone(Lease lease, long delayMillis) {
+    return disposeIfHeld(lease, new Disposition.Postpone(delayMillis));
+  }
+
+  /** Returns whether the lease's job has been canceled. */
+  public boolean isCanceled(Lease lease) {
+    return subscription.lock.call(() -> lease.unacked != null && lease.unacked.isCanceled());
   }
 
   /** Moves the lease's message to the dead letters. */

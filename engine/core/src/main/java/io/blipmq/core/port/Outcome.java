@@ -33,7 +33,9 @@ public enum Outcome {
   /** It ended under a release that did not record outcomes. */
   UNRECORDED(13),
   /** The outcome is no longer known. */
-  FORGOTTEN(14);
+  FORGOTTEN(14),
+  /** A client canceled it. */
+  CANCELED(15);
 
   private static final List<Outcome> ALL = List.of(values());
 
@@ -43,7 +45,7 @@ public enum Outcome {
     this.code = code;
   }
 
-  /** Returns the stored number, from 0 to 14. */
+  /** Returns the stored number, from 0 to 15. */
   public int code() {
     return code;
   }

@@ -211,6 +211,12 @@ public final class SubscriptionRegistry {
   public void alter(Subscription subscription, GroupSettings changes) {
     GroupSettings altered = subscription.ownSettings().with(changes);
     if (!altered.equals(subscription.ownSettings())) {
+      var record = new LogRecord.SubscriptionAltered(subscription.id(), altered.toMap());
+      if (changes.hasLimits()
+          && subscription.services().log().filter(one -> !one.supports(record)).isPresent()) {
+        throw new BlipException.Conflict(
+            "a member of the cluster cannot apply limits; upgrade all members first");
+      }
       subscription.alter(altered);
       record(subscription, altered(subscription));
     }

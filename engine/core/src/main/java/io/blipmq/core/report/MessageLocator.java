@@ -39,6 +39,9 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
         return new MessageStatus.InFlight(
             holder.peer(), restored.deliveries, kept.sinceStart(), kept.left(holder));
       }
+      if (restored.canceled) {
+        return new MessageStatus.Passed(Outcome.CANCELED);
+      }
     }
     if (message != null && !cursor.subscription.wants(cursor, message)) {
       return new MessageStatus.Passed(Outcome.FILTERED);
@@ -46,7 +49,9 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     if (message != null && cursor.brokerTopic().isExpired(message)) {
       return new MessageStatus.Passed(Outcome.EXPIRED);
     }
-    if (restored != null && restored.failures > 0) {
+    if (restored != null
+        && (restored.failures > 0
+            || restored.waitMillis(cursor.subscription.services().clock()) > 0)) {
       long left = restored.waitMillis(cursor.subscription.services().clock());
       return new MessageStatus.Waiting(restored.deliveries, Duration.ofMillis(left));
     }

@@ -190,6 +190,7 @@ public final class Backlog implements BacklogReader.Owner {
         break;
       }
       consumer.role.took(message.size(), qos);
+      subscription.admission.delivered();
       if (qos == QoS.AT_LEAST_ONCE) {
         cursor.taken.deliveredFirst(walker.offset, message, deadline, consumer);
       } else {

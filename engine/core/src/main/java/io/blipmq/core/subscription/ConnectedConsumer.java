@@ -34,6 +34,9 @@ final class ConnectedConsumer implements ConsumerRole {
 
   boolean refills;
 
+  /** How many messages the client's listener handles at a time; 0 if unknown. */
+  long concurrency;
+
   private @Nullable Worker worker;
 
   @Nullable Pace pace;
@@ -97,11 +100,30 @@ final class ConnectedConsumer implements ConsumerRole {
   public boolean hasCredit(int bytes) {
     return credit > 0
         && (!byBytes || creditBytes >= bytes)
-        && (pace == null || pace.admits(inFlight.size()));
+        && (pace == null || pace.admits(inFlight.size()))
+        && !isSaturated();
+  }
+
+  /** Under a limit, prefetched messages would hoard the slots, and then start in a burst. */
+  private boolean isSaturated() {
+    if (!subscription.admission.isLimited() || !inFlight.reported) {
+      return false;
+    }
+    return concurrency > 0
+        ? inFlight.size() >= concurrency
+        : inFlight.all().stream().anyMatch(unacked -> !unacked.started);
+  }
+
+  /** Notes that the consumer may be able to start on a further message. */
+  void mayStartMore() {
+    if (throttled && subscription.admission.isLimited()) {
+      leftFlight(0);
+    }
   }
 
   @Override
   public void offered() {
+    throttled |= isSaturated();
     if (pace != null) {
       pace.offered(inFlight.size());
       throttled |= !pace.admits(inFlight.size());

@@ -160,6 +160,14 @@ public final class ConsumerState implements AutoCloseable {
     subscription.lock.run(() -> connection.lacksProgress = true);
   }
 
+  /** Notes how many messages the client handles at a time; 0 if that is unknown. */
+  public void concurrency(long messages) {
+    subscription.lock.run(() -> {
+      connection.concurrency = messages;
+      connection.mayStartMore();
+    });
+  }
+
   /** Notes a heartbeat from the client. */
   public void alive() {
     subscription.lock.run(() -> {
@@ -319,7 +327,7 @@ public final class ConsumerState implements AutoCloseable {
   /** Like {@link #retry(int, long, long, long)}, with the worker's reason. */
   public int retry(int cursor, long from, long to, long delayMillis, String reason) {
     return subscription.consumers.settle(
-        this, cursor, from, to, new Disposition.Retry(delayMillis, reason));
+        this, cursor, from, to, Disposition.retry(delayMillis, reason));
   }
 
   /** Gives back a message that never reached a worker, without counting a failed attempt. */

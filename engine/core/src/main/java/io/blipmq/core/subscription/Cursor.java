@@ -6,6 +6,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.outcome.Outcomes;
 import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.port.LogRecord;
@@ -76,6 +77,9 @@ public final class Cursor extends PartitionReader {
   boolean sought;
 
   final Outcomes outcomes;
+
+  /** Offsets below this one may have had deliveries of which there is no record. */
+  long recordedFrom;
 
   /** The cursor has read or skipped every offset from this one up to its position. */
   volatile long start;
@@ -255,6 +259,16 @@ public final class Cursor extends PartitionReader {
     return attempts == null ? null : attempts.get(offset);
   }
 
+  /** Like {@link #awaitsHolder}, but false once that lease has expired. */
+  public boolean isLeasedUnread(long offset) {
+    Holder holder = attempts == null ? null : attempts.holders().get(offset);
+    return holder != null && subscription.keptLeases().left(holder).isPositive();
+  }
+
+  void deliveriesForgotten() {
+    recordedFrom = partition.visible();
+  }
+
   // ---- what has been settled
 
   /**
@@ -406,6 +420,7 @@ public final class Cursor extends PartitionReader {
   }
 
   void forgetUnsettled() {
+    deliveriesForgotten();
     taken.clear();
 
     backlog.close();

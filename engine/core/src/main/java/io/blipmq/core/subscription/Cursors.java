@@ -182,7 +182,7 @@ public final class Cursors {
       }
       case Settlement.Retry retry -> {
         long delayMillis = retry.delay().map(Duration::toMillis).orElse(-1L);
-        yield settle(consumer, retry.deliveries(), new Disposition.Retry(delayMillis, reason));
+        yield settle(consumer, retry.deliveries(), Disposition.retry(delayMillis, reason));
       }
       case Settlement.Reject reject ->
           settle(consumer, reject.deliveries(), new Disposition.Reject(reason));

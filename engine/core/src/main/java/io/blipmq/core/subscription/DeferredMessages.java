@@ -241,6 +241,20 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     });
   }
 
+  /** Ends the backoff of one position; returns false if it has none. */
+  boolean retryNow(long offset) {
+    Attempts row = history(offset);
+    if (row == null || row.slot < 0 || retries.isDue(row)) {
+      return false;
+    }
+    retries.remove(row);
+    row.dueNanos = subscription.services().nanos();
+    retries.add(row);
+    rows.store(row, 0);
+    advance(row.dueNanos);
+    return true;
+  }
+
   /** Ends the backoffs that last until this time. */
   void advance(long nanos) {
     retries.advance(nanos);

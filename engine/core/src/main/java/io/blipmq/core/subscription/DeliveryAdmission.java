@@ -1,7 +1,11 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.attempt.Holder;
+import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.waiting.DeliveryRate;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +28,9 @@ public final class DeliveryAdmission {
 
   private final Subscription subscription;
   private boolean paused;
+
+  /** Null unless the group has a limit. */
+  private @Nullable Limits limits;
 
   DeliveryAdmission(Subscription subscription) {
     this.subscription = subscription;
@@ -73,7 +80,48 @@ public final class DeliveryAdmission {
 
   /** Checks the limits of the whole group. Whoever lifts one calls {@link Dispatcher#signalAll}. */
   @Nullable Refusal ofGroup() {
-    return paused ? Refusal.PAUSED : null;
+    if (paused) {
+      return Refusal.PAUSED;
+    }
+    return limits == null ? null : limits.refusal();
+  }
+
+  /** Applies the limits in a group's settings. */
+  void limit(GroupSettings settings) {
+    if (limits == null && !settings.hasLimits()) {
+      return;
+    }
+    Limits changed = limits == null ? new Limits() : limits;
+    changed.rate.configure(settings);
+    changed.maxRunning = settings.maxRunning().orElse(0);
+    subscription.services().timers().cancel(changed);
+    limits = settings.hasLimits() ? changed : null;
+    subscription.dispatcher.signalAll();
+    subscription.consumers.all().forEach(ConsumerState::signalPollers);
+  }
+
+  boolean isLimited() {
+    return limits != null;
+  }
+
+  /** Returns whether a further lease would exceed {@code max_running}. */
+  public boolean isAtRunningLimit() {
+    return limits != null && limits.refusal() == Refusal.RUNNING_LIMIT;
+  }
+
+  /** Counts a delivery against the rate limit. */
+  void delivered() {
+    if (limits != null) {
+      limits.rate.delivered();
+    }
+  }
+
+  /** Signals the consumers that a limit no longer holds back. Runs before the lock is released. */
+  void signalIfLifted() {
+    if (limits != null && limits.refused && limits.refusal() == null) {
+      limits.refused = false;
+      subscription.dispatcher.signalAll();
+    }
   }
 
   /** Checks whether a cursor may hold another message. */
@@ -153,5 +201,52 @@ public final class DeliveryAdmission {
 
   private static Refusal weightier(Refusal a, Refusal b) {
     return a.compareTo(b) <= 0 ? a : b;
+  }
+
+  /** A group's limits. The timer fires when a lease expires that was never restored. */
+  private final class Limits extends Timeout {
+    final DeliveryRate rate = new DeliveryRate(subscription.services(), subscription.lock);
+    int maxRunning;
+
+    /** Whether a consumer may be waiting for a limit. */
+    boolean refused;
+
+    @Nullable Refusal refusal() {
+      boolean full = maxRunning > 0 && running() >= maxRunning;
+      if (!full && !rate.isExhausted()) {
+        return null;
+      }
+      refused = true;
+      return full ? Refusal.RUNNING_LIMIT : Refusal.RATE_LIMIT;
+    }
+
+    private long running() {
+      long running = 0;
+      for (ConsumerState consumer : subscription.consumers.all()) {
+        running += consumer.inFlight.size();
+      }
+      long soonest = Long.MAX_VALUE;
+      for (Cursor cursor : subscription.cursors()) {
+        if (cursor.attempts == null) {
+          continue;
+        }
+        for (Holder holder : cursor.attempts.holders().values()) {
+          long left = subscription.keptLeases().left(holder).toNanos();
+          if (left > 0) {
+            running++;
+            soonest = Math.min(soonest, left);
+          }
+        }
+      }
+      if (soonest != Long.MAX_VALUE) {
+        subscription.services().timers().schedule(this, subscription.services().nanos() + soonest);
+      }
+      return running;
+    }
+
+    @Override
+    protected void fire() {
+      subscription.lock.run(DeliveryAdmission.this::signalIfLifted);
+    }
   }
 }

@@ -109,7 +109,7 @@ public final class Dispatcher extends Timeout {
       // A returned message may already have been redelivered with the rest of its key.
       holder.owed.removeIf(cursor -> !cursor.pending.hasOwned(holder));
     }
-    if (taken < max && holder.owed.isEmpty() && !isReadyFor(poller)) {
+    if (taken < max && (isHalted() || (holder.owed.isEmpty() && !isReadyFor(poller)))) {
       enlist(poller);
     }
     tellNext();

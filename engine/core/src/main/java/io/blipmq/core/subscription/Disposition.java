@@ -1,6 +1,7 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Reasons;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -10,6 +11,15 @@ public sealed interface Disposition {
   Disposition ACCEPT_THROUGH = new Accept(true);
   Disposition START = new Start(false);
   Disposition RESTART = new Start(true);
+
+  /** Returns the action for a retry of the Java API or the native protocol. */
+  static Disposition retry(long delayMillis, String reason) {
+    return delayMillis >= 0 && reason.equals(Reasons.POSTPONED)
+        ? new Postpone(delayMillis)
+        : new Retry(delayMillis, reason);
+  }
+
+  record Postpone(long delayMillis) implements Disposition {}
 
   record Accept(boolean through) implements Disposition {}
 

@@ -55,6 +55,10 @@ public final class Dispositions {
                 : TimeUnit.MILLISECONDS.toNanos(Math.min(retry.delayMillis(), MAX_WAIT_MILLIS));
         cursor.redeliveries.fail(unacked, DeadLetters.Cause.FAILED, retry.reason(), delay);
       }
+      case Disposition.Postpone later ->
+          cursor.redeliveries.postpone(
+              unacked,
+              TimeUnit.MILLISECONDS.toNanos(Math.min(later.delayMillis(), MAX_WAIT_MILLIS)));
       case Disposition.GiveBack back -> {
         unacked.attempt -= back.untouched() ? 1 : 0;
         unacked.released = back.untouched();
@@ -73,6 +77,7 @@ public final class Dispositions {
         unacked.started = true;
         unacked.sinceNanos = subscription.services().nanos();
         consumer.inFlight.lastStartNanos = unacked.sinceNanos;
+        consumer.connection.mayStartMore();
       }
       case Disposition.Extend extend -> {
         long wanted =

@@ -77,7 +77,12 @@ public final class KeyLanes {
   /** Whether a new message with this key may be delivered to the consumer at once. */
   boolean passes(String key, ConsumerState consumer) {
     Lane lane = lanes.get(key);
-    return lane == null || lane.passes(consumer);
+    return lane == null || (lane.passes(consumer) && (lane.inFlight.isEmpty() || pipelines()));
+  }
+
+  /** Under a limit, a message that waited for its key at a consumer would waste a slot. */
+  private boolean pipelines() {
+    return !cursor.subscription.admission.isLimited();
   }
 
   /** Returns the pending entry with the lowest offset that a consumer may take now, or null. */
@@ -234,7 +239,7 @@ public final class KeyLanes {
       cursor.taken.readDeferred();
     } else if (lane.head != null && owner == null) {
       free.add(lane);
-    } else if (lane.head != null && owner != null) {
+    } else if (lane.head != null && owner != null && pipelines()) {
       owned.computeIfAbsent(owner, key -> new TreeSet<>(ORDER)).add(lane);
       cursor.subscription.owes(owner, cursor);
     } else if (owner == null) {

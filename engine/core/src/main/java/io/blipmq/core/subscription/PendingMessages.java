@@ -126,7 +126,7 @@ final class PendingMessages {
   }
 
   void makePending(UnackedMessage unacked) {
-    if (isPurged(unacked)) {
+    if (isPurged(unacked) || unacked.isCanceled()) {
       taken.settle(unacked, Outcome.PURGED);
       return;
     }
@@ -217,6 +217,11 @@ final class PendingMessages {
         return null;
       }
       boolean settled = best.state == UnackedMessage.State.SETTLED;
+      if (!settled && best.isCanceled()) {
+        remove(best);
+        taken.settle(best, Outcome.CANCELED);
+        continue;
+      }
       if (!settled && !hasExpired(best)) {
         return best;
       }
@@ -248,6 +253,7 @@ final class PendingMessages {
     }
     remove(unacked);
     consumer.role.took(unacked.message.size(), qos);
+    subscription.admission.delivered();
     if (unacked.isSuspect()) {
       subscription.consumers.suspectLeftQueue();
     }

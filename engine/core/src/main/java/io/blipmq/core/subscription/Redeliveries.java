@@ -87,7 +87,7 @@ final class Redeliveries {
     rewind(unacked);
     taken.leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
     unacked.state = UnackedMessage.State.WAITING;
-    if (cursor.pending.isPurged(unacked)) {
+    if (cursor.pending.isPurged(unacked) || unacked.isCanceled()) {
       backoffOver(unacked);
       return;
     }
@@ -118,6 +118,24 @@ final class Redeliveries {
       waitFor(unacked, delay);
     } else {
       backoffOver(unacked);
+    }
+  }
+
+  /** Takes an entry in flight back for a time, without counting a failed attempt. */
+  void postpone(UnackedMessage unacked, long delayNanos) {
+    subscription.answered();
+    rewind(unacked);
+    taken.leaveFlight(unacked, true, true);
+    unacked.state = UnackedMessage.State.WAITING;
+    boolean ends = cursor.pending.isPurged(unacked) || unacked.isCanceled();
+    if (!ends) {
+      unacked.useReceipt();
+      unacked.storeWait(delayNanos);
+    }
+    if (ends || delayNanos == 0) {
+      backoffOver(unacked);
+    } else {
+      waitFor(unacked, delayNanos);
     }
   }
 
@@ -221,6 +239,11 @@ final class Redeliveries {
       DeadLetters.Cause cause,
       String detail,
       @Nullable ConsumerState asker) {
+    if (unacked.isCanceled()) {
+      unacked.state = UnackedMessage.State.WAITING;
+      backoffOver(unacked);
+      return;
+    }
     cursor.counters.deadLettered++;
     unacked.state = UnackedMessage.State.DEAD;
     String why = cause.detail(detail, unacked);

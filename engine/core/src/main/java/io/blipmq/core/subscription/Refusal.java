@@ -4,6 +4,10 @@ package io.blipmq.core.subscription;
 public enum Refusal {
   /** The group is paused. */
   PAUSED,
+  /** The group's consumers hold as many messages as {@code max_running} allows. */
+  RUNNING_LIMIT,
+  /** The group's rate limit allows no delivery yet. */
+  RATE_LIMIT,
   /** The next message is being read from the journal, or will be once a consumer is attached. */
   JOURNAL,
   /** The group's unsettled messages fill its share of the memory limit. */

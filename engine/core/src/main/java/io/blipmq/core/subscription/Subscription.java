@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.backlog.BacklogScheduler;
 import io.blipmq.core.filter.GroupFilter;
 import io.blipmq.core.filter.MessageFilter;
@@ -153,6 +154,7 @@ public final class Subscription {
       ownDeadline = replacement.ackDeadline().isPresent();
       keepsLeases = replacement.keepLeases().orElse(false);
       settings = defaults.with(replacement);
+      admission.limit(replacement);
     });
   }
 
@@ -470,6 +472,7 @@ public final class Subscription {
     List<Cursor> followed = new ArrayList<>();
     lock.run(() -> {
       ended = reason;
+      admission.limit(GroupSettings.unchanged());
       attached.addAll(consumers.all());
       followed.addAll(cursors.all());
     });
@@ -557,6 +560,7 @@ public final class Subscription {
 
   private void flush() {
     journal.flush();
+    admission.signalIfLifted();
   }
 
   /**
@@ -579,6 +583,9 @@ public final class Subscription {
   public interface LeaseRestorer {
     /** Notes that the journal has been replayed. The lock is held. */
     void started();
+
+    /** Returns the time left of a lease that has not been restored yet; zero if it has expired. */
+    Duration left(Holder holder);
 
     /** Leases a message to its former holder; false if it has none any more. The lock is held. */
     boolean restore(UnackedMessage unacked);

@@ -86,6 +86,11 @@ public final class SubscriptionJournal {
         } else if (attempts != null) {
           cursors.loadAttempts(attempts);
           subscription.keptLeases().started();
+          // The last delivery may have been just before the restart.
+          subscription.admission.delivered();
+          if (!subscription.keepsLeases() || attempts.isWatching()) {
+            cursors.all().forEach(Cursor::deliveriesForgotten);
+          }
         }
         cursors.all().forEach(subscription::look);
       });

@@ -147,6 +147,11 @@ public final class UnackedMessage extends Timeout {
     return state == State.PENDING || state == State.WAITING;
   }
 
+  /** Whether the message was canceled while a worker held it. */
+  public boolean isCanceled() {
+    return history != null && history.canceled;
+  }
+
   boolean isSuspect() {
     return history != null && history.isSuspect();
   }

@@ -267,7 +267,9 @@ public final class UnackedMessages {
     unacked.state = state;
   }
 
-  void settle(UnackedMessage unacked, Outcome outcome) {
+  void settle(UnackedMessage unacked, Outcome reported) {
+    // A handler that has heard of a cancellation may return without having done its work.
+    Outcome outcome = unacked.isCanceled() ? Outcome.CANCELED : reported;
     forget(unacked, UnackedMessage.State.SETTLED);
     if (cursor.outOfTurn.leaveAhead(unacked)) {
       cursor.settleAhead(unacked.offset, unacked.offset + 1, outcome);

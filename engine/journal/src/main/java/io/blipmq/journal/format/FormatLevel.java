@@ -2,6 +2,7 @@ package io.blipmq.journal.format;
 
 import io.blipmq.core.port.LogRecord;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Says which releases can read a record, so that a cluster's leader writes only records that every
@@ -47,7 +48,7 @@ public final class FormatLevel {
               : SETTINGS;
       case LogRecord.TopicAltered altered -> altered.settings().isEmpty() ? OLDEST : SETTINGS;
       case LogRecord.TopicDeleted deleted -> deleted.nextOffset() == 0 ? OLDEST : SETTINGS;
-      case LogRecord.SubscriptionAltered ignored -> SETTINGS;
+      case LogRecord.SubscriptionAltered altered -> hasLimits(altered) ? OUTCOMES : SETTINGS;
       case LogRecord.Stamped ignored -> SETTINGS;
       case LogRecord.MessageFilterChanged ignored -> FILTERS;
       case LogRecord.AttemptRows ignored -> OUTCOMES;
@@ -92,5 +93,11 @@ public final class FormatLevel {
               state.landmarks());
       default -> NO_OP;
     };
+  }
+
+  /** Returns whether a group has limits, which an older release would silently exceed. */
+  static boolean hasLimits(LogRecord.SubscriptionAltered altered) {
+    return Stream.of("rate_limit", "max_running")
+        .anyMatch(name -> !altered.settings().getOrDefault(name, "0").equals("0"));
   }
 }

@@ -98,7 +98,7 @@ public final class RecordDecoder {
           new LogRecord.TopicPurged(payload.getInt(), numbers(payload));
       case RecordDescriptor.SUBSCRIPTION_PAUSED ->
           new LogRecord.SubscriptionPaused(payload.getInt(), payload.get() != 0);
-      case RecordDescriptor.SUBSCRIPTION_ALTERED ->
+      case RecordDescriptor.SUBSCRIPTION_ALTERED, RecordDescriptor.SUBSCRIPTION_LIMITED ->
           new LogRecord.SubscriptionAltered(payload.getInt(), RecordTail.decode(payload));
       case RecordDescriptor.DELAY_CANCELLED -> new LogRecord.DelayCancelled(payload.getLong());
       case RecordDescriptor.SUBSCRIPTION_OPENED ->

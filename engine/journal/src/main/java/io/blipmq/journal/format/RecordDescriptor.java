@@ -76,12 +76,13 @@ public final class RecordDescriptor {
   public static final byte DELAY_STORED = 35;
 
   static final byte DELAYED_POSITIONS = 36;
+  public static final byte SUBSCRIPTION_LIMITED = 37;
 
   /** The size of each entry of {@link #DELAYED_POSITIONS}. */
   static final int POSITION_BYTES = 5 * Integer.BYTES + 4 * Long.BYTES;
 
   /** The highest type number. */
-  public static final byte NEWEST_TYPE = DELAYED_POSITIONS;
+  public static final byte NEWEST_TYPE = SUBSCRIPTION_LIMITED;
 
   /** The highest version of any type's body. */
   public static final byte NEWEST_BODY = 4;

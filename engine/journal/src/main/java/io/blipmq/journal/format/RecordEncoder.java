@@ -159,7 +159,12 @@ public final class RecordEncoder {
       case LogRecord.SubscriptionAltered altered ->
           RecordTail.encode(
               altered.settings(),
-              begin(RecordDescriptor.SUBSCRIPTION_ALTERED, target).putInt(altered.subscription()));
+              begin(
+                      FormatLevel.hasLimits(altered)
+                          ? RecordDescriptor.SUBSCRIPTION_LIMITED
+                          : RecordDescriptor.SUBSCRIPTION_ALTERED,
+                      target)
+                  .putInt(altered.subscription()));
       case LogRecord.MessageFilterChanged changed -> {
         begin(RecordDescriptor.MESSAGE_FILTER_CHANGED, target).putInt(changed.subscription());
         TextEncoder.encode(changed.filter(), target);

@@ -162,6 +162,8 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
             .reduce((_, later) -> later)
             .orElse(null);
     world.check(copy != null && copy.may(Phase.READY), "%s was delivered", job);
+    world.check(!copy.canceled, "%s was delivered after its cancellation", job);
+    queue.limits.delivered(job);
     world.check(!queue.paused, "%s was delivered by a paused group", job);
     world.check(
         job.resent || !queue.hasExpired(job, JobQueue.SLACK_MILLIS),
@@ -232,6 +234,12 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     Explanation.Finding cause =
         world.broker().admin().explain(queue.pattern, JobQueue.GROUP).findings().getFirst();
     String code = cause.code();
+    world.check(
+        !code.matches("group-(rate|running)-limit")
+            || queue.limits.mayHoldBack()
+            || !world.hasRoom(),
+        "no limit is reached, but explain says %s",
+        cause);
     world.check(
         code.equals("group-paused") == queue.paused,
         "paused is %s, but explain says %s",

@@ -57,6 +57,16 @@ final class JobCopy {
   /** Whether it was replayed after the journal had deleted it. */
   boolean onlyInMemory;
 
+  /** Whether a cancellation was requested, and whether one is certain to hold. */
+  boolean mayBeCanceled;
+
+  boolean canceled;
+
+  /** Whether a worker has received it since the group last moved or lost records. */
+  boolean received;
+
+  boolean postponed;
+
   JobCopy(ModelJob job, int partition, long offset, List<JobCopy> lane) {
     this.job = job;
     this.partition = partition;
@@ -96,6 +106,9 @@ final class JobCopy {
     version += possible.add(phase) ? 1 : 0;
     recoverable.add(phase);
     ever.add(phase);
+    if (mayBeCanceled && phase != Phase.HELD && phase != Phase.DROPPED) {
+      allow(Phase.DROPPED);
+    }
   }
 
   void move(Phase from, Phase to) {
@@ -116,6 +129,8 @@ final class JobCopy {
   }
 
   void restarted(boolean lossy) {
+    canceled &= !lossy;
+    received &= !lossy;
     if (lossy || version != confirmedVersion) {
       holder = null;
       earliestExpiryMillis = 0;

@@ -1,5 +1,6 @@
 package io.blipmq.journal.workload;
 
+import io.blipmq.api.Cancellation;
 import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.GroupSettings;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /** Purges, seeks, pauses, resends, cancels, and deletes and creates the queue's parts. */
 record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Random random) {
@@ -36,6 +38,9 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
     actions.add(1, rarely(8, this::startGroupLate));
     actions.add(1, rarely(6, this::changeFilter));
     actions.add(2, this::sync);
+    actions.add(2, () -> withOpenJob(this::cancel));
+    actions.add(2, () -> withOpenJob(this::retryNow));
+    actions.add(1, rarely(3, () -> limit(random.nextInt(3) * 3, random.nextInt(3) == 0 ? 100 : 0)));
   }
 
   private Runnable rarely(int oneIn, Runnable action) {
@@ -73,6 +78,7 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
   }
 
   private void putGroup(SubscribeOptions options) {
+    queue.limits.earliestMillis = 0;
     queue.established = false;
     world.awaitRecorded(done ->
         world
@@ -81,7 +87,7 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
                 queue.pattern,
                 options,
                 Optional.of(options.filter()),
-                queue.plan.settings(),
+                queue.plan.settings().with(queue.limits.settings()),
                 done));
     // Only a request without settings can remove a filter.
     world.awaitRecorded(done ->
@@ -166,6 +172,8 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
     List<JobCopy> ended = queue.copies.stream().filter(copy -> back && !copy.isOpen()).toList();
     for (JobCopy copy : queue.copies) {
       copy.holder = null;
+      copy.canceled = false;
+      copy.received = false;
       copy.minFailures = 0;
       copy.earliestRetryMillis = 0;
       if (!back) {
@@ -248,5 +256,64 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
       job.dueMillis = 0;
       waiting.deliverDelayed(chosen.id());
     }
+  }
+
+  void limit(int maxRunning, long intervalMillis) {
+    SimulationTrace.say("limit the queue to %d jobs, %d ms apart", maxRunning, intervalMillis);
+    queue.limits.maxRunning = maxRunning;
+    queue.limits.intervalMillis = intervalMillis;
+    queue.limits.earliestMillis = 0;
+    queue.established = false;
+    admin().alterGroup(queue.pattern, GROUP, queue.limits.settings());
+    world.sync();
+    queue.established = true;
+  }
+
+  private void withOpenJob(BiConsumer<JobCopy, String> action) {
+    List<JobCopy> open =
+        queue.copies.stream()
+            .filter(copy -> copy.mayBeOpen() && copy.job.copies.size() == 1)
+            .toList();
+    if (!open.isEmpty()) {
+      JobCopy copy = open.get(random.nextInt(open.size()));
+      world.call(() -> action.accept(copy, copy.partition + ":" + copy.offset));
+    }
+  }
+
+  private void cancel(JobCopy copy, String id) {
+    SimulationTrace.say("cancel %s", copy.job);
+    boolean held = copy.is(Phase.HELD);
+    boolean ready = copy.is(Phase.READY);
+    copy.mayBeCanceled = true;
+    copy.doomed = true;
+    if (!held) {
+      copy.allow(Phase.DROPPED);
+    }
+    Cancellation outcome = admin().cancelJob(copy.job.topic, id, GROUP);
+    world.check(
+        switch (outcome) {
+          case ENDED -> !held && !ready;
+          case NOT_STARTED -> !held && !copy.received && queue.plan.keepsLeases();
+          case MAY_HAVE_STARTED -> !held;
+          case RUNNING -> !ready;
+        },
+        "the cancellation of %s says %s",
+        copy.job,
+        outcome);
+    copy.canceled |= outcome != Cancellation.ENDED;
+    if (outcome == Cancellation.NOT_STARTED || outcome == Cancellation.MAY_HAVE_STARTED) {
+      copy.become(Phase.DROPPED);
+      copy.confirmation().run();
+    }
+  }
+
+  private void retryNow(JobCopy copy, String id) {
+    SimulationTrace.say("retry %s now", copy.job);
+    boolean waits =
+        copy.is(Phase.READY)
+            && copy.earliestRetryMillis > world.time().millis() + JobQueue.SLACK_MILLIS;
+    copy.earliestRetryMillis = 0;
+    boolean retried = admin().retryJob(copy.job.topic, id, GROUP);
+    world.check(retried || !waits, "%s waits, but was not retried", copy.job);
   }
 }

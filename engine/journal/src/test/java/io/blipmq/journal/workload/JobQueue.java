@@ -26,6 +26,7 @@ final class JobQueue {
 
   final SimulationWorld world;
   final QueuePlan plan;
+  final ModelLimits limits = new ModelLimits(this);
   final String pattern;
 
   /** The topics, the most urgent first. */
@@ -239,6 +240,7 @@ final class JobQueue {
   }
 
   void restarted(boolean lossy) {
+    limits.counted();
     for (ModelJob job : lossy ? jobs : List.<ModelJob>of()) {
       job.displaced |= job.copies.isEmpty();
       job.stored = false;
@@ -276,14 +278,14 @@ final class JobQueue {
     long again = world.time().jumping() ? JobWorkers.MAX_WAIT_MILLIS : 0;
     copy.latestExpiryMillis =
         Math.max(copy.latestExpiryMillis, nowMillis() + Math.max(again, plan.deadlineMillis()));
-    if (again > 0 && copy.maxFailures > 0) {
+    if (again > 0 && (copy.maxFailures > 0 || copy.postponed)) {
       copy.waitsAgainMillis = Math.max(again, plan.backoffMillis(copy.maxFailures));
     }
   }
 
   /** Returns the most urgent job that a free worker must get now, or null. */
   @Nullable JobCopy deliverable() {
-    for (String topic : paused ? List.<String>of() : topics) {
+    for (String topic : paused || limits.mayHoldBack() ? List.<String>of() : topics) {
       for (JobCopy copy : copies) {
         if (copy.is(Phase.READY) && copy.job.topic.equals(topic) && isFirstOfFreeKey(copy)) {
           return copy;

@@ -74,6 +74,12 @@ final class JobWorkers {
     actions.add(2, () -> withAny(held, grant -> settle(grant, new Verdict.Release())));
     actions.add(2, () -> withAny(held, this::extend));
     actions.add(
+        2,
+        () ->
+            withAny(
+                held,
+                grant -> settle(grant, new Verdict.Postpone(random.nextInt(MAX_WAIT_MILLIS)))));
+    actions.add(
         1, () -> withAny(held, lost -> held.removeIf(grant -> grant.worker.equals(lost.worker))));
     actions.add(2, () -> withAny(former, this::fail));
     actions.add(1, () -> withAny(former, this::succeed));
@@ -142,7 +148,7 @@ final class JobWorkers {
       if (leases.isEmpty()) {
         queue.refresh();
       }
-      if (free && leases.isEmpty() && !queue.paused) {
+      if (free && leases.isEmpty() && !queue.paused && !queue.limits.mayHoldBack()) {
         queue.copies.forEach(copy -> copy.waitsAgainMillis = 0);
       }
       if (free) {
@@ -157,6 +163,7 @@ final class JobWorkers {
       }
       received = true;
       held.addAll(grants);
+      grants.forEach(grant -> grant.copy.received |= world.hasRoom());
     } finally {
       fetch.end(received);
       if (!received) {
@@ -278,6 +285,10 @@ final class JobWorkers {
   }
 
   private void apply(Grant grant, Verdict verdict, boolean certain) {
+    // A receipt that regains its lease counts as a delivery.
+    if (grant.copy.restored) {
+      queue.limits.counted();
+    }
     JobCopy copy = grant.copy;
     boolean holds = copy.is(Phase.HELD) && grant.equals(copy.holder);
     if (certain) {
@@ -291,6 +302,11 @@ final class JobWorkers {
     switch (verdict) {
       case Verdict.Acknowledge _ -> copy.allow(Phase.DONE);
       case Verdict.Reject _ -> copy.allow(Phase.DYING);
+      case Verdict.Postpone later -> {
+        copy.postponed = true;
+        queue.mayReturn(copy, later.delayMillis());
+        copy.earliestRetryMillis = certain ? world.time().millis() + later.delayMillis() : 0;
+      }
       case Verdict.Release _ -> queue.mayReturn(copy, 0);
       case Verdict.Retry retry -> failed(copy, retry.delayMillis(), certain);
       case Verdict.Extend extend -> {

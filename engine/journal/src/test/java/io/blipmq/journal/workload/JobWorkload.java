@@ -97,6 +97,7 @@ public final class JobWorkload implements SimulationWorkload {
   /** Waits out all leases, backoffs and delays. Every confirmed job must then have ended. */
   private void drain() {
     operator.pause(false);
+    operator.limit(0, 0);
     for (int i = 0; i < FINAL_ROUNDS; i++) {
       queue.refresh();
       workers.drain();

@@ -4,15 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Cancellation;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Job;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
+import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
+import io.blipmq.api.RetryLaterException;
 import io.blipmq.api.SubscribeOptions;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** The ids, statuses and results of jobs, for embedded and remote brokers. */
@@ -107,5 +112,90 @@ public abstract class StatusContract extends BrokerContract {
     assertThat(old.status().state()).isEqualTo(State.UNKNOWN);
     assertThat(blip.job("t", "7:0").status().state()).isEqualTo(State.UNKNOWN);
     assertThatThrownBy(() -> blip.job("t", "d-1")).hasMessageContaining("is not a message id");
+  }
+
+  @Test
+  void aCanceledJobNeverRunsAndARunningOneKeepsItsKey() throws InterruptedException {
+    Job running = blip.enqueue("t", Message.builder("a").key("k").build());
+    Job waiting = blip.enqueue("t", Message.builder("b").key("k").build());
+    Job last = blip.enqueue("t", Message.builder("c").key("k").build());
+    try (Consumer worker = blip.subscribe("t", GROUP.forJobs().withPrefetch(1))) {
+      Delivery taken = next(worker);
+      assertThat(waiting.cancel()).isEqualTo(Cancellation.NOT_STARTED);
+      assertThat(waiting.cancel()).isEqualTo(Cancellation.ENDED);
+      assertThat(running.cancel()).isEqualTo(Cancellation.RUNNING);
+      assertThat(running.status()).hasToString("running: it was canceled");
+      assertThat(last.status().state()).isEqualTo(State.WAITING);
+      worker.nack(taken);
+      assertThat(next(worker).text()).isEqualTo("c");
+      assertThat(running.status()).hasToString("dropped: it was canceled");
+      assertThat(waiting.status().isCanceled()).isTrue();
+    }
+  }
+
+  @Test
+  void aDelayedJobCanBeCanceledOrStarted() throws InterruptedException {
+    Job canceled = blip.enqueue("t", Message.builder("a").delay(Duration.ofHours(1)).build());
+    Job started = blip.enqueue("t", Message.builder("b").delay(Duration.ofHours(1)).build());
+    try (Consumer worker = blip.subscribe("t", GROUP)) {
+      assertThat(canceled.cancel()).isEqualTo(Cancellation.NOT_STARTED);
+      assertThat(canceled.retryNow()).isFalse();
+      assertThat(canceled.status()).hasToString("dropped: it was canceled");
+      assertThat(started.retryNow()).isTrue();
+      assertThat(next(worker).text()).isEqualTo("b");
+    }
+  }
+
+  @Test
+  void retryLaterUsesUpNoAttempt() throws InterruptedException {
+    Job job = blip.enqueue("t", Message.of("a"));
+    try (Consumer worker = blip.subscribe("t", GROUP.withMaxRetries(0))) {
+      worker.retryLater(next(worker), Duration.ofHours(1)).join();
+      assertThat(job.status().due()).isPresent();
+      assertThat(job.retryNow()).isTrue();
+      Listening listening =
+          worker.listen(
+              Thread::startVirtualThread,
+              taken -> {
+                if (taken.attempt() < 4) {
+                  throw new RetryLaterException(Duration.ZERO);
+                }
+              });
+      assertThat(job.await(LONG).state()).isEqualTo(State.DONE);
+      listening.close();
+    }
+  }
+
+  @Test
+  void aBusyListenerLeavesTheFreeSlotToOthers() throws InterruptedException {
+    var started = new CompletableFuture<Void>();
+    var finish = new CompletableFuture<Void>();
+    try (Consumer busy = blip.subscribe("t", GROUP.withPrefetch(10))) {
+      Listening listening =
+          busy.listen(
+              Thread::startVirtualThread,
+              taken -> {
+                started.complete(null);
+                finish.join();
+              });
+      blip.topics().alterGroup("t", "g", GroupSettings.unchanged().withMaxRunning(2));
+      blip.enqueue("t", Message.of("a"));
+      started.join();
+      blip.enqueue("t", Message.of("b"));
+      Job third = blip.enqueue("t", Message.of("c"));
+      try (Consumer other = blip.subscribe("t", GROUP)) {
+        Delivery second = next(other);
+        assertThat(second.text()).isEqualTo("b");
+        assertThat(other.tryReceive()).isEmpty();
+        assertThat(third.status().state()).isEqualTo(State.WAITING);
+        assertThat(blip.admin().explain("t", "g").findings().getFirst().code())
+            .isEqualTo("group-running-limit");
+        other.ack(second);
+        assertThat(next(other).text()).isEqualTo("c");
+      } finally {
+        finish.complete(null);
+        listening.close();
+      }
+    }
   }
 }

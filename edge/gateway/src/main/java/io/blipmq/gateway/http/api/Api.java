@@ -76,6 +76,8 @@ public final class Api {
             get(TOPIC + "/messages", new Endpoint.ForTokens(reading(messages::read))),
             with(HttpMethod.POST, ROOT + "/tokens", TokenEndpoint::handle),
             get(TOPIC + "/messages/{id}", new JobEndpoint(config.maxWait())),
+            without(HttpMethod.POST, TOPIC + "/messages/{id}/cancel", reading(JobEndpoint::cancel)),
+            without(HttpMethod.POST, TOPIC + "/messages/{id}/retry", reading(JobEndpoint::retry)),
             with(HttpMethod.POST, ROOT + "/lookup", new LookupEndpoint(config.maxWait())),
             without(HttpMethod.POST, TOPIC + "/receive", reading(messages::receive)),
             with(HttpMethod.POST, TOPIC + "/ack", reading(new SettleEndpoint(receipts, Verb.ACK))),

@@ -59,7 +59,11 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   private void run(Duration wait) {
     fetch.peer(exchange.connection().address());
     json = new JsonWriter();
-    json.beginObject().name("messages").beginArray();
+    json.beginObject();
+    if (fetch.isLimited()) {
+      json.name("limited").value(true);
+    }
+    json.name("messages").beginArray();
     exchange.hold(this);
     fetch.afterSubscribed(
         exchange.whenRecorded(() -> {

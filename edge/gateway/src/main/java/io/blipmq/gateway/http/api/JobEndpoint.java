@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Reports the status and the result of a published message, or waits for its end. Stateless. */
+/** Reports on a published message, waits for its end, cancels it or retries it. Stateless. */
 record JobEndpoint(Duration maxWait) implements Endpoint {
   @Override
   public void handle(Exchange exchange) {
@@ -43,6 +43,36 @@ record JobEndpoint(Duration maxWait) implements Endpoint {
         last ->
             (last ? Optional.of(lookups.status(job)) : lookups.pollJob(watch))
                 .map(status -> response(job, status)));
+  }
+
+  static void cancel(Exchange exchange) {
+    Lookup.OfJob job = toChange(exchange);
+    Api.answer(
+        exchange,
+        admin -> {
+          String outcome = admin.cancelJob(job.topic(), job.id(), job.group()).text();
+          return Response.json(
+              json -> json.beginObject().name("outcome").value(outcome).endObject());
+        });
+  }
+
+  static void retry(Exchange exchange) {
+    Lookup.OfJob job = toChange(exchange);
+    Api.answer(
+        exchange,
+        admin -> {
+          boolean retried = admin.retryJob(job.topic(), job.id(), job.group());
+          return Response.json(
+              json -> json.beginObject().name("retried").value(retried).endObject());
+        });
+  }
+
+  private static Lookup.OfJob toChange(Exchange exchange) {
+    Request request = exchange.request();
+    request.query().allow(List.of("group"));
+    exchange.services().refuseIfGoingDown();
+    return new Lookup.OfJob(
+        request.path("topic"), request.path("id"), request.query().text("group").orElse(""));
   }
 
   private static Response response(Lookup.OfJob job, JobStatus status) {

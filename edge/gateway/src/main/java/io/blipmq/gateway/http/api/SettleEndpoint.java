@@ -59,6 +59,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
     private long delayMillis = BACKOFF;
     private boolean deadLetter;
     private boolean release;
+    private boolean postpone;
     private String reason = "";
 
     /** Null for the group's ack deadline. */
@@ -86,6 +87,10 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
           release = json.currentToken() == JsonToken.VALUE_TRUE;
           return verb == Verb.NACK && json.currentToken().isBoolean();
         }
+        case "postpone" -> {
+          postpone = json.currentToken() == JsonToken.VALUE_TRUE;
+          return verb == Verb.NACK && json.currentToken().isBoolean();
+        }
         case "reason" -> {
           reason = Json.string(name, json);
           return verb == Verb.NACK;
@@ -109,6 +114,9 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
             "there are no receipts; send {\"receipts\":[\"…\"]} with the receipts of the"
                 + " messages");
       }
+      if (postpone && delayMillis == BACKOFF) {
+        throw new BlipException.InvalidRequest("postpone requires delay_ms; use 0 or more");
+      }
       if (release && (deadLetter || delayMillis != BACKOFF)) {
         throw new BlipException.InvalidRequest(
             "release cannot be used with delay_ms or dead_letter; omit one of them");
@@ -120,6 +128,9 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
     }
 
     Verdict verdict() {
+      if (postpone) {
+        return new Verdict.Postpone(delayMillis);
+      }
       if (release) {
         return new Verdict.Release();
       }
@@ -167,6 +178,9 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
       json.name(order.verb == Verb.EXTEND ? "extended" : "settled")
           .value(order.receipts.size() - done.unknown().size());
       write(json, "unknown", done.unknown());
+      if (!done.canceled().isEmpty()) {
+        write(json, "canceled", done.canceled());
+      }
       if (!done.late().isEmpty()) {
         write(json, "late", done.late());
       }

@@ -1,0 +1,148 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Cancellation;
+import io.blipmq.api.JobId;
+import io.blipmq.api.JobStatus;
+import io.blipmq.api.Message;
+import io.blipmq.core.delay.DelayedMessages;
+import io.blipmq.core.explain.MessageFinder;
+import io.blipmq.core.registry.RecordedFuture;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.report.MessageStatus;
+import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.JobControl;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Partition;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
+
+/**
+ * Finds a job by its id, and cancels or retries it. For threads that may wait for the log.
+ *
+ * @param group a group's name; empty for all groups
+ */
+record JobChange(
+    Registry registry, MessageFinder finder, Caller caller, String topic, JobId id, String group) {
+  private record Place(Partition partition, long offset) {}
+
+  Cancellation cancel(LongPredicate cancelDelayed) {
+    LongPredicate remembering =
+        number -> {
+          boolean canceled = cancelDelayed.test(number);
+          if (canceled) {
+            new CanceledDelays(registry).add(topic, id);
+          }
+          return canceled;
+        };
+    return change(
+        "job.canceled",
+        remembering,
+        Cancellation.NOT_STARTED,
+        JobControl::cancel,
+        Cancellation.ENDED);
+  }
+
+  boolean retry(LongPredicate deliverDelayed) {
+    return change("job.retried", deliverDelayed, true, JobControl::retryNow, false);
+  }
+
+  /** Returns the greatest result of any group, once the log has stored the changes. */
+  private <T extends Comparable<T>> T change(
+      String action,
+      LongPredicate changeDelayed,
+      T ifDelayed,
+      Function<JobControl, T> change,
+      T unchanged) {
+    caller.checkSubscribe(topic);
+    Set<Place> places = new LinkedHashSet<>();
+    var lookup =
+        new JobLookup(
+            registry,
+            finder,
+            caller,
+            topic,
+            id,
+            (partition, offset) -> places.add(new Place(partition, offset)));
+    if (lookup.status(group).state() == JobStatus.State.SCHEDULED) {
+      if (delayed().filter(found -> changeDelayed.test(found.id())).isPresent()) {
+        return ifDelayed;
+      }
+      if (lookup.status(group).state() == JobStatus.State.SCHEDULED) {
+        throw new BlipException.Conflict(
+            "job " + id.text() + " is just becoming due; repeat the request");
+      }
+    }
+    List<Subscription> groups = new JobSearch(registry, finder, id).groups(topic, group);
+    if (groups.isEmpty()) {
+      throw group.isEmpty()
+          ? new BlipException.SubscriptionNotFound(
+              "no group reads topic " + topic + "; create the group first")
+          : registry.subscriptions().noGroup(topic, group);
+    }
+    groups.forEach(one -> caller.checkSubscribe(one.pattern()));
+    List<T> results = new ArrayList<>();
+    for (Subscription one : groups) {
+      T result =
+          places.stream()
+              .flatMap(place -> apply(one, place, change).stream())
+              .max(Comparator.naturalOrder())
+              .orElse(unchanged);
+      var recorded = new RecordedFuture();
+      one.afterRecorded(recorded);
+      var event = new AuditEvent(action, topic, Map.of("group", one.name(), "job", id.text()));
+      new PendingChange(
+              recorded, caller, result.equals(unchanged) ? Optional.empty() : Optional.of(event))
+          .finish();
+      results.add(result);
+    }
+    return results.stream().max(Comparator.naturalOrder()).orElseThrow();
+  }
+
+  private Optional<DelayedMessages.Waiting> delayed() {
+    BrokerTopic jobs = registry.topics().require(topic);
+    var search = new JobSearch(registry, finder, id);
+    Optional<DelayedMessages.Waiting> found = Optional.empty();
+    for (JobSearch.Match match : JobSearch.Match.values()) {
+      if (found.isEmpty() && match != JobSearch.Match.STAMPED) {
+        found =
+            registry
+                .delayed()
+                .candidates(jobs, id)
+                .filter(one -> search.isOriginal(one.message(), match))
+                .findFirst();
+      }
+    }
+    return found;
+  }
+
+  /** Applies a change, unless the message has ended in the group or is not meant for it. */
+  private static <T> Optional<T> apply(
+      Subscription group, Place place, Function<JobControl, T> change) {
+    Message message =
+        MessageFinder.at(place.partition(), place.offset())
+            .map(found -> found.message())
+            .orElse(null);
+    return group.lock.call(() -> {
+      Cursor cursor = group.cursor(place.partition());
+      MessageStatus status =
+          new SubscriptionReport(group)
+              .status(place.partition(), place.offset(), message)
+              .orElse(null);
+      boolean ended =
+          status instanceof MessageStatus.Passed || status instanceof MessageStatus.Acknowledged;
+      return cursor == null || ended
+          ? Optional.empty()
+          : Optional.of(change.apply(new JobControl(cursor, place.offset())));
+    });
+  }
+}

@@ -1,0 +1,51 @@
+package io.blipmq.journal.workload;
+
+import io.blipmq.api.GroupSettings;
+import io.blipmq.core.waiting.DeliveryRate;
+import java.time.Duration;
+
+/** The model of a queue's rate limit and running limit; 0 means no limit. */
+final class ModelLimits {
+  private static final long TOLERANCE_MILLIS = DeliveryRate.TOLERANCE_NANOS / 1_000_000 + 1;
+
+  private final JobQueue queue;
+  int maxRunning;
+  long intervalMillis;
+
+  /** The true time before which nothing may be delivered. */
+  long earliestMillis;
+
+  /** The monotonic time of the last delivery or start. */
+  private long lastMillis;
+
+  ModelLimits(JobQueue queue) {
+    this.queue = queue;
+  }
+
+  GroupSettings settings() {
+    return GroupSettings.unchanged()
+        .withMaxRunning(maxRunning)
+        .withRateLimit(intervalMillis == 0 ? 0 : 1, Duration.ofMillis(Math.max(1, intervalMillis)));
+  }
+
+  /** Notes that the broker may have counted a delivery. */
+  void counted() {
+    lastMillis = queue.nowMillis();
+  }
+
+  void delivered(ModelJob job) {
+    long now = queue.world.time().millis();
+    long held = queue.copies.stream().filter(copy -> copy.is(Phase.HELD)).count();
+    queue.world.check(maxRunning == 0 || held < maxRunning, "%s exceeds max_running", job);
+    queue.world.check(now >= earliestMillis, "%s exceeds rate_limit", job);
+    earliestMillis = now + intervalMillis - TOLERANCE_MILLIS;
+    counted();
+  }
+
+  boolean mayHoldBack() {
+    return (intervalMillis > 0
+            && queue.nowMillis() <= lastMillis + intervalMillis + JobQueue.SLACK_MILLIS)
+        || (maxRunning > 0
+            && queue.copies.stream().filter(copy -> copy.may(Phase.HELD)).count() >= maxRunning);
+  }
+}
