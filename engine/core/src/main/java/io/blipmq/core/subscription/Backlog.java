@@ -310,13 +310,24 @@ public final class Backlog implements BacklogReader.Owner {
       }
     }
     if (walker.offset < floor) {
-      if (backlog != null) {
-        cursor.counters.countDropped(DropReason.RETENTION, floor - walker.offset);
+      long from = walker.offset;
+      for (UnackedMessage delivered : cursor.outOfTurn.between(from, floor)) {
+        retire(from, delivered.offset);
+        from = delivered.offset + 1;
       }
-      cursor.end(walker.offset, floor, Outcome.RETENTION);
+      retire(from, floor);
       skipTo(floor);
     }
     commit();
+  }
+
+  private void retire(long from, long to) {
+    if (from < to) {
+      if (backlog != null) {
+        cursor.counters.countDropped(DropReason.RETENTION, to - from);
+      }
+      cursor.end(from, to, Outcome.RETENTION);
+    }
   }
 
   /**

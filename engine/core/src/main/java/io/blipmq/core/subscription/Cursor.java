@@ -370,6 +370,10 @@ public final class Cursor extends PartitionReader {
 
   /** Settles an unread message without delivering it, and counts it if it is dropped. */
   void passOver(long offset, Outcome outcome) {
+    if (outOfTurn.isAhead(offset)) {
+      // It has been delivered, so it ends like any other delivery.
+      return;
+    }
     switch (outcome) {
       case EXPIRED -> counters.countExpired();
       case CAPACITY -> counters.countDropped(DropReason.CAPACITY, 1);

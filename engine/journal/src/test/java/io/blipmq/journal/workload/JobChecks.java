@@ -142,7 +142,6 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
           state != State.RETRYING
               || copy.minFailures == 0
               || status.lastError().isPresent()
-              || (world.life() > 0 && queue.isBeyondRetention(copy))
               || !world.hasRoom(),
           "%s is retrying without a last error",
           job);
