@@ -475,6 +475,8 @@ final class Simulation implements SimulationWorld {
 
   @Override
   public boolean stepReading() {
+    // Requested pages take memory only until they are read.
+    troubled |= broker.budget().bytesUntilShort() <= 0;
     return journal.stepReading();
   }
 
