@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { createServer } from 'node:net';
 import { after, before, test } from 'node:test';
-import { Client, Job, Queue, Reject, Topic } from 'blipmq';
+import { Client, Job, Queue, Reject, RetryLater, Topic } from 'blipmq';
 import { Broker, Program } from './support.js';
 
 const broker = new Broker();
@@ -350,4 +350,25 @@ queueTest('a token reads its topic', async ({ queue: { name } }) => {
 test('a unit test builds a job', () => {
   const job = Job.of({ at: new Date(0) }, { key: 'k', attempt: 3, signal: AbortSignal.abort() });
   assert.deepEqual([job.data, job.key, job.attempt, job.signal.aborted], [{ at: '1970-01-01T00:00:00.000Z' }, 'k', 3, true]);
+});
+
+queueTest('a job is postponed, retried and canceled', async ({ queue, work, configure }) => {
+  await configure({ max_retries: 0, ack_deadline_ms: 3000 });
+  await queue.setLimits({ maxRunning: 1 });
+  const started = new Promise((resolve) => {
+    const handle = ({ attempt, signal }) => {
+      if (attempt === 1) throw new RetryLater(3_600_000);
+      resolve(signal);
+      return once(signal, 'abort');
+    };
+    work(handle, { concurrency: 2 });
+  });
+  const job = await queue.enqueue('long');
+  while (!(await job.retryNow())) assert.notEqual(await job.status(), 'dead');
+  const signal = await started;
+  assert.equal(await (await queue.enqueue('held back')).cancel(), 'not_started');
+  assert.equal(await job.cancel(), 'running');
+  await assert.rejects(job.wait(), /dropped: it was canceled/);
+  assert.match(signal.reason.message, /was canceled/);
+  await assert.rejects(queue.setLimits({ rateLimit: -1 }), /rate_limit/);
 });

@@ -9,7 +9,7 @@ import threading
 from datetime import datetime, timedelta, timezone
 from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 
-from blipmq import Client, JobFailed, Queue, Refused, Reject, Topic, Unavailable
+from blipmq import Client, JobFailed, Queue, Refused, Reject, RetryLater, Topic, Unavailable
 from blipmq._client import path
 from support import PATIENCE, BrokerTest, until
 
@@ -40,6 +40,29 @@ class JobsTest(BrokerTest):
         self.work(lambda job: ids.append(job.id) or job.data)
         self.assertEqual([self.queue.job(job.id).result(PATIENCE) for job in jobs], values)
         self.assertEqual(ids, [job.id for job in jobs])
+
+    def test_a_job_is_postponed_retried_and_canceled(self):
+        self.configure(self.name, max_retries=0, ack_deadline_ms=3000)
+        self.queue.set_limits(max_running=1)
+        started, told = threading.Event(), []
+
+        def handle(job):
+            if job.attempt == 1:
+                raise RetryLater(timedelta(hours=1))
+            started.set()
+            told.append(until(lambda: job.canceled))
+
+        self.work(handle, concurrency=2)
+        job = self.queue.enqueue("long")
+        until(job.retry_now)
+        self.assertTrue(started.wait(PATIENCE))
+        self.assertEqual(self.queue.enqueue("held back").cancel(), "not_started")
+        self.assertEqual(job.cancel(), "running")
+        with self.assertRaisesRegex(JobFailed, "dropped: it was canceled"):
+            job.wait(PATIENCE)
+        self.assertEqual(told, [True])
+        with self.assertRaisesRegex(Refused, "max_running"):
+            self.queue.set_limits(max_running=-1)
 
     def test_async_handlers_run_concurrently(self):
         arrived, all_there = [], asyncio.Event()

@@ -234,4 +234,16 @@ final class JobCommandsIT {
     assertThat(others).containsExactlyInAnyOrder("3/1", "4/1", "5/1", "6/1", "7/1", "8/1");
     assertThat(workers().lag()).isZero();
   }
+
+  @Test
+  void limitsAGroupAndCancelsAJob() throws InterruptedException {
+    publish("a");
+    String settings = "groups settings jobs --group workers ";
+    assertThat(run(settings + "--rate-limit 10 --rate-period 1m --max-running 3"))
+        .containsPattern("rate limit +10 in 1m\nmax running +3\n");
+    assertThat(run(settings + "--rate-limit 0")).doesNotContain("rate limit");
+    assertThat(run("job jobs 0:0 --retry-now --json")).isEqualTo("{\"retried\":false}\n");
+    assertThat(run("job jobs 0:0 --cancel")).isEqualTo("canceled: the job may have started\n");
+    assertThat(run("job jobs 0:0")).contains("dropped", "it was canceled");
+  }
 }

@@ -6,6 +6,8 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Message;
+import io.blipmq.api.RetryLaterException;
 import io.blipmq.api.codec.Codec;
 import io.blipmq.micrometer.BlipMetrics;
 import java.io.IOException;
@@ -165,6 +167,28 @@ final class BlipAutoConfigurationTest {
   static class Jobs {
     @BlipListener(topic = "exports", group = "workers", forJobs = true, maxRetries = 7)
     void work(String job) {}
+  }
+
+  static class Limited {
+    @BlipListener(topic = "calls", group = "g", maxRetries = 0, rateLimit = 50, maxRunning = 3)
+    void work(Delivery job) {
+      if (job.attempt() == 1) {
+        throw new RetryLaterException(Duration.ZERO);
+      }
+    }
+  }
+
+  @Test
+  void aListenerLimitsItsGroupAndRetriesLater() {
+    application
+        .withBean(Limited.class)
+        .run(context -> {
+          BlipMQ broker = context.getBean(BlipMQ.class);
+          assertThat(broker.topics().groupSettings("calls", "g").toMap())
+              .containsEntry("rate_limit", "50")
+              .containsEntry("max_running", "3");
+          assertThat(broker.enqueue("calls", Message.of("a")).await(LONG)).hasToString("done");
+        });
   }
 
   static class JobsWithoutGroup {

@@ -225,4 +225,24 @@ final class HttpPermissionsIT {
       open.post(T + "in%2Fa/messages", "x", bearer("wrong")).problem(401, 401);
     }
   }
+
+  @Test
+  void cancelsAndRetriesOnlyInGroupsThatItMayRead() {
+    for (String pattern : List.of("in%2Fa", "out%2Fa")) {
+      http.send("PUT", T + pattern + "/groups/g", "", ALL).expect(204);
+      http.post(T + pattern + "/messages", "x", ALL).expect(200);
+    }
+    http.send("PUT", T + "%2B%2Fa/groups/wide", "", ALL).expect(204);
+    String jobs = T + "out%2Fa/messages";
+    String[] later = {"Authorization", "Bearer all", "Blipmq-Delay-Ms", "600000"};
+    String delayed = http.post(jobs, "x", later).expect(200).json().get("id").asString();
+    for (String verb : List.of("/retry", "/cancel")) {
+      refused("POST", T + "in%2Fa/messages/0:0" + verb + "?group=g", "", SOME);
+      refused("POST", jobs + "/0:0" + verb, "", SOME);
+      refused("POST", jobs + "/" + delayed + verb + "?group=g", "", SOME);
+      assertThat(http.get(jobs + "/0:0?group=g", SOME).body()).contains("waiting");
+      http.post(jobs + "/0:0" + verb + "?group=g", "", SOME).expect(200);
+    }
+    assertThat(http.get(jobs + "/0:0?group=g", SOME).body()).contains("dropped");
+  }
 }
