@@ -64,6 +64,8 @@ final class Fixture implements AutoCloseable {
       case EMPTY_LIST -> {
         broker.redis("RPUSH", topic, CONTENT);
         broker.redis("LPOP", topic);
+        // A pop is settled after its reply is written, but before the connection's next command.
+        broker.redis("PING");
       }
       case STREAM -> {
         addEntries();
