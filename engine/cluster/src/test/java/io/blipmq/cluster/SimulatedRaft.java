@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedRaft {
   private final Random random;
   private final List<Peer> peers = new ArrayList<>();
+  private boolean healed;
 
   /** One without bytes is what a leader begins its term with. */
   private record Entry(long term, @Nullable ByteBuffer bytes) {}
@@ -77,7 +78,9 @@ final class SimulatedRaft {
     peer(node).connected = connected;
   }
 
+  /** Connects all nodes, and loses no more requests: a copy of many files needs every answer. */
   void heal() {
+    healed = true;
     peers.forEach(peer -> peer.connected = true);
   }
 
@@ -393,7 +396,10 @@ final class SimulatedRaft {
     public CompletableFuture<ByteBuffer> ask(String node, ByteBuffer question) {
       Peer other = peer(node);
       Participant there = other.part;
-      return there == null || there.applier == null || !peer.sees(other) || random.nextInt(50) == 0
+      return there == null
+              || there.applier == null
+              || !peer.sees(other)
+              || (random.nextInt(50) == 0 && !healed)
           ? CompletableFuture.failedFuture(new IllegalStateException("no answer"))
           : there.applier.asked(question);
     }
