@@ -82,8 +82,8 @@ export class Leases {
     return messages;
   }
 
-  ack(receipt: string, reply: Reply | undefined): void {
-    this.#add(receipt, '', reply);
+  ack(receipt: string, reply: Reply | undefined, key: string): void {
+    this.#add(receipt, '', reply, key);
   }
 
   fail(receipt: string, reason: string, final: boolean): void {
@@ -107,9 +107,9 @@ export class Leases {
     return this.keeper.close();
   }
 
-  #add(receipt: string, nack: string, reply?: Reply): void {
+  #add(receipt: string, nack: string, reply?: Reply, key?: string): void {
     this.unsettled++;
-    this.#settlements.add(receipt, nack, reply);
+    this.#settlements.add(receipt, nack, reply, key);
   }
 
   #settled(receipts: string[]): void {

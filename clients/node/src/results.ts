@@ -31,6 +31,7 @@ interface Awaited {
 interface Answer {
   ready: { ref: string; job?: Report }[];
   new?: boolean;
+  pending?: number;
 }
 
 export const ENDED: readonly Status[] = ['done', 'dead', 'dropped', 'unknown'];
@@ -145,6 +146,10 @@ export class ResultWatch {
       else if (awaited) void this.#poll(awaited);
     }
     if (answer.new) for (const ref of this.#awaited.keys()) if (!refs.has(ref)) this.#changed.add(ref);
+    // A request that a proxy has abandoned can still take a report from the watch.
+    if (wait && answer.ready.length === 0 && (answer.pending ?? 0) < this.#awaited.size - this.#changed.size) {
+      for (const ref of this.#awaited.keys()) this.#changed.add(ref);
+    }
   }
 
   async #poll(awaited: Awaited): Promise<void> {

@@ -44,6 +44,8 @@ export class Settlements {
   readonly #onError: (error: unknown) => void;
   /** A nack is its members as JSON, or an empty string to acknowledge. */
   readonly #outcomes: [receipt: string, nack: string][] = [];
+  /** An acknowledgement waits for the replies of earlier jobs with its key. */
+  readonly #lastOfKey = new Map<string, Promise<void>>();
   #sending = false;
   #outage: Promise<boolean> | undefined;
 
@@ -53,9 +55,14 @@ export class Settlements {
     this.#onError = onError;
   }
 
-  add(receipt: string, nack: string, reply?: Reply): void {
-    if (reply) {
-      void this.#publish(reply).then(() => this.add(receipt, nack));
+  add(receipt: string, nack: string, reply?: Reply, key = ''): void {
+    const earlier = this.#lastOfKey.get(key);
+    if (reply || earlier) {
+      const added: Promise<void> = Promise.all([earlier, reply && this.#publish(reply)]).then(() => {
+        if (this.#lastOfKey.get(key) === added) this.#lastOfKey.delete(key);
+        this.add(receipt, nack);
+      });
+      if (key) this.#lastOfKey.set(key, added);
     } else if (!this.abandoned) {
       this.#outcomes.push([receipt, nack]);
       if (!this.#sending) void this.#sendAll();

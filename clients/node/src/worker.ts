@@ -49,6 +49,9 @@ export interface WorkOptions {
 interface Held {
   job: Job;
   receipt: string;
+  /** Its topic and key; empty without a key. */
+  key: string;
+  /** Empty without `onStuck`. */
   identity: string;
   /** When it arrived, and later when it started. */
   since: number;
@@ -75,6 +78,7 @@ export class Worker {
   readonly #source: Source;
   readonly #scope: string;
   readonly #handler: Handler<unknown, unknown>;
+  readonly #isGenerator: boolean;
   readonly #concurrency: number;
   readonly #timeout: number;
   readonly #onStuck: WorkOptions['onStuck'];
@@ -92,7 +96,7 @@ export class Worker {
   /** When the first handler of this turn of the event loop started. */
   #turnBegan: number | undefined;
   #stopping = false;
-  #wake = (): void => {};
+  #onChange: (() => void) | undefined;
 
   /** @internal */
   constructor(source: Source, handler: Handler<unknown, unknown>, options: WorkOptions) {
@@ -104,6 +108,7 @@ export class Worker {
     this.#source = source;
     this.#scope = [source.client.connection.nodes, source.pattern, source.group].join('\0');
     this.#handler = handler;
+    this.#isGenerator = types.isGeneratorFunction(handler);
     this.#concurrency = concurrency;
     this.#timeout = Number(timeout ?? Infinity);
     this.#onStuck = onStuck;
@@ -153,16 +158,21 @@ export class Worker {
   }
 
   #change(): Promise<void> {
-    return new Promise((resolve) => (this.#wake = resolve));
+    return new Promise((resolve) => (this.#onChange = resolve));
+  }
+
+  /** Resolving a promise a second time is slow in Node.js. */
+  #wake(): void {
+    this.#onChange?.();
+    this.#onChange = undefined;
   }
 
   async #fetchUntilStopped(): Promise<void> {
     let failing = false;
     let hasReceived = false;
     while (!this.#stopping) {
-      const ahead = this.#ahead();
-      const room = this.#freeSlots() + ahead - this.#waiting.length;
-      if (room <= ahead / 2 || this.#mustSettleFirst() || this.#leases.unsettled >= MAX_UNSETTLED) {
+      const room = this.#room();
+      if (room === 0) {
         await this.#change();
         continue;
       }
@@ -178,6 +188,13 @@ export class Worker {
         await new Promise((resolve) => setTimeout(resolve, POLL_MILLIS / 2));
       }
     }
+  }
+
+  /** Returns how many jobs to fetch now. */
+  #room(): number {
+    const ahead = this.#ahead();
+    const room = this.#freeSlots() + ahead - this.#waiting.length;
+    return room <= ahead / 2 || this.#mustSettleFirst() || this.#leases.unsettled >= MAX_UNSETTLED ? 0 : room;
   }
 
   #ahead(): number {
@@ -201,10 +218,12 @@ export class Worker {
     const parked: string[] = [];
     for (const fields of messages) {
       const { receipt = '', topic, partition, offset, created = '', ttl_ms: ttl } = fields;
+      const key = fields.key === undefined ? '' : `${topic}\0${fields.key}`;
       const held: Held = {
+        key,
         job: new Job(fields),
         receipt,
-        identity: `${this.#scope}\0${topic}\0${partition}:${offset}:${created}`,
+        identity: this.#oneSlotPerJob ? `${this.#scope}\0${topic}\0${partition}:${offset}:${created}` : '',
         since,
         expires: ttl ? Date.parse(created) + ttl : Infinity,
         // A message at QoS 0 cannot be returned, so it waits for as long as it takes.
@@ -212,7 +231,6 @@ export class Worker {
         successors: [],
       };
       if (held.parked) parked.push(receipt);
-      const key = fields.key === undefined ? '' : `${topic}\0${fields.key}`;
       const first = firstOfKey.get(key);
       (first?.successors ?? this.#waiting).push(held);
       if (key && !first) firstOfKey.set(key, held);
@@ -225,12 +243,12 @@ export class Worker {
   #advance(arrived = false): void {
     if (this.#stopping) this.#returnOverdue();
     while (this.#freeSlots() > 0 && !this.#stopping) {
-      const [held] = this.#waiting;
+      const held = this.#waiting[0];
       if (!held || (!arrived && held.parked && this.#mustSettleFirst()) || (this.#mustYield() && held.parked)) break;
       this.#waiting.shift();
       // This comes before the check, so the keeper never returns a job that passes it.
       this.#leases.keeper.keep(held.receipt);
-      if (held.lost || held.canceled || this.#isOverdue(held) || (held.parked && Date.now() >= held.expires)) {
+      if (held.lost || held.canceled || this.#isOverdue(held) || (held.parked && held.expires < Infinity && Date.now() >= held.expires)) {
         this.#release([held, ...held.successors]);
       } else if (this.#oneSlotPerJob && inHandlers.has(held.identity)) {
         this.#release(held.successors.splice(0));
@@ -240,7 +258,7 @@ export class Worker {
         void this.#run(held);
       }
     }
-    this.#wake();
+    if (this.#stopping || this.#room() > 0) this.#wake();
   }
 
   #mustYield(): boolean {
@@ -256,7 +274,7 @@ export class Worker {
   /** Rejects instead of throwing, so a series of handlers that throw at once does not grow the stack. */
   async #callHandler(job: Job): Promise<unknown> {
     const handler = this.#handler;
-    if (types.isGeneratorFunction(handler)) {
+    if (this.#isGenerator) {
       throw new Reject('the handler did not run, because it is a generator; use a plain or async function');
     }
     return await handler(job);
@@ -266,13 +284,13 @@ export class Worker {
     const { job, receipt } = held;
     held.since = performance.now();
     this.#running.add(held);
-    inHandlers.add(held.identity);
+    if (this.#oneSlotPerJob) inHandlers.add(held.identity);
     let done = false;
     try {
       // The resource keeps one job's AsyncLocalStorage from the next job.
       const result = await new AsyncResource('BlipJob').runInAsyncScope(() => this.#callHandler(job));
       // A handler that has seen the abort may have returned without doing its work.
-      if (!held.lost) this.#leases.ack(receipt, held.canceled ? undefined : replyTo(job, result));
+      if (!held.lost) this.#leases.ack(receipt, held.canceled ? undefined : replyTo(job, result), held.key);
       done = !held.lost;
     } catch (error) {
       this.#threw(held, error);

@@ -1,7 +1,7 @@
 """Starts the keeper, a process that extends this one's leases while no thread here can run.
 
 A handler that holds the GIL, or blocks gevent, stops every thread. So the keeper hears of each lease
-before its handler starts, as a line of JSON on a pipe. `_keeper_process` has the other side.
+before its handler starts, as a line on a pipe. `_keeper_process` has the other side.
 """
 
 from __future__ import annotations
@@ -65,7 +65,10 @@ class _Pipe:
         return self._descriptor is not None
 
     def write(self, *message: object) -> bool:
-        data = json.dumps(message).encode() + b"\n"
+        return self.write_line(json.dumps(message))
+
+    def write_line(self, line: str) -> bool:
+        data = line.encode() + b"\n"
         try:
             while data and self._descriptor is not None:
                 data = data[os.write(self._descriptor, data) :]
@@ -120,6 +123,14 @@ class KeptGroup:
                     pipe.write("group", self._name, {**self._settings, "client": _describe(self._client)})
                 if pipe.write("keep", self._name, receipts):
                     return
+
+    def start(self, receipt: str) -> None:
+        """Like `keep`, for one parked lease. It runs for most jobs of a backlog, so it avoids JSON."""
+        pipe = _pipe.get()
+        with pipe.lock:
+            if self._described and self._described[0] == pipe.generation and pipe.write_line(f"{self._name} {receipt}"):
+                return
+        self.keep([receipt])
 
     def park(self, receipts: list[str]) -> None:
         """Has the leases returned to the broker, unless `keep` or `drop` follows within two seconds."""

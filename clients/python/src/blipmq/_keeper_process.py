@@ -127,6 +127,12 @@ def _is_running(pid: int) -> bool:
 
 
 def _apply(groups: dict[str, _Group], line: bytes) -> None:
+    if not line.startswith(b"["):
+        name, _, started = line.decode().partition(" ")
+        if group := groups.get(name):
+            group.parked.pop(started, None)
+            group.kept[started] = time.monotonic()
+        return
     verb, name, argument = json.loads(line)
     group = groups.get(name)
     if group is None:

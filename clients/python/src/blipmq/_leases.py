@@ -55,7 +55,8 @@ class Leases:
         self.extender = Extender(client, pattern, group)
         self.keeper = KeptGroup(client, pattern, group, limit)
         self._settlements = Settlements(self.extender, self._settled)
-        self._changed = threading.Condition()
+        self._lock = threading.RLock()
+        self._changed = threading.Condition(self._lock)
         self._held: set[str] = set()
         #: How many outcomes the broker has not confirmed yet.
         self.unsettled = 0
@@ -93,8 +94,8 @@ class Leases:
 
         pool.submit(send)
 
-    def ack(self, receipt: str, reply: Reply | None = None) -> None:
-        self._add(Outcome(receipt, None, reply))
+    def ack(self, receipt: str, reply: Reply | None = None, key: tuple[str, str] | None = None) -> None:
+        self._add(Outcome(receipt, None, reply, key=key))
 
     def fail(self, receipt: str, reason: str, *, final: bool = False) -> None:
         # The broker refuses text with an unpaired surrogate.
@@ -164,7 +165,7 @@ class Leases:
 
     def _add(self, outcome: Outcome) -> None:
         if os.getpid() == self._pid:
-            with self._changed:
+            with self._lock:
                 self.unsettled += 1
             self._settlements.add(outcome)
 

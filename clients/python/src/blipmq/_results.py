@@ -116,6 +116,7 @@ class ResultWatch:
                 self._client._link.poll_until = time.monotonic() + OLD_BROKER_SECONDS
             with self._lock:
                 answer, ready = {}, [{"ref": ref} for ref in self._awaited]
+        found_nothing = "wait_ms" in body and not ready
         with self._lock:
             for entry in ready:
                 if awaited := self._awaited.pop(entry["ref"], None):
@@ -126,6 +127,9 @@ class ResultWatch:
                         self._pool.submit(functools.partial(self._poll, *awaited))
             if answer.get("new"):
                 self._changed.update(self._awaited.keys() - refs)
+            elif found_nothing and answer.get("pending", 0) < len(self._awaited) - len(self._changed):
+                # A request that a proxy has abandoned can still take a report from the watch.
+                self._changed.update(self._awaited)
 
     def _poll(self, item: Json, future: Future[Json], pause: float = MIN_POLL_SECONDS) -> None:
         if future.done():

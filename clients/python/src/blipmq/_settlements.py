@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import threading
 import time
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -46,6 +46,8 @@ class Outcome:
     reply: Reply | None = None
     # When a reachable broker, or a proxy, first failed to accept it.
     refused_at: float | None = None
+    # The job's topic and key. Acknowledgements that share them keep their order.
+    key: tuple[str, str] | None = None
 
 
 class _Lane:
@@ -95,12 +97,38 @@ class Settlements:
         self._replies = _Lane(self._client._link.replying, self._publish_all)
         self._receipts = _Lane(self._client._link.settling, self._settle_all)
         self._is_failing = False
+        self._lock = threading.Lock()
+        # For each key, the acknowledgements from the first whose reply is not stored yet.
+        self._ordered: dict[tuple[str, str], deque[Outcome]] = {}
 
     def add(self, outcome: Outcome) -> None:
-        if outcome.reply and (size := payload_bytes(outcome.reply.line)) > MAX_RESULT_BYTES:
+        if outcome.key:
+            with self._lock:
+                self._ordered.setdefault(outcome.key, deque()).append(outcome)
+        elif outcome.reply is None:
+            self._receipts.add([outcome])
+            return
+        if outcome.reply is None:
+            self._acknowledge([outcome])
+        elif (size := payload_bytes(outcome.reply.line)) > MAX_RESULT_BYTES:
             self._drop_reply(outcome, f"it has {size} bytes, which is too large to store")
         else:
-            (self._replies if outcome.reply else self._receipts).add([outcome])
+            self._replies.add([outcome])
+
+    def _acknowledge(self, outcomes: list[Outcome]) -> None:
+        """Passes on outcomes that have no reply left to publish, each after the earlier ones of its key."""
+        ready = []
+        with self._lock:
+            for outcome in outcomes:
+                outcome.reply = outcome.refused_at = None
+                if outcome.key is None:
+                    ready.append(outcome)
+                elif waiting := self._ordered.get(outcome.key):
+                    while waiting and waiting[0].reply is None:
+                        ready.append(waiting.popleft())
+                    if not waiting:
+                        del self._ordered[outcome.key]
+            self._receipts.add(ready)
 
     def _publish_all(self, batch: list[Outcome]) -> None:
         by_topic = defaultdict(list)
@@ -128,7 +156,7 @@ class Settlements:
                 for outcome in hopeless:
                     self._drop_reply(outcome, str(error))
         else:
-            self._receipts.add([Outcome(each.receipt) for each in outcomes])
+            self._acknowledge(outcomes)
 
     def _drop_reply(self, outcome: Outcome, why: str) -> None:
         """Finishes a job without its result, and leaves a note for the producer if it can."""
@@ -139,9 +167,10 @@ class Settlements:
         note = encode(f"the worker could not store it: {why}"[:MAX_REASON_LENGTH], key=NO_RESULT_KEY + job_id)
         note["ttl_ms"] = RESULT_TTL_MILLIS
         if kept:
-            self.add(Outcome(outcome.receipt, None, Reply(topic, note), outcome.refused_at))
+            outcome.reply = Reply(topic, note)
+            self._replies.add([outcome])
         else:
-            self.add(Outcome(outcome.receipt))
+            self._acknowledge([outcome])
 
     def _settle_all(self, batch: list[Outcome]) -> None:
         by_verdict = defaultdict(list)

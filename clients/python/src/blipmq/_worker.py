@@ -55,7 +55,7 @@ class _Held:
     def __init__(self, fields: Json, group: Hashable) -> None:
         self.job = Job(fields)
         self.receipt: str = fields.get("receipt", "")
-        self.identity = (group, *map(fields.get, ("topic", "partition", "offset", "created")))
+        self._group = group
         #: When it arrived, and later when it started.
         self.since = time.monotonic()
         #: Whether it found no free slot when it arrived.
@@ -64,6 +64,10 @@ class _Held:
         self.task: asyncio.Task[object] | None = None
         #: Jobs with the same key that were delivered with this one, and must run after it.
         self.successors: deque[_Held] = deque()
+
+    @property
+    def identity(self) -> Hashable:
+        return (self._group, *map(self.job._fields.get, ("topic", "partition", "offset", "created")))
 
 
 class Worker:
@@ -224,11 +228,15 @@ class Worker:
             if self._stopping:
                 self._return_overdue()
                 self._end_if_drained(self._ended)
-            elif not self._fetching and (count := self._room()):
-                self._fetching = True
-                self._leases.receive_later(count, POLL_SECONDS, self._received)
+            elif not self._fetching:
+                self._fetch()
 
-    # The methods from here to _call are called with the lock held.
+    # The methods from here to _serve are called with the lock held.
+
+    def _fetch(self) -> None:
+        if count := self._room():
+            self._fetching = True
+            self._leases.receive_later(count, POLL_SECONDS, self._received)
 
     def _stop_for(self, error: Exception) -> None:
         log.error("the worker for %s has stopped: %s", self.pattern, error)
@@ -263,20 +271,26 @@ class Worker:
             held.parked = bool(held.receipt) and (first is not held or free < 0)
         self._leases.keeper.park([held.receipt for held in arrived if held.parked])
 
-    def _start_jobs(self) -> None:
+    def _start_jobs(self, *, take_one: bool = False) -> _Held | None:
+        """Fills the free slots. With `take_one`, returns the first job for the calling thread to run."""
+        taken = None
         while self._waiting and self._free_slots() > 0 and not self._stopping:
             held = self._waiting.popleft()
             if held.parked:
                 # This comes before the check, so the keeper never returns a job that passes it.
-                self._leases.keeper.keep([held.receipt])
+                self._leases.keeper.start(held.receipt)
             if held.job.lost or held.job.canceled or self._is_overdue(held) or (held.parked and has_expired(held.job)):
                 self._release(held)
             elif self._one_slot_per_job and _in_handlers.get().setdefault(held.identity, held) is not held:
                 self._release_successors(held)
                 self._leases.keeper.drop([held.receipt])
                 self._repeats.append(held)
+            elif take_one and taken is None:
+                taken, held.since = held, time.monotonic()
+                self._running.add(held)
             else:
                 self._launch(held)
+        return taken
 
     def _launch(self, held: _Held) -> None:
         held.since = time.monotonic()
@@ -284,7 +298,7 @@ class Worker:
             if self._is_async:
                 self._loop().call_soon_threadsafe(self._create_task, held)
             else:
-                self._pool.submit(functools.partial(self._call, held))
+                self._pool.submit(functools.partial(self._serve, held))
             self._running.add(held)
         except RuntimeError as error:
             # The event loop is closed, or Python is exiting.
@@ -378,17 +392,22 @@ class Worker:
             _exit(1)
         ended.set_result(None)
 
-    def _call(self, held: _Held) -> None:
+    def _serve(self, held: _Held | None) -> None:
+        """Runs a job, and for a moment the next ones. Only the pool notices that Python is exiting."""
+        until = time.monotonic() + PREFETCH_SECONDS
+        while held is not None:
+            held = self._call(held, until)
+
+    def _call(self, held: _Held, until: float) -> _Held | None:
         try:
             result = self._handler(held.job)
-            if inspect.iscoroutine(result):
+            if result is not None and inspect.iscoroutine(result):
                 with self._lock:
                     loop = self._loop()
                 result = asyncio.run_coroutine_threadsafe(result, loop).result()
         except BaseException as error:  # noqa: BLE001 - whatever a handler raises fails its job
-            self._finished(held, None, error)
-        else:
-            self._finished(held, result, None)
+            return self._finished(held, None, error)
+        return self._finished(held, result, None, until)
 
     def _create_task(self, held: _Held) -> None:
         held.task = asyncio.create_task(self._call_async(held))
@@ -407,7 +426,8 @@ class Worker:
         else:
             self._finished(held, result, None)
 
-    def _finished(self, held: _Held, result: object, error: BaseException | None) -> None:
+    def _finished(self, held: _Held, result: object, error: BaseException | None, until: float = 0) -> _Held | None:
+        """Settles a job. Before `until`, may return the next one, which the caller must run."""
         if os.getpid() != self._pid:
             # A child that the handler has forked must not go on as a worker.
             code = error.code if isinstance(error, SystemExit) else error
@@ -415,7 +435,7 @@ class Worker:
         job, reply = held.job, None
         if error is None:
             try:
-                if never_ran(self._handler, result):
+                if result is not None and never_ran(self._handler, result):
                     error = Reject("the handler did not run, because it is a generator; remove its yield")
                 else:
                     reply = None if job.canceled else reply_to(job, result)
@@ -427,7 +447,7 @@ class Worker:
         with self._lock:
             # A handler that has seen `lost` may have returned without doing its work.
             if error is None and not job.lost:
-                self._leases.ack(held.receipt, reply)
+                self._leases.ack(held.receipt, reply, None if job.key is None else (job.topic, job.key))
                 if held.successors:
                     following = held.successors.popleft()
                     following.successors, held.successors = held.successors, deque()
@@ -444,7 +464,12 @@ class Worker:
             self._stuck.discard(held)
             if self._one_slot_per_job:
                 del _in_handlers.get()[held.identity]
-            self._advance()
+            taken = self._start_jobs(take_one=self._last_finished < until)
+            if taken is None:
+                self._advance()
+            elif not self._fetching and not self._stopping:
+                self._fetch()
+            return taken
 
     def _warn_of_stranded_jobs(self) -> None:
         """Looks for the group that this queue had before it was given priorities."""
