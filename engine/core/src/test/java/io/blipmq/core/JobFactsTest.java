@@ -14,6 +14,7 @@ import io.blipmq.api.Requester;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.report.WaitingMessages;
@@ -293,6 +294,59 @@ class JobFactsTest {
         job("old").createdMillis(engine.broker.clock().millis() + 86_400_000).build();
     assertThat(states(JobId.of(beforeTheClockWentBack, 0, 0).text()))
         .containsExactly(State.UNKNOWN);
+  }
+
+  @Test
+  void aJobLostInAPowerCutDoesNotTakeTheOutcomeOfItsSuccessor() {
+    long now = engine.broker.clock().millis();
+    String synced = enqueue(job("synced").createdMillis(now + 1));
+    worker.ack(take());
+    var survivors = List.copyOf(Objects.requireNonNull(engine.log).records());
+    String lost = enqueue(job("lost").createdMillis(now + 2));
+    engine = Engine.on(new MemoryLog(survivors));
+    worker = engine.reader("t", GROUP);
+    String successor = enqueue(job("successor").createdMillis(now + 3));
+    worker.ack(take());
+    purge();
+    assertThat(states(synced, lost, successor))
+        .containsExactly(State.DONE, State.UNKNOWN, State.DONE);
+    MemoryLog log = Objects.requireNonNull(engine.log);
+    log.checkpointDue(true);
+    for (int i = 0; i < 10; i++) {
+      engine.advance(Duration.ofSeconds(1));
+    }
+    engine = Engine.on(log.crashAfterCheckpoint());
+    assertThat(states(synced, lost, successor))
+        .containsExactly(State.DONE, State.UNKNOWN, State.DONE);
+  }
+
+  @Test
+  void aJobOfADeletedTopicIsUnknownIfItsSuccessorLooksOlder() {
+    engine.advance(Duration.ofSeconds(10));
+    String old = enqueue(job("old"));
+    run(() -> engine.broker.admin().delete("t"));
+    worker = engine.reader("t", GROUP);
+    String done = enqueue(job("new").createdMillis(engine.broker.clock().millis() - 5_000));
+    worker.ack(take());
+    purge();
+    assertThat(states(old, done)).containsExactly(State.UNKNOWN, State.DONE);
+  }
+
+  @Test
+  void brokerTimestampsDoNotConfuseTheJobsOfARecreatedTopic() {
+    engine.advance(Duration.ofSeconds(1));
+    String old = enqueue(job("old"));
+    run(() -> engine.broker.admin().delete("t"));
+    engine.advance(Duration.ofSeconds(10));
+    worker = engine.reader("t", GROUP);
+    run(() ->
+        engine.broker.admin().alterTopic("t", TopicSettings.unchanged().withBrokerTimestamps()));
+    String sent = enqueue(job("new").createdMillis(engine.broker.clock().millis() - 5_000));
+    Got got = take();
+    worker.ack(got);
+    assertThat(states(old, sent, id(got))).containsExactly(State.UNKNOWN, State.DONE, State.DONE);
+    engine = engine.restart();
+    assertThat(states(sent, id(got))).containsOnly(State.DONE);
   }
 
   @Test

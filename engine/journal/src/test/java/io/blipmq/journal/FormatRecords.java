@@ -101,7 +101,16 @@ final class FormatRecords {
             TopicOptions.defaults().withPartitions(2).withDefaultTtl(Duration.ofHours(1))),
         new LogRecord.Applied(3, 1_000, 2),
         new LogRecord.PartitionState(1, 0, 15, 2, 6_000, List.of(2L, 0L, 1_700_000_000_000L)),
-        new LogRecord.PartitionState(1, 1, 3, 0, 300, List.of()),
+        new LogRecord.PartitionState(
+            1,
+            1,
+            3,
+            0,
+            300,
+            List.of(),
+            1_700_000_000_000L,
+            List.of(
+                0L, 1_700_000_000_000L, 1_700_000_000_001L, ~2L, Long.MIN_VALUE, Long.MAX_VALUE)),
         new LogRecord.Stamped(1, 1, 2, 1_700_000_000_000L),
         new LogRecord.History(1, 1, 1, List.of(2L, 3L)),
         new LogRecord.Delay(1, LogRecord.Delay.BY_KEY, 2, 1_700_000_009_001L, 0, 0, plain("later")),

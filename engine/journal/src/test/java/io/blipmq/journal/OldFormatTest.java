@@ -283,7 +283,7 @@ final class OldFormatTest {
           record
               .toString()
               .replace(", settings=TopicSettings{}", "")
-              .replace(", earliestMillis=0", "");
+              .replace(", earliestMillis=0, creationTimes=[]", "");
     };
   }
 

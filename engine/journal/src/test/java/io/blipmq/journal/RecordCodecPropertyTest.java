@@ -45,7 +45,9 @@ final class RecordCodecPropertyTest {
   void decodesFieldsToTheirPlaces() throws Exception {
     var settle = new LogRecord.Settle(1, 2, 3, 4, java.util.List.of(5L, 6L));
     assertThat(RecordDecoder.decode(buffer(Records.bytes(settle)))).isEqualTo(settle);
-    var state = new LogRecord.PartitionState(1, 2, 3, 4, 5, java.util.List.of(6L), 7);
+    var state =
+        new LogRecord.PartitionState(
+            1, 2, 3, 4, 5, java.util.List.of(6L), 7, java.util.List.of(8L, 9L, 10L));
     assertThat(RecordDecoder.decode(buffer(Records.bytes(state)))).isEqualTo(state);
     var begin = new LogRecord.CheckpointBegin(1, 2, 3, 4);
     assertThat(RecordDecoder.decode(buffer(Records.bytes(begin)))).isEqualTo(begin);

@@ -74,7 +74,14 @@ final class PackagesSystemTest {
   @Tag("slow")
   void pythonInApplications() throws Exception {
     expectSuccess(
-        start("python/tests", "", pythonWith("sys"), "-m", "unittest", "test_applications", "test_settlements"));
+        start(
+            "python/tests",
+            "",
+            pythonWith("sys"),
+            "-m",
+            "unittest",
+            "test_applications",
+            "test_settlements"));
   }
 
   @Test

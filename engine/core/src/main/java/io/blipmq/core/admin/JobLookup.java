@@ -84,7 +84,9 @@ record JobLookup(
     Message message = MessageFinder.at(partition, id.offset()).map(Found::message).orElse(null);
     // An id that is older than all messages of the partition belongs to a deleted topic.
     boolean older = id.createdMillis() != 0 && id.createdMillis() < partition.earliestMillis();
-    if (message == null ? older : !search().isAtPosition(jobs, message)) {
+    boolean excluded =
+        id.createdMillis() != 0 && partition.recovery().excludes(id.offset(), id.createdMillis());
+    if (excluded || (message == null ? older : !search().isAtPosition(jobs, message))) {
       return missing(jobs, group, "another message has taken this position");
     }
     JobStatus status = stored(partition, id.offset(), message, group);

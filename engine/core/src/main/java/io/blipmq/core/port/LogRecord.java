@@ -330,6 +330,7 @@ public sealed interface LogRecord {
    * @param landmarks a sparse index of the retained messages, as rising triples: an offset, the
    *     bytes before it, and its creation time in milliseconds since 1970
    * @param earliestMillis the earliest creation time of any message so far; 0 if unknown
+   * @param creationTimes the spans of {@code CreationTimes}; empty if unknown
    */
   record PartitionState(
       int topic,
@@ -338,9 +339,10 @@ public sealed interface LogRecord {
       long firstKept,
       long bytes,
       List<Long> landmarks,
-      long earliestMillis)
+      long earliestMillis,
+      List<Long> creationTimes)
       implements LogRecord {
-    /** Creates a record without the earliest creation time. */
+    /** Creates a record without creation times. */
     public PartitionState(
         int topic,
         int partition,
@@ -348,7 +350,12 @@ public sealed interface LogRecord {
         long firstKept,
         long bytes,
         List<Long> landmarks) {
-      this(topic, partition, nextOffset, firstKept, bytes, landmarks, 0);
+      this(topic, partition, nextOffset, firstKept, bytes, landmarks, 0, List.of());
+    }
+
+    /** Returns whether the record says anything about creation times. */
+    public boolean hasTimes() {
+      return earliestMillis != 0 || !creationTimes.isEmpty();
     }
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.port.CreationTimes;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Objects;
@@ -23,6 +24,7 @@ final class ChunkChain {
   /** The only chunk referenced here; readers and the history keep earlier ones alive. */
   private Chunk tail;
 
+  private final CreationTimes times = new CreationTimes();
   private long next;
   private long bytes;
   private long earliestMillis = Long.MAX_VALUE;
@@ -95,6 +97,27 @@ final class ChunkChain {
   }
 
   void put(Message message, long deadlineNanos, long arrival) {
+    times.add(next, message.createdMillis(), message.createdMillis());
+    store(message, deadlineNanos, arrival);
+  }
+
+  /** Puts back a message from the log, which lacks the publisher's time if it was stamped. */
+  void replay(Message message, long deadlineNanos, long arrival, boolean stamped) {
+    times.restarted(false);
+    if (stamped) {
+      times.addUnknown(next);
+      store(message, deadlineNanos, arrival);
+    } else {
+      put(message, deadlineNanos, arrival);
+    }
+    times.restarted(true);
+  }
+
+  CreationTimes times() {
+    return times;
+  }
+
+  private void store(Message message, long deadlineNanos, long arrival) {
     if (next == tail.end || bytes - tail.bytesBefore > CHUNK_BYTES) {
       roll(next);
     }
@@ -130,6 +153,7 @@ final class ChunkChain {
 
   /** Continues at a later offset; readers skip the gap. */
   void skipTo(long offset) {
+    times.addUnknown(next);
     roll(offset);
     next = offset;
   }

@@ -37,7 +37,8 @@ public record DormantTopic(
         next - first == 1
             ? List.of(first, 0L, newestMillis)
             : List.of(first, 0L, oldestMillis, next - 1, 0L, newestMillis);
-    return new LogRecord.PartitionState(id, 0, next, first, bytes, landmarks, oldestMillis);
+    return new LogRecord.PartitionState(
+        id, 0, next, first, bytes, landmarks, oldestMillis, List.of());
   }
 
   /** Returns how strongly the log's messages up to an offset are still needed. */

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.port.CreationTimes;
 import io.blipmq.core.port.LogRecord;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +42,16 @@ public final class PartitionRecovery {
     return checkpointed;
   }
 
+  /** Requires the lock. */
+  CreationTimes times() {
+    return chain.times();
+  }
+
+  /** Returns whether the message at an offset certainly had another creation time. */
+  public boolean excludes(long offset, long createdMillis) {
+    return partition.locked(() -> times().excludes(offset, createdMillis));
+  }
+
   /** Appends the partition's state. */
   public void checkpoint(Consumer<LogRecord> log) {
     partition.runLocked(() -> {
@@ -57,7 +68,8 @@ public final class PartitionRecovery {
               partition.eviction().firstForCheckpoint(),
               chain.bytes(),
               history.allLandmarks(chain.next()),
-              chain.earliestMillis()));
+              chain.earliestMillis(),
+              chain.times().stored()));
       partition.eviction().checkpoint(log);
       Stamps stamps = partition.stamps();
       if (stamps != null && stamps.from() != Long.MAX_VALUE) {
@@ -91,7 +103,8 @@ public final class PartitionRecovery {
     partition.runLocked(() -> {
       partition.skipTo(firstOffset);
       for (Message message : messages) {
-        chain.put(message, topic.recoveredDeadlineNanos(message), arrival);
+        chain.replay(
+            message, topic.recoveredDeadlineNanos(message), arrival, partition.stamps() != null);
         services.budget().take(message.memoryBytes());
       }
       Stamps stamps = partition.stamps();
@@ -131,6 +144,10 @@ public final class PartitionRecovery {
           history.moveTo(state.firstKept());
         }
       }
+      if (state.nextOffset() == chain.next() && !state.creationTimes().isEmpty()) {
+        chain.times().restore(state.creationTimes());
+      }
+      chain.times().restarted(true);
       restored = true;
     });
   }

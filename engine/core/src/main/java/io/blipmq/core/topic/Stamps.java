@@ -72,9 +72,15 @@ final class Stamps implements MessageLog.AppendListener {
       reporting.millis = millis;
     }
     List<Message> stamped = new ArrayList<>(messages.size());
+    long minMillis = millis;
+    long maxMillis = millis;
     for (Message message : messages) {
+      minMillis = Math.min(minMillis, message.createdMillis());
+      maxMillis = Math.max(maxMillis, message.createdMillis());
       stamped.add(message.toBuilder().createdMillis(millis).build());
     }
+    // A job's id holds either the publisher's time or the stamp.
+    partition.recovery().times().add(offset, minMillis, maxMillis);
     return stamped;
   }
 

@@ -55,7 +55,7 @@ public final class FormatLevel {
       case LogRecord.Settle settle -> settle.outcomes() == null ? OLDEST : OUTCOMES;
       case LogRecord.Delay delay -> delay.offset() == 0 ? OLDEST : OUTCOMES;
       case LogRecord.DelayedPositions ignored -> OUTCOMES;
-      case LogRecord.PartitionState state -> state.earliestMillis() == 0 ? OLDEST : SETTINGS;
+      case LogRecord.PartitionState state -> state.hasTimes() ? OUTCOMES : OLDEST;
       default -> OLDEST;
     };
   }

@@ -123,8 +123,8 @@ public final class RecordDecoder {
               payload.getLong(),
               payload.getLong(),
               numbers(payload),
-              Long.parseLong(
-                  RecordTail.decode(payload).getOrDefault(RecordDescriptor.EARLIEST, "0")));
+              version == 1 ? 0 : payload.getLong(),
+              version == 1 ? List.of() : numbers(payload));
       case RecordDescriptor.PRODUCER_STATE ->
           new LogRecord.ProducerState(payload.getLong(), payload.getLong(), numbers(payload));
       case RecordDescriptor.FILTER_ADDED ->

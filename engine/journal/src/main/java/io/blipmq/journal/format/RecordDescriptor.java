@@ -94,9 +94,6 @@ public final class RecordDescriptor {
 
   public static final int BODY_OFFSET = MIN_BYTES;
 
-  /** The {@link RecordTail} name of a partition's earliest creation time. */
-  static final String EARLIEST = "earliest_ms";
-
   private RecordDescriptor() {}
 
   /** Returns whether the record at the buffer's position is a {@link #GAP}. */
@@ -109,7 +106,7 @@ public final class RecordDescriptor {
     return switch (type) {
       case PUBLISH -> 4;
       case TOPIC_CREATED -> 3;
-      case DELAY, SETTLE, SETTLE_MORE, TOPIC_ALTERED, TOPIC_DELETED -> 2;
+      case DELAY, PARTITION_STATE, SETTLE, SETTLE_MORE, TOPIC_ALTERED, TOPIC_DELETED -> 2;
       default -> 1;
     };
   }

@@ -9,7 +9,6 @@ import io.blipmq.core.port.Varints;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Encodes the payload of a record: type, version and body. Allocates nothing. Not thread-safe,
@@ -85,7 +84,7 @@ public final class RecordEncoder {
               2 * Integer.BYTES
                   + 3 * Long.BYTES
                   + listBytes(state.landmarks())
-                  + RecordTail.bytes(tail(state));
+                  + (state.hasTimes() ? Long.BYTES + listBytes(state.creationTimes()) : 0);
           case LogRecord.History history ->
               2 * Integer.BYTES + Long.BYTES + listBytes(history.read());
           case LogRecord.ProducerState state -> 2 * Long.BYTES + listBytes(state.stored());
@@ -338,20 +337,18 @@ public final class RecordEncoder {
   }
 
   private static void encode(LogRecord.PartitionState state, ByteBuffer target) {
-    begin(RecordDescriptor.PARTITION_STATE, target)
+    target
+        .put(RecordDescriptor.PARTITION_STATE)
+        .put((byte) (state.hasTimes() ? 2 : 1))
         .putInt(state.topic())
         .putInt(state.partition())
         .putLong(state.nextOffset())
         .putLong(state.firstKept())
         .putLong(state.bytes());
     encode(state.landmarks(), target);
-    RecordTail.encode(tail(state), target);
-  }
-
-  private static Map<String, String> tail(LogRecord.PartitionState state) {
-    return state.earliestMillis() == 0
-        ? Map.of()
-        : Map.of(RecordDescriptor.EARLIEST, Long.toString(state.earliestMillis()));
+    if (state.hasTimes()) {
+      encode(state.creationTimes(), target.putLong(state.earliestMillis()));
+    }
   }
 
   private static void encode(List<Long> numbers, ByteBuffer target) {

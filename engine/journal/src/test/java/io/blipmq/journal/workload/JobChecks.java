@@ -6,7 +6,6 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.core.access.Receipt;
-import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.lease.Lease;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
@@ -56,16 +55,17 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     }
   }
 
-  /** A documented limit: a position has had two jobs, and no stored time tells them apart. */
+  /** A documented limit: another job of the same millisecond has taken the position. */
   private boolean isIndistinct(ModelJob job, JobId id) {
-    boolean reused = job.displaced || (job.untracked && world.time().changedSince(job.sentMillis));
-    return reused
+    return (job.displaced || job.untracked)
         && id.hasPosition()
-        && MessageFinder.at(queue.partition(job.topic, id.partition()), id.offset())
-            .filter(found ->
-                ModelJob.number(found.message()) == job.number
-                    || found.message().createdMillis() != id.createdMillis())
-            .isEmpty();
+        && queue.copies.stream()
+            .anyMatch(copy ->
+                copy.job.number != job.number
+                    && copy.job.topic.equals(job.topic)
+                    && copy.partition == id.partition()
+                    && copy.offset == id.offset()
+                    && copy.job.message.createdMillis() == id.createdMillis());
   }
 
   /** Checks what holds for every job, even if its topic is gone. */

@@ -1,0 +1,124 @@
+package io.blipmq.core.port;
+
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Bounds the creation time of the message at each offset of a partition, even after the message is
+ * gone. Guarded by the partition's lock.
+ *
+ * <p>A power cut or a recreated topic gives an offset to a second message. The first message's id
+ * is recognized by a time outside the bounds. Consecutive offsets share bounds in a span. When
+ * there are too many spans, the two neighbors that are closest in time merge, so bounds only widen.
+ * Offsets are reused after a restart, so the boundaries of recent restarts are never merged.
+ */
+public final class CreationTimes {
+  private static final int MAX_SPANS = 16;
+  private static final int MAX_RESTARTS = 12;
+  private static final int MIN = 1;
+  private static final int MAX = 2;
+  private static final int WIDTH = 3;
+
+  /** Each span's first offset (its complement after a restart), earliest time and latest time. */
+  private long[] spans = new long[WIDTH];
+
+  private int end;
+  private boolean restarted;
+
+  /** Sets whether the next message is the first after a restart. */
+  public void restarted(boolean restarted) {
+    this.restarted = restarted;
+  }
+
+  /** Notes that the messages from an offset on can have any creation time. */
+  public void addUnknown(long offset) {
+    if (end > 0) {
+      boolean pending = restarted;
+      restarted = false;
+      add(offset, Long.MIN_VALUE, Long.MAX_VALUE);
+      restarted = pending;
+    }
+  }
+
+  /** Notes the inclusive bounds of the messages from an offset on. */
+  public void add(long offset, long minMillis, long maxMillis) {
+    // The offsets of a refused publication are used again.
+    while (end > 0 && first(end - WIDTH) > offset) {
+      end -= WIDTH;
+    }
+    int last = end - WIDTH;
+    if (end > 0
+        && !restarted
+        && spans[last + MIN] <= minMillis
+        && maxMillis <= spans[last + MAX]
+        && isUnknown(last) == (minMillis == Long.MIN_VALUE)) {
+      return;
+    }
+    if (end == spans.length) {
+      spans = Arrays.copyOf(spans, end + WIDTH);
+    }
+    spans[end] = restarted ? ~offset : offset;
+    spans[end + MIN] = minMillis;
+    spans[end + MAX] = maxMillis;
+    end += WIDTH;
+    restarted = false;
+    if (end > MAX_SPANS * WIDTH) {
+      mergeClosest();
+    }
+  }
+
+  private void mergeClosest() {
+    int closest = WIDTH;
+    double smallestGap = Double.POSITIVE_INFINITY;
+    int restarts = 0;
+    for (int at = end - WIDTH; at > 0; at -= WIDTH) {
+      boolean kept = spans[at] < 0 && ++restarts <= MAX_RESTARTS;
+      double gap = gapMillis(at - WIDTH, at);
+      if (!kept && gap < smallestGap) {
+        smallestGap = gap;
+        closest = at;
+      }
+    }
+    int before = closest - WIDTH;
+    spans[before + MIN] = Math.min(spans[before + MIN], spans[closest + MIN]);
+    spans[before + MAX] = Math.max(spans[before + MAX], spans[closest + MAX]);
+    end -= WIDTH;
+    System.arraycopy(spans, closest + WIDTH, spans, closest, end - closest);
+  }
+
+  private double gapMillis(int one, int other) {
+    return isUnknown(one) != isUnknown(other)
+        ? Double.MAX_VALUE
+        : (double) Math.max(spans[one + MIN], spans[other + MIN])
+            - (double) Math.min(spans[one + MAX], spans[other + MAX]);
+  }
+
+  private boolean isUnknown(int at) {
+    return spans[at + MIN] == Long.MIN_VALUE;
+  }
+
+  private long first(int at) {
+    return spans[at] < 0 ? ~spans[at] : spans[at];
+  }
+
+  /** Returns whether the message at an offset certainly had another creation time. */
+  public boolean excludes(long offset, long millis) {
+    for (int at = end - WIDTH; at >= 0; at -= WIDTH) {
+      if (first(at) <= offset) {
+        return millis < spans[at + MIN] || millis > spans[at + MAX];
+      }
+    }
+    return false;
+  }
+
+  /** Returns the spans for a checkpoint. */
+  public List<Long> stored() {
+    return Arrays.stream(spans, 0, end).boxed().toList();
+  }
+
+  /** Replaces the spans with those of a checkpoint. */
+  public void restore(List<Long> stored) {
+    end = stored.size() - stored.size() % WIDTH;
+    spans = stored.stream().limit(end).mapToLong(Long::longValue).toArray();
+  }
+}
