@@ -116,9 +116,20 @@ record GroupObstacles(Subscription subscription, Progress progress) {
                       "is waiting for busy keys",
                       "Messages with the same key go to one consumer at a time, in order.",
                       "More consumers help only if the messages have more different keys."));
-      case BACKOFF -> retrying();
+      case BACKOFF -> retrying().or(this::postponed);
       case JOURNAL, EMPTY -> Optional.empty();
     };
+  }
+
+  private Optional<Finding> postponed() {
+    return progress.inFlight() > 0
+        ? Optional.empty()
+        : finding(
+            "group-postponed",
+            Severity.INFO,
+            "is waiting for postponed jobs",
+            "Their workers have asked to retry them later.",
+            "A job's status shows when it is due.");
   }
 
   private Optional<Finding> retrying() {

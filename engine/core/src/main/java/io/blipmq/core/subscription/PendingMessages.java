@@ -126,7 +126,8 @@ final class PendingMessages {
   }
 
   void makePending(UnackedMessage unacked) {
-    if (isPurged(unacked) || unacked.isCanceled()) {
+    // A canceled job may run on through a shutdown, and must then keep its lease.
+    if (isPurged(unacked) || (unacked.isCanceled() && !subscription.hasEnded())) {
       taken.settle(unacked, Outcome.PURGED);
       return;
     }
