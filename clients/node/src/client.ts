@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import http from 'node:http';
 import https from 'node:https';
+import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
 import { BlipError, ProxyRefused, Refused, Unavailable, WrongAnswer } from './errors.js';
@@ -99,6 +100,12 @@ export function path(names: string[], query: Record<string, string | number | un
   );
   const parts = names.map((name) => (name === '.' || name === '..' ? `+${name}` : encodeURIComponent(name)));
   return `/${parts.join('/')}${parameters.length > 0 ? '?' : ''}${parameters.join('&')}`;
+}
+
+/** Names this process among a group's workers, in characters that a header can hold. */
+function workerName(): string {
+  const given = (process.env.BLIPMQ_WORKER_NAME ?? '').trim();
+  return (given || `${hostname()}:${String(process.pid)}`).slice(0, 255).replace(/[^ -~]/g, '?');
 }
 
 function parseNode(address: string, tls: boolean): URL {
@@ -322,7 +329,7 @@ export class Client {
       const request = (secure ? https : http).request(node, {
         method,
         path: `${node.pathname.replace(/\/$/, '')}/api/v1${target}`,
-        headers: { ...this.#headers, ...headers },
+        headers: { ...this.#headers, ...headers, ...(target.includes('/receive?') && { 'blipmq-worker': workerName() }) },
         agent: (secure ? this.#secureAgents : plainAgents)[direct ? 'direct' : 'limited'],
         timeout: silence,
       });

@@ -5,6 +5,7 @@ import { Refused } from './errors.js';
 import { JobHandle } from './handle.js';
 import type { Handler } from './job.js';
 import type { Source } from './leases.js';
+import { type JobPage, listJobs, type ListOptions } from './listing.js';
 import { warnOfUnknown } from './options.js';
 import { encode, Message, type PublishOptions } from './payload.js';
 import { Worker, type WorkOptions } from './worker.js';
@@ -85,6 +86,12 @@ export class Queue<Data = unknown, Result = unknown> {
     const { client, pattern, group } = this.#source;
     await this.#ensureGroup();
     await client.request('PUT', path(['topics', pattern, 'groups', group]), { ...rate, max_running: maxRunning });
+  }
+
+  /** Lists a page of the running, retrying and scheduled jobs. */
+  jobs(options: ListOptions = {}): Promise<JobPage> {
+    warnOfUnknown('jobs', options, ['status', 'after', 'limit']);
+    return listJobs(this.#source, options);
   }
 
   /** Declares a recurring job. Declaring it again changes nothing, so call this at every start. */

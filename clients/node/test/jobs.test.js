@@ -5,6 +5,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import http from 'node:http';
 import { createServer } from 'node:net';
+import { hostname } from 'node:os';
 import { after, before, test } from 'node:test';
 import { Client, Job, Queue, Reject, RetryLater, Topic } from 'blipmq';
 import { Broker, Program } from './support.js';
@@ -371,4 +372,16 @@ queueTest('a job is postponed, retried and canceled', async ({ queue, work, conf
   await assert.rejects(job.wait(), /dropped: it was canceled/);
   assert.match(signal.reason.message, /was canceled/);
   await assert.rejects(queue.setLimits({ rateLimit: -1 }), /rate_limit/);
+});
+
+queueTest('jobs are listed with their worker', async ({ queue }) => {
+  const later = await queue.enqueue(1, { delay: 3_600_000 });
+  const job = await queue.enqueue(2, { key: 'k', keepResult: true });
+  workers.push(queue.work(() => queue.jobs({ limit: 1 }), { concurrency: 3 }));
+  const page = await job.result();
+  const name = `${hostname()}:${process.pid}`;
+  assert.deepEqual(page.jobs.map(({ id, key, worker }) => [id, key, worker]), [[job.id, 'k', name]]);
+  assert.deepEqual(page.workers, [{ name, jobs: 1 }]);
+  const { jobs } = await queue.jobs({ after: page.next });
+  assert.deepEqual(jobs.map(({ id, status, due }) => [id, status, due > new Date()]), [[later.id, 'scheduled', true]]);
 });

@@ -3,6 +3,7 @@
 import asyncio
 import http.client
 import logging
+import os
 import signal
 import socket
 import threading
@@ -63,6 +64,19 @@ class JobsTest(BrokerTest):
         self.assertEqual(told, [True])
         with self.assertRaisesRegex(Refused, "max_running"):
             self.queue.set_limits(max_running=-1)
+
+    def test_jobs_are_listed_with_their_worker(self):
+        later = self.queue.enqueue(1, delay=3600)
+        job = self.queue.enqueue(2, key="k", keep_result=True)
+        pages = []
+        self.work(lambda _: pages.append(self.queue.jobs(limit=1)), concurrency=3)
+        job.result(PATIENCE)
+        name = f"{socket.gethostname()}:{os.getpid()}"
+        self.assertEqual([(each.id, each.key, each.worker) for each in pages[0].jobs], [(job.id, "k", name)])
+        self.assertEqual(pages[0].workers, {name: 1})
+        (scheduled,) = asyncio.run(self.queue.ajobs(after=pages[0].next)).jobs
+        self.assertEqual((scheduled.id, scheduled.status), (later.id, "scheduled"))
+        self.assertGreater(scheduled.due, datetime.now(timezone.utc))
 
     def test_async_handlers_run_concurrently(self):
         arrived, all_there = [], asyncio.Event()

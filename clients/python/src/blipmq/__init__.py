@@ -5,6 +5,7 @@ from ._errors import BlipError, JobFailed, Refused, Reject, RetryLater, Unavaila
 from ._events import Follower
 from ._handle import Cancellation, JobHandle, Status
 from ._job import Job
+from ._listing import JobPage, ListedJob
 from ._payload import Message
 from ._queue import Queue, Topic, run
 from ._worker import Worker
@@ -17,6 +18,8 @@ __all__ = [
     "Job",
     "JobFailed",
     "JobHandle",
+    "JobPage",
+    "ListedJob",
     "Message",
     "Queue",
     "Refused",

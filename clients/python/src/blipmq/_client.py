@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import re
+import socket
 import ssl
 import threading
 import time
@@ -73,6 +74,12 @@ def path(*parts: str, **query: object) -> str:
     names = ("+" + part if part in (".", "..") else quote(part, safe="") for part in parts)
     parameters = urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
     return "/" + "/".join(names) + ("?" + parameters if parameters else "")
+
+
+def worker_name() -> str:
+    """Names this process among a group's workers, in characters that a header can hold."""
+    name = os.environ.get("BLIPMQ_WORKER_NAME") or f"{socket.gethostname()}:{os.getpid()}"
+    return re.sub(r"[^ -~]", "?", name.strip()[:255])
 
 
 def is_temporary(error: BlipError) -> bool:
@@ -261,6 +268,8 @@ class Client:
     def _send(self, method: str, target: str, body: Json | bytes | None = None, seconds: float = 0) -> Sent:
         """Sends a request once, to the current node. `seconds` replaces the usual time for an answer."""
         headers: dict[str, str | bytes] = dict(self._headers)
+        if "/receive?" in target:
+            headers["Blipmq-Worker"] = worker_name()
         if isinstance(body, bytes):
             headers["Content-Type"] = "application/x-ndjson"
             headers["Blipmq-Deadline-Ms"] = str(int(self._answer_seconds * 500))

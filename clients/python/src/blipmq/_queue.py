@@ -13,6 +13,7 @@ from ._errors import BlipError, Refused
 from ._events import EventStream, Follower
 from ._handle import JobHandle
 from ._job import Handler
+from ._listing import JobPage, ListedStatus, read_page
 from ._payload import Duration, Json, Message, encode, millis, set_times
 from ._process import run_until_signal, sharing_loop
 from ._worker import OnStuck, Worker
@@ -145,6 +146,15 @@ class Queue:
             body["max_running"] = max_running
         self._create_group()
         self.client.request("PUT", path("topics", self._pattern, "groups", self.group), body)
+
+    def jobs(self, status: ListedStatus | None = None, *, after: str | None = None, limit: int = 50) -> JobPage:
+        """Lists up to 200 running, retrying and scheduled jobs. `after` takes the previous page's `next`."""
+        target = path("topics", self._pattern, "groups", self.group, "jobs", status=status, after=after, limit=limit)
+        return read_page(self.client.request("GET", target))
+
+    async def ajobs(self, status: ListedStatus | None = None, *, after: str | None = None, limit: int = 50) -> JobPage:
+        """Like `jobs`, for async code."""
+        return await self.client._in_thread(lambda: self.jobs(status, after=after, limit=limit))
 
     def schedule(
         self, name: str, cron: str, data: object = None, *, zone: str = "UTC", priority: str | None = None

@@ -36,6 +36,7 @@ import io.blipmq.cli.command.Converters;
 import io.blipmq.cli.messages.BenchCommand;
 import io.blipmq.cli.messages.DeliveryFormat;
 import io.blipmq.cli.messages.JobCommand;
+import io.blipmq.cli.messages.JobsCommand;
 import io.blipmq.cli.messages.PubCommand;
 import io.blipmq.cli.messages.PubFileCommand;
 import io.blipmq.cli.messages.SubCommand;
@@ -129,6 +130,7 @@ final class CommandLines {
     all.put("pubfile", () -> new PubFileCommand(blipmq));
     all.put("sub", () -> new SubCommand(blipmq));
     all.put("job", () -> new JobCommand(blipmq));
+    all.put("jobs", () -> new JobsCommand(blipmq));
     all.put("unsub", () -> new UnsubCommand(blipmq));
     all.put("seek", () -> new SeekCommand(blipmq));
     all.put("resend", () -> new ResendCommand(blipmq));

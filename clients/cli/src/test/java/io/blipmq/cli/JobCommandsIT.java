@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +43,26 @@ final class JobCommandsIT {
 
   private SubscriptionStats workers() {
     return broker.topics().describe("jobs").subscriptions().getFirst();
+  }
+
+  @Test
+  void jobsAreListedWithTheirErrorsAsText() throws InterruptedException {
+    publish("a", "b");
+    try (Consumer worker =
+        broker.subscribe("jobs", WORKERS.forJobs().withRetryBackoff(Duration.ofHours(1)))) {
+      for (int i = 0; i < 2; i++) {
+        worker.nack(worker.receive(SOON).orElseThrow(), "down\033[2J");
+      }
+      Awaitility.await().until(() -> workers().inFlight() == 0);
+
+      assertThat(run("jobs jobs --limit 1"))
+          .containsOnlyOnce("retrying")
+          .contains("add --after")
+          .containsPattern("\n2 +down")
+          .doesNotContain("\033");
+      assertThat(run("jobs jobs --status running --json"))
+          .startsWith("{\"jobs\":[],\"errors\":[{\"error\":\"down");
+    }
   }
 
   @Test

@@ -117,7 +117,8 @@ final class Attachment {
             0,
             to.isTagged(),
             resumes,
-            carries ? Optional.of(running) : Optional.empty()),
+            carries ? Optional.of(running) : Optional.empty(),
+            carries ? WorkerName.VALUE : ""),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {

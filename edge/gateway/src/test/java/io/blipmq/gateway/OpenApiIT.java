@@ -213,6 +213,13 @@ final class OpenApiIT {
     call("read", "get", messages, http.get(T + "/messages?from=earliest"));
     call("browse", "get", messages, http.get(T + "/messages?before=&text=X"));
     List<String> receipts = got.receipts();
+    for (String part : List.of("/jobs", "/attempts")) {
+      call(
+          part,
+          "get",
+          "/api/v1/topics/{topic}/groups/{group}" + part,
+          http.get(T + "/groups/g" + part));
+    }
     call(
         "extend",
         "post",

@@ -30,6 +30,8 @@ import io.blipmq.api.DelayedMessage;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.JobPage;
+import io.blipmq.api.JobQuery;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.MessagePage;
@@ -88,6 +90,8 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
           List.of(Tags.of(admin.groupSettings(pattern(in), group(in)).toMap()));
       case "group.alter" ->
           none(() -> admin.alterGroup(pattern(in), group(in), GroupSettings.of(in.texts())));
+      case "group.jobs" ->
+          JobPageCodec.rows(admin.jobs(pattern(in), group(in), JobPageCodec.query(in)));
       case "group.pause" -> rows(admin.pause(pattern(in), group(in)));
       case "group.resume" -> rows(admin.resume(pattern(in), group(in)));
       case "group.seek" ->
@@ -218,6 +222,12 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
   @Override
   public void alterGroup(String pattern, String group, GroupSettings changes) {
     call("group.alter", Tags.of(changes.toMap()).with(PATTERN, pattern).with(GROUP, group));
+  }
+
+  @Override
+  public JobPage jobs(String pattern, String group, JobQuery query) {
+    return JobPageCodec.page(
+        call("group.jobs", JobPageCodec.tags(query).with(PATTERN, pattern).with(GROUP, group)));
   }
 
   @Override

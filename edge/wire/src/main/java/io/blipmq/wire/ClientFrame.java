@@ -40,6 +40,7 @@ public sealed interface ClientFrame {
    *     partitions start at latest
    * @param running the deliveries that the client has from an earlier connection; empty if it
    *     cannot carry any over, and expects the short form of SUBSCRIBED
+   * @param worker the name of the client's process; empty for none
    */
   record Subscribe(
       String pattern,
@@ -48,7 +49,8 @@ public sealed interface ClientFrame {
       int creditBytes,
       boolean reportsProgress,
       boolean resumes,
-      Optional<List<Running>> running)
+      Optional<List<Running>> running,
+      String worker)
       implements ClientFrame {
     /** Creates the frame for a client that carries no deliveries over. */
     public Subscribe(
@@ -65,7 +67,8 @@ public sealed interface ClientFrame {
           creditBytes,
           reportsProgress,
           resumes,
-          Optional.empty());
+          Optional.empty(),
+          "");
     }
 
     /** Creates the frame for a client that sends no PROGRESS. */

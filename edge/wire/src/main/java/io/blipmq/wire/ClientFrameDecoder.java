@@ -116,7 +116,8 @@ public final class ClientFrameDecoder {
         creditBytes,
         tags.bytes(TagNames.PROGRESS).isPresent(),
         tags.bytes(TagNames.RESUME).isPresent(),
-        tags.bytes(TagNames.RUNNING).map(ClientFrameDecoder::running));
+        tags.bytes(TagNames.RUNNING).map(ClientFrameDecoder::running),
+        tags.text(TagNames.WORKER).orElse(""));
   }
 
   private static List<ClientFrame.Running> running(byte[] bytes) {

@@ -134,6 +134,7 @@ public final class ClientFrameEncoder {
     Tags tags = frame.reportsProgress() ? Tags.NONE.with(TagNames.PROGRESS, "") : Tags.NONE;
     tags = frame.resumes() ? tags.with(TagNames.RESUME, "") : tags;
     tags = options.isForJobs() ? tags.with(TagNames.PRESET, TagNames.JOBS) : tags;
+    tags = frame.worker().isEmpty() ? tags : tags.with(TagNames.WORKER, frame.worker());
     if (frame.running().isPresent()) {
       tags = tags.with(TagNames.RUNNING, running(frame.running().get()));
     }

@@ -195,7 +195,11 @@ public class JsonWriter {
 
   /** Writes a job's status as an object. */
   public JsonWriter job(String id, JobStatus status) {
-    beginObject().name("id").value(id).name("status").value(status.state().text());
+    return beginObject().jobMembers(id, status).endObject();
+  }
+
+  JsonWriter jobMembers(String id, JobStatus status) {
+    name("id").value(id).name("status").value(status.state().text());
     if (status.attempts() > 0) {
       name("attempts").value(status.attempts());
     }
@@ -211,7 +215,7 @@ public class JsonWriter {
           result.readPayload(name("result").beginObject().message(result)::payload);
           endObject();
         });
-    return endObject();
+    return this;
   }
 
   /** Writes named numbers, such as those of {@link StatsFields}, as members. */

@@ -8,6 +8,7 @@ final class TagNames {
   static final String PRESET = Tags.REQUIRED + "preset";
   static final String RUNNING = "running";
   static final String REASON = "reason";
+  static final String WORKER = "worker";
 
   /** The only value of {@link #PRESET}. */
   static final String JOBS = "jobs";

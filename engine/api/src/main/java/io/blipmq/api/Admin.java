@@ -252,6 +252,17 @@ public interface Admin extends Topics {
     throw new UnsupportedOperationException(getClass().getName() + " does not retry jobs");
   }
 
+  /**
+   * Lists a group's running, retrying and scheduled jobs. Requires permission to watch, or to
+   * subscribe to its topics. Only callers who may read a topic see its keys, errors, workers' names
+   * and scheduled jobs.
+   *
+   * @throws BlipException.SubscriptionNotFound if there is no such group
+   */
+  default JobPage jobs(String topicOrPattern, String group, JobQuery query) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not list jobs");
+  }
+
   /** Explains how the broker's memory is being used. */
   Explanation explainMemory();
 

@@ -1,6 +1,7 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
@@ -280,7 +281,12 @@ final class FailingWorkersTest {
     send(ACK, receive("a", 10));
     assertThat(cause()).isEqualTo("group-moving");
     assertThat(engine.broker.explainer().attempts())
-        .containsExactly(new GroupAttempts("t", "g", 10, 10));
+        .extracting(
+            GroupAttempts::pattern,
+            GroupAttempts::group,
+            GroupAttempts::failed,
+            GroupAttempts::succeeded)
+        .containsExactly(tuple("t", "g", 10L, 10L));
     assertThat(problems()).isEmpty();
   }
 

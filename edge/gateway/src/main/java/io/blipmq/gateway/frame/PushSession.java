@@ -115,6 +115,7 @@ final class PushSession implements FrameSession {
     int id = lastSubscription + 1;
     PushSubscription subscription = new PushSubscription(id, this, outbound, services.limits());
     ConsumerState consumer = connection.subscribe(frame.pattern(), frame.options(), subscription);
+    consumer.workerName(frame.worker());
     if (frame.reportsProgress()) {
       // Only clients that report progress know to unsubscribe to avoid counting as lost workers.
       consumer.join(worker);

@@ -18,6 +18,7 @@ final class OwnVariables {
       Set.of(
           "BLIPMQ_ADDR",
           "BLIPMQ_API_KEY",
+          "BLIPMQ_WORKER_NAME",
           "BLIPMQ_CONFIG",
           "BLIPMQ_HEAP",
           "BLIPMQ_JAVA_OPTS",

@@ -4,6 +4,7 @@ import io.blipmq.api.BrokerStats;
 import io.blipmq.api.DedupStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
+import io.blipmq.core.attempt.TimeHistogram;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.port.LogStats;
@@ -26,6 +27,9 @@ import java.util.function.ToLongFunction;
  * @param maxTopics how many topics get their own series
  */
 record MetricsPage(int maxSubscriptions, int maxTopics) {
+  /** The two histograms of a group are 30 series. */
+  private static final int MAX_TIMED_GROUPS = 50;
+
   private static final double NANOS = 1e9;
   private static final int MAX_ABSENT_SESSIONS = 10;
 
@@ -345,6 +349,33 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     shown.forEach(one ->
         out.sample(
             succeeded, one.succeeded(), "pattern", one.pattern(), "subscription", one.group()));
+    List<GroupAttempts> timed = shown.stream().limit(MAX_TIMED_GROUPS).toList();
+    String waits = "blipmq_subscription_wait_seconds";
+    out.family(
+        waits, Exposition.Type.HISTOGRAM, "Time from when a job was due to its first attempt.");
+    timed.forEach(one -> times(out, waits, one, one.waits()));
+    String runs = "blipmq_subscription_run_seconds";
+    out.family(runs, Exposition.Type.HISTOGRAM, "Duration of successful and failed attempts.");
+    timed.forEach(one -> times(out, runs, one, one.runs()));
+  }
+
+  private static void times(Exposition out, String name, GroupAttempts of, TimeHistogram times) {
+    List<Double> bounds = TimeHistogram.BOUNDS_SECONDS;
+    for (int i = 0; i <= bounds.size(); i++) {
+      String le = i == bounds.size() ? "+Inf" : bounds.get(i).toString();
+      out.sample(
+          name + "_bucket",
+          times.countUpTo(i),
+          "pattern",
+          of.pattern(),
+          "subscription",
+          of.group(),
+          "le",
+          le);
+    }
+    String[] labels = {"pattern", of.pattern(), "subscription", of.group()};
+    out.sample(name + "_sum", times.sumSeconds(), labels)
+        .sample(name + "_count", times.count(), labels);
   }
 
   /** Returns the rows with the largest values, up to the limit. */

@@ -12,6 +12,7 @@ import io.blipmq.cluster.LogPosition;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.NodeStats;
 import io.blipmq.cluster.Standing;
+import io.blipmq.core.attempt.TimeHistogram;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.port.LogStats;
@@ -128,9 +129,9 @@ final class FixedStats {
             new PendingDeadLetters.Count("mail", "mailer", 70),
             new PendingDeadLetters.Count("orders", "billing", 8)),
         List.of(
-            new GroupAttempts("mail", "archive", 0, 1),
-            new GroupAttempts("mail", "mailer", 30, 2),
-            new GroupAttempts("orders", "billing", 0, 9)));
+            new GroupAttempts("mail", "archive", 0, 1, twice(20), twice(0.25)),
+            new GroupAttempts("mail", "mailer", 30, 2, twice(20), twice(0.25)),
+            new GroupAttempts("orders", "billing", 0, 9, twice(20), twice(0.25))));
   }
 
   private static SyncLatency latency(long... counts) {
@@ -189,5 +190,11 @@ final class FixedStats {
     for (int i = 0; i < times; i++) {
       counter.run();
     }
+  }
+
+  private static TimeHistogram twice(double seconds) {
+    var times = new TimeHistogram();
+    times.add(seconds, 2);
+    return times;
   }
 }

@@ -56,7 +56,14 @@ final class StatusPagesTest {
   }
 
   @Test
-  void countsAttemptsFromZeroForTheGroupsWithMost() {
+  void timesAndCountsAttemptsFromZeroForTheGroupsWithMost() {
+    String line = "blipmq_subscription_%s{pattern=\"mail\",subscription=\"%s\"%s}";
+    assertThat(samples())
+        .containsEntry(line.formatted("wait_seconds_sum", "mailer", ""), 40.0)
+        .containsEntry(line.formatted("run_seconds_bucket", "mailer", ",le=\"0.1\""), 0.0)
+        .containsEntry(line.formatted("run_seconds_bucket", "mailer", ",le=\"0.25\""), 2.0)
+        .doesNotContainKey(line.formatted("wait_seconds_sum", "archive", ""));
+
     String group = "blipmq_subscription_%s_attempts_total{pattern=\"%s\",subscription=\"%s\"}";
 
     assertThat(samples())

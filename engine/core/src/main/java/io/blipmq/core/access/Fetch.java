@@ -38,8 +38,9 @@ public final class Fetch {
     this.waiter = leases.request(receipts.newOwner(), worker, consumer, options, ready);
   }
 
-  /** Sets the client's address, which reports show. */
-  public void peer(String address) {
+  /** Sets the client's address and the name of its process, which reports show. */
+  public void peer(String address, String name) {
+    consumer.workerName(name);
     consumer.peer(() -> address);
   }
 

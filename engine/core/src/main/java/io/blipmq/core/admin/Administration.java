@@ -12,6 +12,8 @@ import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.JobId;
+import io.blipmq.api.JobPage;
+import io.blipmq.api.JobQuery;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.MessagePage;
@@ -28,6 +30,7 @@ import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.core.delay.DelayedMessages;
 import io.blipmq.core.explain.Explainer;
+import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.explain.Report;
 import io.blipmq.core.lookup.Lookup;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
@@ -275,6 +278,27 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
       caller.checkSubscribe(topicOrPattern);
     }
     return group(topicOrPattern, group).settingsInForce();
+  }
+
+  @Override
+  public JobPage jobs(String topicOrPattern, String group, JobQuery query) {
+    if (!caller.mayWatch()) {
+      caller.checkSubscribe(topicOrPattern);
+    }
+    LogThread.checkMayWait();
+    var listing = new JobListing(registry, caller, group(topicOrPattern, group));
+    shared.browsers().acquireUninterruptibly();
+    try {
+      return listing.page(query);
+    } finally {
+      shared.browsers().release();
+    }
+  }
+
+  /** Returns the counts and times of a group's attempts. */
+  public GroupAttempts groupAttempts(String topicOrPattern, String group) {
+    caller.checkWatch();
+    return GroupAttempts.of(group(topicOrPattern, group));
   }
 
   /** Returns the status of a group; empty if there is no such group. */

@@ -145,9 +145,7 @@ public final class Explainer {
   public List<GroupAttempts> attempts() {
     return engine.subscriptions().stream()
         .filter(one -> one.named() && !one.pattern().isEmpty())
-        .map(one ->
-            new GroupAttempts(
-                one.pattern(), one.name(), one.failedAttempts(), one.successfulAttempts()))
+        .map(GroupAttempts::of)
         .toList();
   }
 

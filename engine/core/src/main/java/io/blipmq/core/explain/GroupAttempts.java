@@ -1,4 +1,31 @@
 package io.blipmq.core.explain;
 
-/** How many of a group's attempts have failed and succeeded since the broker started. */
-public record GroupAttempts(String pattern, String group, long failed, long succeeded) {}
+import io.blipmq.core.attempt.AttemptTimes;
+import io.blipmq.core.attempt.TimeHistogram;
+import io.blipmq.core.subscription.Subscription;
+import java.util.Objects;
+
+/**
+ * How many of a group's attempts have failed and succeeded since the broker started, and their
+ * times.
+ */
+public record GroupAttempts(
+    String pattern,
+    String group,
+    long failed,
+    long succeeded,
+    TimeHistogram waits,
+    TimeHistogram runs) {
+  /** Reads a group's figures. Any thread. */
+  public static GroupAttempts of(Subscription group) {
+    AttemptTimes times =
+        Objects.requireNonNullElseGet(group.times, () -> new AttemptTimes(group.services()));
+    return new GroupAttempts(
+        group.pattern(),
+        group.name(),
+        group.failedAttempts(),
+        group.successfulAttempts(),
+        group.lock.call(times::waits),
+        group.lock.call(times::runs));
+  }
+}

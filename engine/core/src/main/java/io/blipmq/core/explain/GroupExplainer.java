@@ -2,6 +2,7 @@ package io.blipmq.core.explain;
 
 import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.registry.PendingDeadLetters;
+import io.blipmq.core.report.WorkerProcesses;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.Progress;
@@ -31,7 +32,9 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     // A request that is only waiting says nothing about the worker that sent it.
     boolean polled = subscription.progress().polled();
     List<ConsumerState.Status> consumers =
-        subscription.consumers().stream().filter(one -> !polled || one.inFlight() > 0).toList();
+        WorkerProcesses.of(subscription).stream()
+            .filter(one -> !polled || one.inFlight() > 0)
+            .toList();
     List<ConsumerState.Status> nameless =
         consumers.stream().filter(one -> one.peer().isEmpty()).toList();
     if (nameless.size() > 1) {
@@ -42,7 +45,8 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         .limit(MAX_CONSUMERS)
         .map(this::consumer)
         .forEach(found::add);
-    long uncounted = consumers.stream().filter(ConsumerState.Status::lossUncounted).count();
+    long uncounted =
+        subscription.consumers().stream().filter(ConsumerState.Status::lossUncounted).count();
     if (uncounted > 0) {
       found.add(about(withoutProgress(uncounted)));
     }

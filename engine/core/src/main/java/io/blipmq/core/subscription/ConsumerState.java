@@ -39,6 +39,8 @@ public final class ConsumerState implements AutoCloseable {
   private static final BlipException CLOSED =
       new BlipException.Closed("this consumer has been closed");
 
+  private static final int MAX_WORKER_NAME = 255;
+
   public final Subscription subscription;
   volatile QoS qos;
 
@@ -60,6 +62,7 @@ public final class ConsumerState implements AutoCloseable {
   public @Nullable Isolation isolation;
 
   private volatile Supplier<String> peer = () -> "";
+  private volatile String workerName = "";
 
   /** Whether the last poll stopped at a suspect (see {@link Attempts}) that it could not take. */
   boolean refusedSuspect;
@@ -268,6 +271,16 @@ public final class ConsumerState implements AutoCloseable {
     return peer.get();
   }
 
+  /** Sets the name of this consumer's process, as its client gives it. A long name is cut. */
+  public void workerName(String name) {
+    workerName = name.substring(0, Math.min(name.length(), MAX_WORKER_NAME));
+  }
+
+  /** Returns the name of its process; empty if the client gave none. */
+  public String workerName() {
+    return workerName;
+  }
+
   /** Changes the maximum QoS of later deliveries. */
   public void qos(QoS most) {
     qos = most;
@@ -424,7 +437,7 @@ public final class ConsumerState implements AutoCloseable {
     long credit = role == connection ? connection.usableCredit() : Long.MAX_VALUE;
     boolean lossUncounted =
         connection.lacksProgress && qos == QoS.AT_LEAST_ONCE && subscription.countsLostWorkers();
-    return new Status(peer(), credit, inFlight.size(), since, lossUncounted);
+    return new Status(peer(), workerName, credit, inFlight.size(), since, lossUncounted);
   }
 
   void signalPollers() {
@@ -543,7 +556,12 @@ public final class ConsumerState implements AutoCloseable {
    * @param lossUncounted whether its group counts lost workers, but cannot count this native client
    */
   public record Status(
-      String peer, long credit, int inFlight, Duration oldest, boolean lossUncounted) {}
+      String peer,
+      String worker,
+      long credit,
+      int inFlight,
+      Duration oldest,
+      boolean lossUncounted) {}
 
   /** Is told whether settlements were recorded. Called once, by any thread, and must not block. */
   public interface RecordedListener {

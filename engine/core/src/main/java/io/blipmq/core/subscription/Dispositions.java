@@ -46,7 +46,10 @@ public final class Dispositions {
           && acceptLate(unacked, own);
     }
     switch (disposition) {
-      case Disposition.Accept ignored -> accept(unacked);
+      case Disposition.Accept ignored -> {
+        unacked.attemptEnded();
+        accept(unacked);
+      }
       case Disposition.Retry retry -> {
         subscription.answered();
         long delay =
@@ -67,6 +70,7 @@ public final class Dispositions {
       case Disposition.Reject reject -> {
         subscription.answered();
         subscription.stalls.failed();
+        unacked.attemptEnded();
         taken.leaveFlight(unacked, true, true);
         cursor.redeliveries.bury(unacked, DeadLetters.Cause.REJECTED, reject.reason(), consumer);
       }

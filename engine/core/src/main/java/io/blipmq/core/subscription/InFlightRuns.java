@@ -1,6 +1,7 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.attempt.AttemptTimes;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -151,6 +152,12 @@ final class InFlightRuns {
 
   /** Acknowledges the first messages of a run; returns the run that now precedes the next one. */
   private @Nullable Run accept(@Nullable Run previous, Run run, int count) {
+    AttemptTimes times = consumer.subscription.times;
+    if (times != null) {
+      Message middle =
+          Objects.requireNonNull(run.messages[(int) (run.from - run.base) + count / 2]);
+      times.ended(middle, run.sinceNanos, true, count);
+    }
     long bytes = 0;
     for (int i = 0; i < count; i++) {
       bytes += run.removeFirst().memoryBytes();

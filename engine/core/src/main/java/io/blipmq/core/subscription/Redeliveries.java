@@ -84,6 +84,7 @@ final class Redeliveries {
     assert unacked.state == UnackedMessage.State.IN_FLIGHT : unacked.state;
     boolean alone = consumer.isolation != null && consumer.isolation.failed(unacked, cause);
     subscription.stalls.failed();
+    unacked.attemptEnded();
     rewind(unacked);
     taken.leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
     unacked.state = UnackedMessage.State.WAITING;

@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.attempt.AttemptTimes;
 import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.backlog.BacklogScheduler;
 import io.blipmq.core.filter.GroupFilter;
@@ -57,6 +58,9 @@ public final class Subscription {
   private final LeaseRestorer keptLeases;
   final StallTracker stalls;
 
+  /** Null unless this subscription is a group of a topic or pattern. */
+  public final @Nullable AttemptTimes times;
+
   private @Nullable FailureLog failureLog;
 
   /** The settings in force: {@code defaults}, overridden by {@code own}. */
@@ -91,6 +95,7 @@ public final class Subscription {
     this.consumers = new Consumers(this);
     this.keptLeases = leases.apply(this);
     this.stalls = new StallTracker(this);
+    this.times = named && !identity.pattern().isEmpty() ? new AttemptTimes(services) : null;
   }
 
   public SubscriptionJournal journal() {

@@ -2,6 +2,7 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.AttemptTable;
+import io.blipmq.core.attempt.AttemptTimes;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.attempt.Holder;
@@ -135,6 +136,14 @@ public final class UnackedMessage extends Timeout {
     ConsumerRole.Owner owner = Objects.requireNonNull(consumer).role.owner();
     if (owner != null) {
       attempts().returnedBy(owner.name());
+    }
+  }
+
+  /** Measures the attempt that has just succeeded or failed. */
+  void attemptEnded() {
+    AttemptTimes times = cursor.subscription.times;
+    if (times != null) {
+      times.ended(message, sinceNanos, attempt == 1, 1);
     }
   }
 

@@ -134,6 +134,11 @@ public final class UnackedMessages {
     return expanded().between(Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
+  /** Like {@link #delivered}, without copying or sorting. */
+  public Stream<UnackedMessage> deliveredInAnyOrder() {
+    return expanded().stream();
+  }
+
   public long heldBytes() {
     return memory.heldBytes();
   }

@@ -6,25 +6,37 @@ import { ask, confirm } from '../dialog.js';
 import { findings } from '../findings.js';
 import { compact, count, duration, exact, number, time } from '../format.js';
 import { head } from '../frame.js';
+import { GroupAttempts } from '../group-attempts.js';
+import { GroupJobs } from '../group-jobs.js';
 import { deadLetters } from '../group-table.js';
 
 const EXPLAIN_MILLIS = 5_000;
 
+/** The findings that the sections for workers and failures replace. */
+const SHOWN_ELSEWHERE = ['consumer', 'group-failing'];
+
+/** The member, its title, a hint, and the text for a setting that the group lacks. */
 const SETTINGS = [
   ['ack_deadline_ms', 'Ack deadline', 'per attempt'],
   ['max_retries', 'Retries', 'at most'],
   ['retry_backoff_ms', 'Retry backoff', 'doubles'],
   ['max_lost_workers', 'Lost workers', 'at most'],
+  ['max_running', 'Running jobs', 'at most', 'no limit'],
+  ['rate_limit', 'Rate limit', 'jobs per period', 'no limit'],
+  ['rate_period_ms', 'Rate period', 'for the limit', '1s'],
 ];
 
 /** A setting as the API takes it. @param {any} group @param {string} member */
-const shown = (group, member) => (member.endsWith('_ms') ? exact(group[member]) : String(group[member]));
+const shown = (group, member) => (group[member] === undefined ? '' : member.endsWith('_ms') ? exact(group[member]) : String(group[member]));
 
 /** @param {import('../app.js').app} app @param {string} pattern @param {string} name */
 export default function group(app, pattern, name) {
   const topic = app.query.get('topic') ?? pattern;
   const path = api.path('topics', pattern, 'groups', name);
   const backlog = new Chart(app, [{ title: 'Lag', color: '--accent', text: compact }]);
+  const jobs = new GroupJobs(app, path, name);
+  const attempts = new GroupAttempts(app, path, `$dlq/${topic}/${name}`);
+  const heading = `${pattern} · ${name}`;
   /** @type {any} */
   let now;
   let missing = false;
@@ -65,7 +77,8 @@ export default function group(app, pattern, name) {
   explain();
 
   return {
-    title: name,
+    title: heading,
+    changed: () => jobs.turn(),
     watch: () => ({ topic, limit: 1_000 }),
     /** @param {any} figures */
     live({ topic: figures, subscriptions }) {
@@ -73,14 +86,21 @@ export default function group(app, pattern, name) {
         now = subscriptions.find((/** @type {any} */ each) => each.group === name && each.pattern === pattern);
         missing = !now && subscriptions.length === figures.subscriptions;
         backlog.add([now?.lag ?? null]);
+        if (now) {
+          jobs.tick();
+          attempts.tick(now.pending_dead_letters);
+        }
         if (now && reasons && performance.now() - explained > EXPLAIN_MILLIS) {
           explain();
         }
       }
     },
-    close: () => backlog.close(),
+    close() {
+      backlog.close();
+      attempts.close();
+    },
     view: () => html`
-      ${head(app, name, {
+      ${head(app, heading, {
         crumb: html`<a href="#/groups">Groups</a> of <a href=${`#${api.path('topics', topic)}`}>${topic}</a>`,
         actions: now && app.may.change ? html`
           ${now.paused
@@ -90,25 +110,28 @@ export default function group(app, pattern, name) {
           <button class="danger" @click=${remove}>Delete</button>` : '',
       })}
       ${missing ? html`<p class="notice">The group ${name} of ${pattern} no longer exists.</p>` : ''}
+      ${attempts.failuresView(jobs.summary)}
       ${now ? html`
         <dl class="figures">
           ${[
             ['Lag', compact(now.lag)],
             ['In flight', compact(now.in_flight)],
             ['Oldest unsettled', now.oldest_unsettled_ms > 0 ? duration(now.oldest_unsettled_ms) : '–'],
-            ['Consumers', number(now.consumers)],
+            ['Workers', number(jobs.summary?.workers.length)],
             ['Dead letters', deadLetters(topic, now)],
           ].map(([title, value]) => html`<div class="card figure"><dt>${title}</dt><dd>${value}</dd></div>`)}
         </dl>` : ''}
-      ${findings(app, reasons?.findings ?? [], explain)}
-      <section class="card" aria-label="Lag">
-        <div class="title"><h2>Lag</h2><span class="space"></span>${backlog.legend()}</div>
-        ${backlog.view()}
-      </section>
+      ${findings(app, (reasons?.findings ?? []).filter((/** @type {{ code: string }} */ each) => !SHOWN_ELSEWHERE.includes(each.code)), explain)}
+      ${jobs.view()}
+      ${jobs.workersView()}
+      <div class="grid">${Object.entries({ Lag: backlog, ...attempts.charts }).map(([title, chart]) => html`<section class="card" aria-label=${title}>
+        <div class="title"><h2>${title}</h2><span class="space"></span>${chart.legend()}</div>
+        ${chart.view()}
+      </section>`)}</div>
       ${now?.ack_deadline_ms ? html`<section class="card" aria-label="Settings">
         <div class="title"><h2>Settings</h2><span class="space"></span>
           ${app.may.change ? html`<button class="small" @click=${() => configure(app, path, now)}>Change</button>` : ''}</div>
-        <dl class="body facts">${SETTINGS.map(([member, title]) => html`<dt>${title}</dt><dd>${shown(now, member)}</dd>`)}
+        <dl class="body facts">${SETTINGS.map(([member, title, , unset]) => html`<dt>${title}</dt><dd>${unset && !now[member] ? unset : shown(now, member)}</dd>`)}
           <dt>After a restart</dt><dd>${now.keep_leases ? 'running jobs stay with their workers' : 'running jobs are redelivered'}</dd></dl>
       </section>` : ''}
       ${now ? html`<section class="card" aria-label="Since the broker started">
@@ -135,8 +158,8 @@ function configure(app, path, group) {
   ask({
     title: `Settings of ${group.group}`,
     button: 'Save',
-    body: () => html`<div class="fields">${SETTINGS.map(([member, title, hint]) => html`<label>${title} <small>${hint}</small>
-        <input name=${member} type=${member.endsWith('_ms') ? 'text' : 'number'} min="0" value=${shown(group, member)} placeholder="default" autocomplete="off"
+    body: () => html`<div class="fields">${SETTINGS.map(([member, title, hint, unset = 'default']) => html`<label>${title} <small>${hint}</small>
+        <input name=${member} type=${member.endsWith('_ms') ? 'text' : 'number'} min="0" value=${shown(group, member)} placeholder=${unset} autocomplete="off"
           pattern=".*[A-Za-z].*" title=${member.endsWith('_ms') ? 'A duration with its unit, such as 30s or 5m' : ''}></label>`)}
         <label class="check wide"><input type="checkbox" name="keep_leases" ?checked=${group.keep_leases}> Keep running jobs with their workers through a restart</label>
         <label class="check wide"><input type="checkbox" name="preset"> Apply the preset for jobs, which keeps running jobs and retries for about a day</label></div>

@@ -12,6 +12,7 @@ import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Releasable;
+import io.blipmq.gateway.http.Request;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.wire.JsonWriter;
 import io.netty.buffer.Unpooled;
@@ -57,7 +58,10 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   }
 
   private void run(Duration wait) {
-    fetch.peer(exchange.connection().address());
+    Request request = exchange.request();
+    fetch.peer(
+        exchange.connection().address(),
+        request.header("Blipmq-Worker").orElseGet(() -> FetchParameters.worker(request.query())));
     json = new JsonWriter();
     json.beginObject();
     if (fetch.isLimited()) {

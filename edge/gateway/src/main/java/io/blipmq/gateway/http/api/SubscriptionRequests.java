@@ -50,6 +50,8 @@ final class SubscriptionRequests {
             List.of(
                 get(Api.TOPIC + "/subscriptions", watching(SubscriptionRequests::list)),
                 get(Api.GROUP, SubscriptionRequests::show),
+                get(Api.GROUP + "/jobs", GroupJobRequests::list),
+                get(Api.GROUP + "/attempts", watching(GroupJobRequests::attempts)),
                 without(HttpMethod.POST, Api.GROUP + "/pause", change(Admin::pause)),
                 without(HttpMethod.POST, Api.GROUP + "/resume", change(Admin::resume))));
     for (String path : List.of(Api.GROUP, DEPRECATED_GROUP)) {

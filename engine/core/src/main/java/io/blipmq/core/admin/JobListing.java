@@ -1,0 +1,284 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Confirmation;
+import io.blipmq.api.JobId;
+import io.blipmq.api.JobPage;
+import io.blipmq.api.JobQuery;
+import io.blipmq.api.JobStatus;
+import io.blipmq.api.JobStatus.State;
+import io.blipmq.api.ListedJob;
+import io.blipmq.api.Message;
+import io.blipmq.core.attempt.Failure;
+import io.blipmq.core.delay.DelayedMessages;
+import io.blipmq.core.explain.MessageFinder;
+import io.blipmq.core.port.Blocking;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.report.ActiveJobs;
+import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.report.WorkerProcesses;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.Partition;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Builds one page of a group's jobs, as far as the caller may see them. It reads one payload at a
+ * time, and keeps none. For one thread, which may wait for the log.
+ */
+final class JobListing {
+  private static final int MAX_ERROR_SAMPLES = 100;
+  private static final int MAX_WORKERS = 200;
+  private static final int MAX_KEY_LENGTH = 256;
+  private static final Pattern PLACE = Pattern.compile("([0-2])-([0-9]{1,18})-([0-9]{1,18})");
+
+  private final Registry registry;
+  private final Caller caller;
+  private final Subscription group;
+  private final ActiveJobs active;
+  private final List<Partition> partitions;
+
+  /**
+   * A place in the listing, which stays valid when jobs end.
+   *
+   * @param state an index into {@link JobQuery#STATES}
+   * @param major the partition's rank, or the due time of a scheduled job
+   * @param minor the offset, or the number of a scheduled job
+   */
+  private record Place(int state, long major, long minor) {
+    static Place parse(String text) {
+      Matcher parts = PLACE.matcher(text);
+      if (!parts.matches()) {
+        throw new BlipException.InvalidRequest(
+            "after is \"%.64s\"; use the previous page's next".formatted(text));
+      }
+      return new Place(
+          Integer.parseInt(parts.group(1)),
+          Long.parseLong(parts.group(2)),
+          Long.parseLong(parts.group(3)));
+    }
+
+    String text() {
+      return state + "-" + major + "-" + minor;
+    }
+  }
+
+  /**
+   * A job that the group's filter rejects takes its place too, which bounds the work for a page.
+   */
+  private record Row(Place place, Optional<ListedJob> job) {}
+
+  JobListing(Registry registry, Caller caller, Subscription group) {
+    this.registry = registry;
+    this.caller = caller;
+    this.group = group;
+    this.active = new ActiveJobs(group);
+    this.partitions =
+        group.partitions().stream().sorted(Comparator.comparingLong(JobListing::rank)).toList();
+  }
+
+  private static long rank(Partition partition) {
+    return ((long) partition.topic().id() << Short.SIZE) + partition.index();
+  }
+
+  JobPage page(JobQuery query) {
+    Place after = query.after().isEmpty() ? new Place(0, -1, -1) : Place.parse(query.after());
+    List<Row> rows = new ArrayList<>();
+    for (int i = after.state(); i < JobQuery.STATES.size() && rows.size() <= query.max(); i++) {
+      State state = JobQuery.STATES.get(i);
+      if (query.status().map(state.text()::equals).orElse(true)) {
+        Place from = i == after.state() ? after : new Place(i, -1, -1);
+        int room = query.max() + 1 - rows.size();
+        rows.addAll(
+            state == State.SCHEDULED
+                ? scheduled(from, room)
+                : delivered(from, room).stream().map(one -> row(from.state(), one)).toList());
+      }
+    }
+    Optional<String> next =
+        rows.size() > query.max()
+            ? Optional.of(rows.get(query.max() - 1).place().text())
+            : Optional.empty();
+    List<ListedJob> jobs =
+        rows.stream().limit(query.max()).flatMap(row -> row.job().stream()).toList();
+    if (!query.after().isEmpty()) {
+      return JobPage.of(jobs, next, Map.of(), false, Map.of());
+    }
+    List<ActiveJobs.Entry> retries =
+        delivered(
+            new Place(JobQuery.STATES.indexOf(State.RETRYING), -1, -1), MAX_ERROR_SAMPLES + 1);
+    boolean sampled = retries.size() > MAX_ERROR_SAMPLES;
+    return JobPage.of(jobs, next, errors(sampled ? sample() : retries), sampled, workers());
+  }
+
+  private List<ActiveJobs.Entry> delivered(Place after, int max) {
+    List<ActiveJobs.Entry> found = new ArrayList<>();
+    for (Partition partition : partitions) {
+      if (rank(partition) >= after.major() && found.size() < max) {
+        long from = rank(partition) == after.major() ? after.minor() + 1 : 0;
+        found.addAll(
+            active.list(partition, JobQuery.STATES.get(after.state()), from, max - found.size()));
+      }
+    }
+    return found;
+  }
+
+  private Row row(int state, ActiveJobs.Entry entry) {
+    Partition partition = entry.partition();
+    String topic = partition.topic().name();
+    var failure = lastFailure(entry);
+    Optional<Message> message =
+        Optional.ofNullable(entry.message())
+            .or(() ->
+                MessageFinder.at(partition, entry.offset()).map(MessageFinder.Found::message));
+    // A whole id can contain a hash of the payload.
+    Optional<Message> readable = message.filter(ignored -> caller.mayRead(topic));
+    String id =
+        readable
+            .map(one -> JobId.of(one, partition.index(), entry.offset()).text())
+            .orElse(partition.index() + "-" + entry.offset());
+    JobStatus status =
+        await(failure)
+            .map(last ->
+                entry
+                    .status()
+                    .withLastError(error(entry, last), Instant.ofEpochMilli(last.timeMillis())))
+            .orElse(entry.status());
+    Optional<String> worker =
+        status.state() == State.RUNNING
+            ? Optional.of(name(entry.worker(), entry.peer(), caller.mayRead(topic)))
+            : Optional.empty();
+    ListedJob job =
+        ListedJob.of(
+            topic,
+            id,
+            status,
+            message.map(this::age).orElse(Duration.ZERO),
+            readable.flatMap(JobListing::key),
+            worker);
+    return new Row(new Place(state, rank(partition), entry.offset()), Optional.of(job));
+  }
+
+  private List<Row> scheduled(Place after, int max) {
+    NavigableSet<Row> earliest =
+        new TreeSet<>(
+            Comparator.comparingLong((Row row) -> row.place().major())
+                .thenComparingLong(row -> row.place().minor()));
+    for (Partition partition : partitions) {
+      String topic = partition.topic().name();
+      if (partition.index() > 0 || partition.topic().delayed() == 0 || !caller.mayRead(topic)) {
+        continue;
+      }
+      registry
+          .delayed()
+          .list(topic, null, after.major(), after.minor(), max)
+          .takeWhile(
+              one -> earliest.size() < max || one.dueMillis() <= earliest.last().place().major())
+          .forEach(one -> {
+            boolean wanted = active.wants(partition, one.message());
+            earliest.add(
+                new Row(
+                    new Place(after.state(), one.dueMillis(), one.id()),
+                    wanted ? Optional.of(scheduledJob(one)) : Optional.empty()));
+            if (earliest.size() > max) {
+              earliest.removeLast();
+            }
+          });
+    }
+    return List.copyOf(earliest);
+  }
+
+  private ListedJob scheduledJob(DelayedMessages.Waiting job) {
+    return ListedJob.of(
+        job.topic(),
+        JobId.of(job.message(), 0, Confirmation.UNKNOWN_OFFSET).text(),
+        JobStatus.of(State.SCHEDULED).withDue(Instant.ofEpochMilli(job.dueMillis())),
+        age(job.message()),
+        key(job.message()),
+        Optional.empty());
+  }
+
+  private static Optional<String> key(Message message) {
+    return message
+        .key()
+        .map(key -> key.length() <= MAX_KEY_LENGTH ? key : key.substring(0, MAX_KEY_LENGTH) + "…");
+  }
+
+  private Duration age(Message message) {
+    return Duration.ofMillis(registry.services().clock().ageMillis(message.createdMillis()));
+  }
+
+  /** Takes an equal share from each partition that has retries. */
+  private List<ActiveJobs.Entry> sample() {
+    List<Partition> failing =
+        partitions.stream()
+            .filter(one -> !active.list(one, State.RETRYING, 0, 1).isEmpty())
+            .limit(MAX_ERROR_SAMPLES)
+            .toList();
+    return failing.stream()
+        .flatMap(one -> active.sample(one, MAX_ERROR_SAMPLES / failing.size()).stream())
+        .toList();
+  }
+
+  private Map<String, Integer> errors(List<ActiveJobs.Entry> retries) {
+    var reads =
+        retries.stream()
+            .map(entry -> lastFailure(entry).thenApply(last -> last.map(one -> error(entry, one))))
+            .toList();
+    Map<String, Integer> counts = new TreeMap<>();
+    reads.forEach(read -> await(read).ifPresent(error -> counts.merge(error, 1, Integer::sum)));
+    return largest(counts, MAX_ERROR_SAMPLES);
+  }
+
+  private CompletableFuture<Optional<Failure>> lastFailure(ActiveJobs.Entry entry) {
+    return new SubscriptionReport(group).lastFailure(entry.partition(), entry.offset());
+  }
+
+  private static <T> T await(CompletableFuture<T> read) {
+    Blocking.beforeWaiting(read);
+    return read.join();
+  }
+
+  /** A worker's error can quote the payload. */
+  private String error(ActiveJobs.Entry entry, Failure failure) {
+    boolean visible = caller.seesPayloads() && caller.mayRead(entry.partition().topic().name());
+    return visible && !failure.detail().isEmpty() ? failure.detail() : failure.cause();
+  }
+
+  private Map<String, Integer> workers() {
+    boolean reads = partitions.stream().anyMatch(one -> caller.mayRead(one.topic().name()));
+    Map<String, Integer> held = new TreeMap<>();
+    WorkerProcesses.of(group)
+        .forEach(
+            one -> held.merge(name(one.worker(), one.peer(), reads), one.inFlight(), Integer::sum));
+    return largest(held, MAX_WORKERS);
+  }
+
+  private static String name(String worker, String peer, boolean reads) {
+    if (reads && !worker.isEmpty()) {
+      return worker;
+    }
+    return peer.isEmpty() ? "embedded" : peer;
+  }
+
+  private static Map<String, Integer> largest(Map<String, Integer> counts, int max) {
+    Map<String, Integer> sorted = new LinkedHashMap<>();
+    counts.entrySet().stream()
+        .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
+        .limit(max)
+        .forEachOrdered(one -> sorted.put(one.getKey(), one.getValue()));
+    return sorted;
+  }
+}
