@@ -161,3 +161,19 @@ tests:
             exp_annotations:
               summary: "Node n2 is not caught up"
               description: "If it does not catch up, check its log, disk and network."
+
+  - name: an open chord is no backlog
+    interval: 1m
+    input_series:
+      - series: 'blipmq_subscription_oldest_unsettled_seconds{subscription="open-chords",pattern="results/celery/chords/+"}'
+        values: '1200x10'
+      - series: 'blipmq_subscription_oldest_unsettled_seconds{subscription="billing",pattern="orders"}'
+        values: '1200x10'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: BlipMQSubscriptionBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, subscription: billing, pattern: orders}
+            exp_annotations:
+              summary: "billing of orders is 20m 0s behind"
+              description: "Its consumers are slow, stuck or gone: see blipmq_subscription_consumers and _lag."

@@ -42,7 +42,10 @@ groups:
 
       # What consumers may take is yours to say.
       - alert: BlipMQSubscriptionBehind
-        expr: blipmq_subscription_oldest_unsettled_seconds > 900
+        # Celery's group of open chords only keeps messages, and never has consumers.
+        expr: >-
+          blipmq_subscription_oldest_unsettled_seconds > 900 unless
+          blipmq_subscription_oldest_unsettled_seconds{subscription="open-chords",pattern=~"results/celery/.*"}
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -109,6 +109,24 @@ final class BrokerFindingsTest {
   }
 
   @Test
+  void theGroupOfOpenChordsNeedsNoConsumer() {
+    Engine engine = Engine.journaled();
+    String chords = "results/celery/apps/shop/chords/+";
+    engine.reader(chords, SubscribeOptions.group("open-chords")).close();
+    engine.publish("results/celery/apps/shop/chords/7", "a part");
+    engine.advance(Duration.ofMinutes(2));
+    assertThat(findings(engine)).isEmpty();
+    Finding own = engine.broker.explainer().group(chords, "open-chords").findings().getFirst();
+    assertThat(own.code()).isEqualTo("group-keeps-messages");
+    assertThat(own.actions()).isEmpty();
+
+    engine.reader("guitars", SubscribeOptions.group("open-chords")).close();
+    engine.publish("guitars", "E minor");
+    engine.advance(Duration.ofMinutes(2));
+    assertThat(only(engine).code()).isEqualTo("group-without-consumers");
+  }
+
+  @Test
   void anMqttSessionMayWaitForItsClient() {
     Engine engine = Engine.journaled();
     engine.setReader("kitchen", "a/#").close();

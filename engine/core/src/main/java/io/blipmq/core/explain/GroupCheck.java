@@ -31,7 +31,7 @@ record GroupCheck(EngineView engine) implements Check {
   public void run(Consumer<Finding> found) {
     for (Subscription subscription : engine.subscriptions()) {
       Progress progress = subscription.progress();
-      if (progress.lag() == 0 || subscription.name().equals(DeadLetters.RESENDING)) {
+      if (progress.lag() == 0 || onlyKeepsMessages(subscription)) {
         continue;
       }
       if (subscription.isPaused()) {
@@ -47,6 +47,13 @@ record GroupCheck(EngineView engine) implements Check {
             .ifPresent(found);
       }
     }
+  }
+
+  /** Whether a group exists to keep dead letters, or the state of Celery's unfinished chords. */
+  private static boolean onlyKeepsMessages(Subscription subscription) {
+    return subscription.name().equals(DeadLetters.RESENDING)
+        || (subscription.name().equals("open-chords")
+            && subscription.pattern().startsWith("results/celery/"));
   }
 
   /**
@@ -133,6 +140,14 @@ record GroupCheck(EngineView engine) implements Check {
   }
 
   static Finding left(Subscription subscription, Progress progress) {
+    if (onlyKeepsMessages(subscription)) {
+      return new Finding(
+          "group-keeps-messages",
+          Severity.INFO,
+          Names.of(subscription) + " needs no consumer",
+          "It keeps %s from being evicted.".formatted(Amounts.count(progress.lag(), "message")),
+          "Do not consume from it or delete it.");
+    }
     Finding finding =
         new Finding(
                 "group-without-consumers",
