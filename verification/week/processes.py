@@ -17,7 +17,6 @@ from shop.ledger import Entry, expect, record
 
 HOST = "127.0.0.1"
 API_KEY = "the-key-of-the-shop"
-JOURNAL_BYTES = 1 << 30
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
 
 
@@ -86,7 +85,7 @@ class Process:
 class Brokers:
     """One broker, or the nodes of a cluster."""
 
-    def __init__(self, count: int, launcher: Path) -> None:
+    def __init__(self, count: int, launcher: Path, journal_bytes: int) -> None:
         # Bound sockets that never listen keep other programs from being given a dead node's ports.
         self.reserved = [socket.socket() for _ in range(3 * count)]
         for holder in self.reserved:
@@ -102,7 +101,8 @@ class Brokers:
             Path(f"{name}.toml").write_text(
                 f"[server]\nport = {self.ports[index]}\n[metrics]\nport = {self.metrics_ports[index]}\n"
                 f'[auth]\nallowed_api_keys = ["{API_KEY}"]\n'
-                f'[wal]\ndirectory = "{name}.wal"\nmax_bytes = {JOURNAL_BYTES}\n'
+                f'[wal]\ndirectory = "{name}.wal"\nmax_bytes = {journal_bytes}\n'
+                f"segment_size_bytes = {journal_bytes // 16}\n"
                 + (f'[cluster]\nnode = "{name}"\nnodes = {members}\n' if count > 1 else "")
             )
             self.nodes.append(Process(name, [str(launcher), "start", "--config", f"{name}.toml"], BLIPMQ_HEAP="256m"))

@@ -15,7 +15,7 @@ from random import Random
 from audit import Audit
 from channels import Channels
 from jobs import LIMITS, SETTINGS, Jobs, Work, group
-from processes import API_KEY, JOURNAL_BYTES, Brokers, Process, disturbance, eventually
+from processes import API_KEY, Brokers, Process, disturbance, eventually
 from rules import ACK_SECONDS, MONTH_SECONDS, SICK_CUSTOMER
 from shop import ledger
 from shop.ledger import expect, record
@@ -46,7 +46,7 @@ def say(text: str) -> None:
 class Story:
     def __init__(self, options: Namespace) -> None:
         self.options = options
-        self.brokers = Brokers(options.nodes, options.earlier / "blipmq")
+        self.brokers = Brokers(options.nodes, options.earlier / "blipmq", options.journal_mib << 20)
         os.environ.update(BLIPMQ_ADDR=self.brokers.address, BLIPMQ_API_KEY=API_KEY)
         self.closed, self.ended = threading.Event(), threading.Event()
         self.jobs = Jobs(self.brokers)
@@ -178,7 +178,8 @@ class Story:
         assert self.chords.child
         expect("every chord ends", self.chords.child.wait(120) == 0, "see the log of chords")
         expect("memory comes back down", eventually(lambda: 0 < self.usage()[0] < 16 << 20, 30), self.usage())
-        expect("disk comes back down", eventually(lambda: 0 < self.usage()[1] < JOURNAL_BYTES / 2, 30), self.usage())
+        half = (self.options.journal_mib << 20) / 2
+        expect("disk comes back down", eventually(lambda: 0 < self.usage()[1] < half, 30), self.usage())
         findings = self.brokers.api("GET", "/explain")["findings"]
         left = [each for each in findings if each["code"].startswith(("group", "dead", "journal", "memory", "cluster"))]
         expect("explain names no trouble that is over", not left, left)

@@ -30,6 +30,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seconds", type=int, default=1800, help="the length of the bad days (default: 1800)")
     parser.add_argument("--nodes", type=int, choices=[1, 3, 5], default=1)
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--journal-mib", type=int, default=1024, help="the journal's limit (default: 1024)")
     parser.add_argument("--packages", type=folder, help="a folder with the wheel and npm archive (default: build them)")
     parser.add_argument("--jdk", type=folder, default=os.environ.get("JAVA_HOME"), help="JDK 25 (default: JAVA_HOME)")
     parser.add_argument("--keep", action="store_true", help="keep the working folder of a run that passes")
