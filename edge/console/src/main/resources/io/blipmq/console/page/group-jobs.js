@@ -67,9 +67,9 @@ export class GroupJobs {
     this.app.draw();
   }
 
-  tick() {
+  async tick() {
     if (performance.now() >= this.#refreshAt) {
-      this.#load(true);
+      await this.#load(true);
     }
   }
 

@@ -23,34 +23,48 @@ public final class AttemptTimes {
   private final TimeHistogram runs = new TimeHistogram();
   private long secondEndNanos = Long.MIN_VALUE;
   private int exactLeft;
-  private int skipped;
+  private int stride = 1;
+  private int untilSample = 1;
+
+  /** The attempts of earlier seconds that no sample stands for yet. */
+  private int carried;
 
   public AttemptTimes(EngineServices services) {
     this.services = services;
   }
 
   /**
-   * Notes the end of {@code count} attempts that began together. Only a job's first attempt has a
-   * wait time.
+   * Counts ended attempts that began together. If it returns true, {@link #measure} must follow.
    */
-  public void ended(Message message, long startNanos, boolean first, int count) {
+  public boolean ended(long startNanos, int count) {
+    untilSample -= count;
+    return untilSample <= 0 || startNanos >= secondEndNanos;
+  }
+
+  /** Returns how many attempts a measurement stands for, and sets when the next one is due. */
+  private int nextSample(long startNanos, int count) {
+    int weight = stride - untilSample;
     if (startNanos >= secondEndNanos) {
       secondEndNanos = startNanos + SECOND_NANOS;
       exactLeft = EXACT_PER_SECOND;
+      // A slow job must not stand for the end of the previous burst.
+      carried += weight - count;
+      weight = count;
+    } else if (stride > 1) {
+      weight += carried;
+      carried = 0;
     }
-    if (exactLeft > 0) {
-      exactLeft--;
-      measure(message, startNanos, first, count);
-      return;
-    }
-    skipped += count;
-    if (skipped >= STRIDE) {
-      measure(message, startNanos, first, skipped);
-      skipped = 0;
-    }
+    exactLeft = Math.max(0, exactLeft - 1);
+    stride = exactLeft > 0 ? 1 : Math.max(2, STRIDE - carried);
+    untilSample = stride;
+    return weight;
   }
 
-  private void measure(Message message, long startNanos, boolean first, int weight) {
+  /**
+   * Measures the attempts of the last {@link #ended}. Only a job's first attempt has a wait time.
+   */
+  public void measure(Message message, long startNanos, boolean first, int count) {
+    int weight = nextSample(startNanos, count);
     double runSeconds = Math.max(0, services.nanos() - startNanos) / 1e9;
     runs.add(runSeconds, weight);
     if (first) {

@@ -153,10 +153,10 @@ final class InFlightRuns {
   /** Acknowledges the first messages of a run; returns the run that now precedes the next one. */
   private @Nullable Run accept(@Nullable Run previous, Run run, int count) {
     AttemptTimes times = consumer.subscription.times;
-    if (times != null) {
+    if (times != null && times.ended(run.sinceNanos, count)) {
       Message middle =
           Objects.requireNonNull(run.messages[(int) (run.from - run.base) + count / 2]);
-      times.ended(middle, run.sinceNanos, true, count);
+      times.measure(middle, run.sinceNanos, true, count);
     }
     long bytes = 0;
     for (int i = 0; i < count; i++) {

@@ -142,8 +142,8 @@ public final class UnackedMessage extends Timeout {
   /** Measures the attempt that has just succeeded or failed. */
   void attemptEnded() {
     AttemptTimes times = cursor.subscription.times;
-    if (times != null) {
-      times.ended(message, sinceNanos, attempt == 1, 1);
+    if (times != null && times.ended(sinceNanos, 1)) {
+      times.measure(message, sinceNanos, attempt == 1, 1);
     }
   }
 

@@ -40,6 +40,9 @@ export default function group(app, pattern, name) {
   /** @type {any} */
   let now;
   let missing = false;
+  let deleting = false;
+  /** @type {Promise<unknown>} */
+  let polls = Promise.resolve();
   let explained = 0;
   /** @type {any} */
   let reasons;
@@ -67,7 +70,13 @@ export default function group(app, pattern, name) {
       describe: group => html`<p>The group’s position will be lost, and its backlog of <b>${count(group.lag, 'message')}</b> will not be delivered.
         ${group.consumers > 0 ? html`It has ${count(group.consumers, 'consumer')} right now.` : ''}</p>`,
       act: async () => {
-        await api.change('DELETE', path);
+        // A poll that arrived after the deletion would be refused.
+        deleting = true;
+        await polls;
+        await api.change('DELETE', path).catch(error => {
+          deleting = false;
+          throw error;
+        });
         app.say(`The group ${name} was deleted.`);
         app.go('/groups');
       },
@@ -86,9 +95,8 @@ export default function group(app, pattern, name) {
         now = subscriptions.find((/** @type {any} */ each) => each.group === name && each.pattern === pattern);
         missing = !now && subscriptions.length === figures.subscriptions;
         backlog.add([now?.lag ?? null]);
-        if (now) {
-          jobs.tick();
-          attempts.tick(now.pending_dead_letters);
+        if (now && !deleting) {
+          polls = Promise.all([polls, jobs.tick(), attempts.tick(now.pending_dead_letters)]).then(() => {});
         }
         if (now && reasons && performance.now() - explained > EXPLAIN_MILLIS) {
           explain();
