@@ -46,7 +46,7 @@ def main() -> None:
     parser.add_argument("--cluster", action="store_true", help="use three nodes and TLS")
     parser.add_argument("--kinds", nargs="+", choices=ALL, default=ALL)
     parser.add_argument("--only", default="", metavar="REGEX", help="select scenarios by name")
-    parser.add_argument("--deadline", type=float, default=4, help="the ack deadline in seconds")
+    parser.add_argument("--deadline", type=float, default=10, help="the ack deadline in seconds")
     parser.add_argument("--block", type=float, help="how many seconds a handler blocks; by default 1.5 deadlines")
     options = parser.parse_args()
     with ExitStack() as stack:

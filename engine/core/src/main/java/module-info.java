@@ -17,8 +17,9 @@ module io.blipmq.core {
       io.blipmq.gateway,
       io.blipmq.server;
   exports io.blipmq.core.delay to
- io.blipmq.gateway, io.blipmq.server;
-exports io.blipmq.core.embedded to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.embedded to
       io.blipmq.junit,
       io.blipmq.server;
   exports io.blipmq.core.explain to
@@ -26,8 +27,9 @@ exports io.blipmq.core.embedded to
       io.blipmq.server;
   exports io.blipmq.core.keyspace to
       io.blipmq.gateway;
-  exports io.blipmq.core.lookup to io.blipmq.gateway;
-exports io.blipmq.core.port to
+  exports io.blipmq.core.lookup to
+      io.blipmq.gateway;
+  exports io.blipmq.core.port to
       io.blipmq.cluster,
       io.blipmq.gateway,
       io.blipmq.journal,

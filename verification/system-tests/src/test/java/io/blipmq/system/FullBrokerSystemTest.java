@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -184,6 +185,10 @@ class FullBrokerSystemTest {
           }
         }
       }
+      // A delayed message keeps only its position in memory, so it takes many to fill it.
+      while (taken(() -> delayMany(client))) {
+        // The large messages below take the rest.
+      }
       Message later = Message.builder(LONG.repeat(10)).delay(Duration.ofDays(1)).build();
       while (taken(() -> client.topic("work").publish(later))) {
         // until memory is full of messages as well
@@ -191,11 +196,21 @@ class FullBrokerSystemTest {
     }
   }
 
+  private static List<?> delayMany(BlipMQ client) {
+    Message small = Message.builder("m").delay(Duration.ofDays(1)).build();
+    var work = client.topic("work");
+    var pending = Stream.generate(() -> work.publishAsync(small)).limit(500).toList();
+    return pending.stream().map(CompletableFuture::join).toList();
+  }
+
   private static boolean taken(Callable<?> request) throws Exception {
     try {
       request.call();
       return true;
     } catch (BlipException.QueueFull e) {
+      return false;
+    } catch (CompletionException e) {
+      assertThat(e).hasCauseInstanceOf(BlipException.QueueFull.class);
       return false;
     }
   }
