@@ -212,6 +212,12 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
   }
 
   @Override
+  public boolean isSettledAhead(Partition letters, long first, long last) {
+    return first > ask(letters, group -> group.committed(letters), Long.MAX_VALUE)
+        && count(letters, first, last + 1) == 0;
+  }
+
+  @Override
   public void evictAcknowledged(Partition letters, long before) {
     evictions.merge(letters, before, Math::max);
   }

@@ -107,7 +107,14 @@ public final class HistoryEviction {
     if (now.readers().stream().anyMatch(reader -> reader.needs(first, last))) {
       return LogNeeds.Need.REQUIRED;
     }
-    return !now.isFinal() && now.need() == LogNeeds.Need.NONE && topic.hasDeadLetters()
+    if (now.isFinal() || !topic.hasDeadLetters()) {
+      return now.need();
+    }
+    // The read marks end at the first pending dead letter.
+    if (topic.deadLetterRetention().isSettledAhead(partition, first, last)) {
+      return LogNeeds.Need.NONE;
+    }
+    return now.need() == LogNeeds.Need.NONE
         ? topic.deadLetterRetention().needOfAcknowledged(partition, first, last)
         : now.need();
   }

@@ -56,6 +56,9 @@ public record TopicRules(
     /** Returns how strongly acknowledged dead letters in an inclusive range are still needed. */
     LogNeeds.Need needOfAcknowledged(Partition letters, long first, long last);
 
+    /** Returns whether an inclusive range follows a pending dead letter, but has none itself. */
+    boolean isSettledAhead(Partition letters, long first, long last);
+
     /** Evicts acknowledged dead letters before an offset, because the log needs their space. */
     void evictAcknowledged(Partition letters, long before);
   }
