@@ -58,7 +58,8 @@ final class ClusterKillLoop {
     var loop = new ClusterKillLoop(cluster, seed, folder, Path.of(arguments[0]));
     // Stop the brokers even if this program is interrupted.
     Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
-    CompletableFuture.delayedExecutor(5 + 2L * rounds, TimeUnit.MINUTES)
+    // Not on the common pool, which the hook needs to see a broker end.
+    CompletableFuture.delayedExecutor(15 + 2L * rounds, TimeUnit.MINUTES, Thread::startVirtualThread)
         .execute(() -> {
           System.out.printf("cluster: FAILED with seed %d: it hangs; see %s%n", seed, folder);
           System.exit(1);
