@@ -117,7 +117,7 @@ final class Compactor {
         || segments.isEmpty()
         || (pauseNanos > 0 && idleNanos < pauseNanos)
         || context.health().failure().isPresent()
-        || remover.notHeld(segments).size() < segments.size()) {
+        || remover.isAnyHeld(segments)) {
       return;
     }
     List<LogSegments.View> sources =

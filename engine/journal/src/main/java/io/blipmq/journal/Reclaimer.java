@@ -147,7 +147,12 @@ final class Reclaimer {
     List<SegmentUsage> old = segments.stream().filter(one -> one.id() < fallback).toList();
     space.found(
         policy.garbageBytes(segments.subList(old.size(), segments.size())), history.bytes());
-    history.evict(space.maxHistoryBytes(freeBytes), context.log(), indexes, needs);
+    history.evict(
+        space.maxHistoryBytes(freeBytes),
+        space.isCrowded(freeBytes),
+        context.log(),
+        indexes,
+        needs);
     // Leave half of the free space to the writer.
     long roomBytes = freeBytes / 2;
     compactor.begin(
@@ -166,19 +171,15 @@ final class Reclaimer {
   }
 
   /**
-   * Deletes segments once the log has the changes that made them unneeded. A full disk cannot wait
-   * for that, because storing them may take this space.
+   * Deletes segments once the log has the changes that made them unneeded. If a single broker's
+   * full disk refuses those changes, it deletes anyway, because storing them takes this space.
    */
   private void deleteOnceStored(List<Long> segments, LogNeeds needs) {
     if (segments.isEmpty()) {
       return;
     }
-    if (isDiskFull()) {
-      delete(segments, needs);
-      return;
-    }
     needs.afterStored(stored -> {
-      if (stored) {
+      if (stored || (isDiskFull() && !needs.isReplicated())) {
         thread.background(() -> delete(segments, needs));
       }
     });
@@ -199,6 +200,7 @@ final class Reclaimer {
         }
       }
       remover.delete(unneeded);
+      context.reserve().keep();
     } catch (IOException | RuntimeException | Error e) {
       LOG.error("event=journal_reclaim_failed folder={}", context.disk().place(), e);
     }

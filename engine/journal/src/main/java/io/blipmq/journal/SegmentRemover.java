@@ -71,6 +71,14 @@ final class SegmentRemover {
   }
 
   /**
+   * Returns whether a snapshot holds any of the segments. Compaction waits for it even if space is
+   * short: a full journal compacts all the time, so no backup would ever finish.
+   */
+  boolean isAnyHeld(List<Long> segments) {
+    return snapshots.notHeld(segments, false).size() < segments.size();
+  }
+
+  /**
    * Syncs the records that make messages unneeded: settlements, dead letters, and messages that
    * consumers published in turn. A power cut must not lose those but keep the deletion.
    */
@@ -114,7 +122,7 @@ final class SegmentRemover {
     long first = segments.getFirst();
     List<Long> merged = segments.subList(1, segments.size());
     synchronized (snapshots) {
-      if (notHeld(segments).size() < segments.size()) {
+      if (isAnyHeld(segments)) {
         return false;
       }
       if (copy.isEmpty()) {

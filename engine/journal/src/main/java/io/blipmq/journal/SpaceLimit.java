@@ -192,6 +192,11 @@ final class SpaceLimit {
         Math.min(historyShareBytes(freeBytes), roomForHistory(freeBytes, historyBytes)));
   }
 
+  /** Returns whether the log is so full that history has to make room, whatever its share. */
+  boolean isCrowded(long freeBytes) {
+    return roomForHistory(freeBytes, 0) == 0;
+  }
+
   private long sparedBytes() {
     return sparedUntilNanos - nanos.getAsLong() > 0 ? maxBytes / RESULT_SHARE : 0;
   }

@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -65,6 +67,39 @@ final class BrokerCompactionTest {
     List<String> history = scatter("quiet");
     at.restart();
     assertThat(at.poll(at.subscribe("quiet", GROUP))).extracting(Got::text).isEqualTo(history);
+  }
+
+  @Test
+  void historyAmongUnsettledMessagesDoesNotPushOutSegmentsOfHistory() {
+    at.subscribe("backlog", GROUP);
+    for (int i = 0; i < 100; i++) {
+      at.publish("events", TEXT);
+      if (i > 20) {
+        at.publish("backlog", "x");
+      }
+    }
+    at.seconds(10);
+    at.restart();
+    assertThat(at.poll(at.subscribe("events", GROUP))).hasSize(100);
+  }
+
+  @Test
+  void aPendingDeadLetterDoesNotKeepLaterDiscardedOnes() {
+    ConsumerState worker = at.subscribe("jobs", GROUP);
+    for (long i = 0; i < 2 * LIMIT / TEXT.length(); i++) {
+      assertThat(at.publish("jobs", i + TEXT)).isNull();
+      Got job = at.poll(worker).getFirst();
+      worker.reject(job.cursor(), job.offset(), job.offset());
+      at.advance(Duration.ofMillis(100));
+      if (i % 100 == 99) {
+        var letters = DeadLetterSelection.of(LongStream.rangeClosed(i - 98, i).boxed().toList());
+        at.call(() -> at.broker().admin().discardDeadLetters("jobs", "g", letters));
+      }
+    }
+    at.restart();
+    assertThat(at.poll(at.subscribe("$dlq/jobs/g", GROUP)))
+        .extracting(Got::text)
+        .contains(0 + TEXT, 100 + TEXT, 200 + TEXT, 300 + TEXT, 400 + TEXT, 500 + TEXT);
   }
 
   @Test

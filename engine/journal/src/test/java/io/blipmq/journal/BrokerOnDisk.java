@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
@@ -17,6 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A whole broker on a small journal in memory, in one thread, with time in the test's hands. */
@@ -107,6 +110,19 @@ final class BrokerOnDisk {
       more = journal.stepWriter();
       more |= journal.stepReading();
     }
+  }
+
+  /** Runs a call that waits for the journal, which this thread drives. */
+  <T> T call(Supplier<T> call) {
+    CompletableFuture<T> result = CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
+    while (!result.isDone()) {
+      pump();
+      Thread.onSpinWait();
+    }
+    if (result.isCompletedExceptionally() && result.exceptionNow() instanceof BlipException e) {
+      throw e;
+    }
+    return result.join();
   }
 
   /** Time goes on, and what is due is done. */

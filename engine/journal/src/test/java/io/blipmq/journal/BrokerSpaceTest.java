@@ -116,6 +116,8 @@ final class BrokerSpaceTest {
     }
     assertThat(full).contains("max_bytes");
     at.seconds(2);
+    // Fill the space of the old checkpoints that compaction has freed.
+    while (at.publish("t", TEXT) == null) {}
     assertThat(at.publish("other", TEXT))
         .startsWith("STORAGE_FULL")
         .containsPattern("; group g of topic t holds [0-9]+ bytes of it;");

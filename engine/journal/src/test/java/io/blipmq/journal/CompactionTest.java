@@ -91,6 +91,21 @@ final class CompactionTest {
     assertThat(disk.names()).doesNotContain(SegmentDescriptor.COMPACTING);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onAFullDiskOnlyASingleBrokerDeletesForARefusedChange(boolean replicated) {
+    sparse.replicated = replicated;
+    sparse.barrier = barriers::add;
+    sparse.fill(5, 1_000);
+    disk.freeBytes(0);
+    sparse.fill(1, 1_000).reclaim();
+    assertThat(sparse.journal.health().healthy()).isFalse();
+    assertThat(sparse.offsets()).hasSize(300);
+    barriers.getFirst().accept(false);
+    sparse.pump();
+    assertThat(sparse.offsets()).hasSize(replicated ? 300 : SparseJournal.BATCH);
+  }
+
   @Test
   void waitsForASnapshotThatWasTakenDuringTheCopy() {
     sparse.barrier = barriers::add;
@@ -108,6 +123,22 @@ final class CompactionTest {
       assertThat(new SparseJournal(SimulationDisk.of(new Random(1), snapshot)).offsets())
           .isEqualTo(sparse.needed);
     }
+  }
+
+  @Test
+  void doesNotEndABackupOfANearlyFullJournal() {
+    sparse.journal.compactOnlyIf(() -> false);
+    while (sparse.journal.stats().storedBytes() <= SparseJournal.CONFIG.maxBytes() * 0.9) {
+      sparse.fill(1, 10).reclaim();
+    }
+    sparse.journal.compactOnlyIf(() -> true);
+    assertThat(sparse.journal.health().reason()).contains("max_bytes");
+    try (LogSnapshot snapshot = sparse.journal.snapshot()) {
+      sparse.reclaim();
+      assertThat(snapshot.isOpen()).isTrue();
+    }
+    sparse.reclaim();
+    assertThat(sparse.compactions()).isPositive();
   }
 
   @Test

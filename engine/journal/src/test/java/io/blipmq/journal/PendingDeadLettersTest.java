@@ -16,8 +16,6 @@ import io.blipmq.journal.BrokerOnDisk.Got;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,27 +79,14 @@ final class PendingDeadLettersTest {
     }
   }
 
-  /** Runs a call that waits for the journal, which this thread drives. */
-  private <T> T call(Supplier<T> call) {
-    CompletableFuture<T> result = CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
-    while (!result.isDone()) {
-      at.pump();
-      Thread.onSpinWait();
-    }
-    if (result.isCompletedExceptionally() && result.exceptionNow() instanceof BlipException e) {
-      throw e;
-    }
-    return result.join();
-  }
-
   private long listed() {
-    return call(() -> at.broker().admin().deadLetters("", 10)).stream()
+    return at.call(() -> at.broker().admin().deadLetters("", 10)).stream()
         .mapToLong(DeadLetterSummary::count)
         .sum();
   }
 
   private long resend() {
-    return call(() -> at.broker().admin().resendDeadLetters("jobs", "workers"));
+    return at.call(() -> at.broker().admin().resendDeadLetters("jobs", "workers"));
   }
 
   /** Resends and works until no letter is left; returns the jobs that arrived. */

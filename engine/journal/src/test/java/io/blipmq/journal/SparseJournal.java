@@ -36,6 +36,8 @@ final class SparseJournal implements LogNeeds {
   /** Gets the listener of each {@link #afterStored}. */
   Consumer<Consumer<Boolean>> barrier = listener -> listener.accept(true);
 
+  boolean replicated;
+
   private long next;
   private long checkpoints;
 
@@ -120,6 +122,11 @@ final class SparseJournal implements LogNeeds {
   @Override
   public void afterStored(Consumer<Boolean> listener) {
     barrier.accept(listener);
+  }
+
+  @Override
+  public boolean isReplicated() {
+    return replicated;
   }
 
   @Override

@@ -59,7 +59,8 @@ final class ClusterKillLoop {
     // Stop the brokers even if this program is interrupted.
     Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
     // Not on the common pool, which the hook needs to see a broker end.
-    CompletableFuture.delayedExecutor(15 + 2L * rounds, TimeUnit.MINUTES, Thread::startVirtualThread)
+    CompletableFuture.delayedExecutor(
+            15 + 2L * rounds, TimeUnit.MINUTES, Thread::startVirtualThread)
         .execute(() -> {
           System.out.printf("cluster: FAILED with seed %d: it hangs; see %s%n", seed, folder);
           System.exit(1);

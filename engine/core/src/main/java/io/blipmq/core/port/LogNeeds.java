@@ -47,6 +47,11 @@ public interface LogNeeds {
     listener.accept(true);
   }
 
+  /** Returns whether another node may take over, and undo the changes that are not stored. */
+  default boolean isReplicated() {
+    return false;
+  }
+
   /**
    * Reports which segments are required, and for which partitions. Called each time that the log
    * has finished freeing space.

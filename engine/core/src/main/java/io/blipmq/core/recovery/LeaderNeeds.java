@@ -52,6 +52,11 @@ public record LeaderNeeds(EngineNeeds needs, Registry registry) implements LogNe
     registry.services().log().orElseThrow().append(BARRIER, Durability.MEMORY, answers);
   }
 
+  @Override
+  public boolean isReplicated() {
+    return registry.services().log().orElseThrow().durability() == Durability.REPLICATED;
+  }
+
   /** Calls a listener after the last of several answers, or at the first failure. */
   private static final class Answers
       implements ConsumerState.RecordedListener, MessageLog.AppendListener {

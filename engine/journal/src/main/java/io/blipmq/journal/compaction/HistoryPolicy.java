@@ -75,22 +75,56 @@ public final class HistoryPolicy {
     };
   }
 
-  /** Evicts history until {@code maxBytes} are left. A later round frees the space. */
-  public void evict(long maxBytes, LogSegments log, SegmentIndexes indexes, LogNeeds needs)
+  /**
+   * Evicts history until {@code maxBytes} are left. A later round frees the space. Unless the log
+   * is crowded, the segments that only history keeps have that limit to themselves.
+   */
+  public void evict(
+      long maxBytes, boolean crowded, LogSegments log, SegmentIndexes indexes, LogNeeds needs)
       throws IOException {
-    long excess = bytes() - maxBytes;
+    List<SegmentUsage> own = segments.stream().filter(HistoryPolicy::hasOnlyHistory).toList();
+    long ownBytes = own.stream().mapToLong(this::chargedBytes).sum();
+    if (crowded) {
+      evictFrom(segments, bytes() - maxBytes, log, indexes, needs);
+    } else if (ownBytes > maxBytes) {
+      evictFrom(own, ownBytes - maxBytes, log, indexes, needs);
+    } else {
+      // An eviction removes a partition's earlier history too.
+      List<SegmentUsage> older =
+          segments.stream().takeWhile(one -> !hasOnlyHistory(one) || !isEvictable(one)).toList();
+      evictFrom(older, bytes() - maxBytes, log, indexes, needs);
+    }
+  }
+
+  private static boolean hasOnlyHistory(SegmentUsage segment) {
+    return segment.need() == LogNeeds.Need.HISTORY
+        || segment.need() == LogNeeds.Need.UNREAD_HISTORY;
+  }
+
+  private boolean isEvictable(SegmentUsage segment) {
+    return evictsAll(segment) || segment.history().anyMatch(this::isBusy);
+  }
+
+  private void evictFrom(
+      List<SegmentUsage> candidates,
+      long bytes,
+      LogSegments log,
+      SegmentIndexes indexes,
+      LogNeeds needs)
+      throws IOException {
+    long excess = bytes;
     if (excess <= 0) {
       return;
     }
     Map<Boolean, List<SegmentUsage>> byUnread =
-        segments.stream()
+        candidates.stream()
             .filter(one -> chargedBytes(one) > 0)
             .collect(Collectors.partitioningBy(this::losesUnread));
     for (boolean unread : List.of(false, true)) {
       for (SegmentUsage segment : byUnread.getOrDefault(unread, List.of())) {
         LogSegments.View view = log.view(segment.id());
         boolean all = evictsAll(segment);
-        if (excess > 0 && view != null && (all || segment.history().anyMatch(this::isBusy))) {
+        if (excess > 0 && view != null && isEvictable(segment)) {
           indexes.partitions(
               view,
               (topic, partition, first, last) -> {

@@ -1,0 +1,81 @@
+package io.blipmq.cli.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.cli.Run;
+import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.core.Broker;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.embedded.EmbeddedBroker;
+import io.blipmq.core.port.Environment;
+import io.blipmq.core.port.LogSnapshot;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.gateway.Gateway;
+import io.blipmq.gateway.GatewayConfig;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.journal.JournalProvider;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Whole {@code backup} commands against a journal that ends backups, as one short of space does.
+ */
+final class BackupCommandTest {
+  @TempDir Path folder;
+  private final AtomicInteger toEnd = new AtomicInteger();
+
+  @Test
+  void startsOverAFewTimesWithoutProgress() throws Exception {
+    Broker broker =
+        Broker.open(BrokerConfig.defaults(64 << 20), Optional.of(journal()), Environment.system());
+    var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try (BlipMQ blip = new EmbeddedBroker(broker);
+        Gateway gateway =
+            Gateway.start(
+                GatewayConfig.on(anyPort).withEventLoops(1), broker, Authenticator.OPEN)) {
+      blip.topic("saved").publish("x");
+      assertThat(backUp(gateway, 2)).as("a first backup").isEqualTo(ExitCode.OK);
+      assertThat(backUp(gateway, 2))
+          .as("an update, which asks for a checksum first")
+          .isEqualTo(ExitCode.OK);
+      assertThat(backUp(gateway, 1_000)).isNotEqualTo(ExitCode.OK);
+    }
+  }
+
+  private int backUp(Gateway gateway, int endedBackups) {
+    toEnd.set(endedBackups);
+    return Run.connecting(BlipMQ::connect)
+        .exit(
+            "backup", folder.resolve("backup").toString(), "--addr", "127.0.0.1:" + gateway.port());
+  }
+
+  private MessageLog journal() {
+    MessageLog log =
+        new JournalProvider()
+            .open(
+                folder.resolve("wal").toString(),
+                EmbeddedOptions.DEFAULT_FSYNC,
+                OptionalLong.empty());
+    InvocationHandler calls =
+        (_, method, arguments) -> {
+          Object result = method.invoke(log, arguments);
+          if (result instanceof LogSnapshot snapshot && toEnd.getAndDecrement() > 0) {
+            snapshot.close();
+          }
+          return result;
+        };
+    return (MessageLog)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(), new Class<?>[] {MessageLog.class}, calls);
+  }
+}
