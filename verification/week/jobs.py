@@ -83,15 +83,21 @@ class Jobs:
         return str(answer["status"])
 
     def trade(self, dice: random.Random, until: threading.Event) -> None:
-        """Sends the ordinary jobs. In 30 minutes, the photos alone exceed the journal's limit."""
         while not until.wait(1):
             customer = f"customer-{dice.randrange(8, 16)}"
             millis = 0 if customer == SICK_CUSTOMER else dice.choice([0, 50, 300, 1500])
             self.add(Work("orders", needs=customer, key=customer, millis=millis))
             self.add(Work("payments", needs="bank"))
-            self.add(Work("photos", padding=dice.randrange(700_000, 1_000_000)))
             if dice.random() < 0.3:
                 self.add(Work("reminders", delay=dice.uniform(1, 30)))
+
+    def upload_photos(self, dice: random.Random, bytes_per_second: float, until: threading.Event) -> None:
+        """Keeps its average rate, by catching up after an outage."""
+        due = time.monotonic()
+        while not until.wait(due - time.monotonic()):
+            size = dice.randrange(700_000, 1_000_000)
+            self.add(Work("photos", padding=size))
+            due += size / bytes_per_second
 
     def inquire(self, dice: random.Random, until: threading.Event) -> None:
         while not until.wait(1):

@@ -125,7 +125,9 @@ class Story:
         self.chords.start()
         for reader in (self.channels.print_labels, self.channels.page, self.watch_usage):
             spawn(reader)
+        photo_rate = 1.25 * (self.options.journal_mib << 20) / self.options.seconds
         self.senders += [
+            spawn(self.jobs.upload_photos, self.dice("photos"), photo_rate, self.closed),
             spawn(self.channels.notify, self.closed),
             spawn(self.jobs.trade, self.dice("trade"), self.closed),
             spawn(self.jobs.inquire, self.dice("inquire"), self.closed),
@@ -180,6 +182,9 @@ class Story:
         expect("memory comes back down", eventually(lambda: 0 < self.usage()[0] < 16 << 20, 30), self.usage())
         half = (self.options.journal_mib << 20) / 2
         expect("disk comes back down", eventually(lambda: 0 < self.usage()[1] < half, 30), self.usage())
+        for node in self.brokers.nodes:
+            logs = "".join(log.read_text() for log in Path("logs").glob(f"{node.role}-*.log"))
+            expect("every node has compacted its journal", "event=journal_compacted" in logs, node.role)
         findings = self.brokers.api("GET", "/explain")["findings"]
         left = [each for each in findings if each["code"].startswith(("group", "dead", "journal", "memory", "cluster"))]
         expect("explain names no trouble that is over", not left, left)
