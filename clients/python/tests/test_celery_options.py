@@ -27,6 +27,18 @@ name = "application"
 key = "application-key"
 publish = ["celery/#", "results/celery/#"]
 subscribe = ["celery/#", "results/celery/#"]
+
+[[auth.key]]
+name = "queues"
+key = "queues-key"
+publish = ["celery/queues/+", "results/celery/+"]
+subscribe = ["celery/queues/+", "results/celery/+"]
+
+[[auth.key]]
+name = "listener"
+key = "listener-key"
+publish = ["celery/queues/+", "results/celery/+"]
+subscribe = ["celery/#", "results/celery/+"]
 """
 
 
@@ -53,10 +65,10 @@ class CeleryOptionsTest(BrokerTest):
         self.addCleanup(connection.release)
         return connection
 
-    def worker(self, *options, **settings):
+    def worker(self, *options, key=api_key, **settings):
         settings = {"broker_transport_options": {"namespace": self.name}, **settings}
         arguments = ["-m", "celery", "-A", "celery_app", "worker", "--pool", "solo", "-l", "info", *options]
-        return self.program(*arguments, SETTINGS=json.dumps(settings), BLIPMQ_API_KEY=self.api_key)
+        return self.program(*arguments, SETTINGS=json.dumps(settings), BLIPMQ_API_KEY=key)
 
     def take(self, app, queue=None):
         """Removes the waiting tasks, and returns their messages."""
@@ -90,6 +102,19 @@ class CeleryOptionsTest(BrokerTest):
         url = f"blipmq://{self.broker.address}/1"
         worker = self.worker(broker_url=url, broker_transport_options={"global_keyprefix": "shop:"})
         self.assertRegex(worker.expect("BlipMQ ignores"), "WARNING.*/1.*global_keyprefix.*namespace")
+
+    def test_without_options_a_key_needs_only_queues_and_results(self):
+        for key in ("queues-key", "listener-key"):
+            app = self.app(key, namespace=None)
+            app.conf.task_default_queue = queue = f"{self.name}-{key}"
+            settings = {"broker_transport_options": {}, "worker_enable_remote_control": False}
+            worker = self.worker("--without-heartbeat", key=key, task_default_queue=queue, **settings)
+            worker.expect("ready.")
+            header = [app.signature("celery_app.add", (n, n)) for n in (1, 2)]
+            result = chord(header, app.signature("celery_app.add", ([],)), app=app).delay()
+            self.assertEqual(result.get(PATIENCE), [2, 4])
+            app.backend.on_chord_part_return(Context(id="part", group="chord"), "SUCCESS", 1)
+            worker.kill()
 
     def test_invalid_options_are_refused(self):
         for name, value in {"namespace": "", "priorities": "no", "publish_timeout": "5s"}.items():

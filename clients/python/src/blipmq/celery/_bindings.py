@@ -74,8 +74,8 @@ class SharedBindings:
         line = encode({"binding": binding, "bound": bound, "at": time.time()}, None, KEY)
         try:
             self._client().publish(self._options.topic("bindings", exchange), [line])
-        except Refused:
+        except Refused as refusal:
             # A worker must start on a full broker, to drain it. It announces the binding later.
-            if not bound:
+            if not bound and refusal.code != 403:
                 raise
         self._cache.pop(exchange, None)

@@ -8,8 +8,9 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from celery import bootsteps
+from kombu.exceptions import OperationalError
 
-from .._errors import BlipError
+from .._errors import BlipError, Refused
 from .._leases import log
 from .backend import Backend
 
@@ -75,6 +76,29 @@ class WarnOfSharing(bootsteps.StartStopStep):
             )
 
 
+class OptionalMingle(bootsteps.Step):
+    """Lets a worker start even if its API key may not ask the other workers for their revocations."""
+
+    requires = ("celery.worker.consumer.mingle:Mingle",)
+
+    def create(self, consumer: Any) -> None:
+        from celery.worker.consumer.mingle import Mingle
+
+        mingle = consumer.blueprint.steps[Mingle.name]
+        sync = mingle.sync
+
+        def sync_if_permitted(consumer: Any) -> None:
+            try:
+                sync(consumer)
+            except (Refused, OperationalError) as error:
+                refusal = error if isinstance(error, Refused) else error.__cause__
+                if not isinstance(refusal, Refused) or refusal.code != 403:
+                    raise
+                log.warning("cannot ask other workers which tasks are revoked: %s", refusal)
+
+        mingle.sync = sync_if_permitted
+
+
 class DisablePrefetch(bootsteps.StartStopStep):
     """Implements `worker_disable_prefetch`, which Celery itself applies only to Redis."""
 
@@ -104,4 +128,4 @@ def prepare_worker(sender: Any, **_: object) -> None:
     # A new worker asks the running ones which tasks are revoked.
     Mingle.compatible_transports.add("blipmq")
     logging.getLogger("celery.worker.consumer.tasks").addFilter(_is_accurate)
-    sender.app.steps["consumer"].update((HideKey, KeepResults, WarnOfSharing, DisablePrefetch))
+    sender.app.steps["consumer"].update((HideKey, KeepResults, WarnOfSharing, OptionalMingle, DisablePrefetch))

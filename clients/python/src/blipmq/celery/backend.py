@@ -16,7 +16,7 @@ from celery.exceptions import TimeoutError as ResultTimeout
 from celery.result import ResultSet
 from kombu.utils.encoding import ensure_bytes
 
-from .._errors import Unavailable
+from .._errors import Refused, Unavailable
 from .._keyed import KeyedReader
 from .._leases import log
 from .._payload import Json, Message
@@ -237,7 +237,13 @@ class Backend(KeyValueStoreBackend):
         if not chord or not task_id:
             return
         what = f"continue chord {chord}"
-        if not insist(what, lambda: self._chords.is_open(chord)):
+        try:
+            if not insist(what, lambda: self._chords.is_open(chord)):
+                return
+        except Refused as refusal:
+            # Without native chords, a worker needs no permission to read their topics.
+            if refusal.code != 403 or self._options.native_chords:
+                raise
             return
         part = {"id": task_id, "index": request.group_index, "status": state}
         outcome = ensure_bytes(self.encode({**part, "result": self.encode_result(result, state)}))
