@@ -152,6 +152,11 @@ final class ClientSession implements ConnectionListener {
     return await(future);
   }
 
+  /** Returns whether the session was closed, or has given up reconnecting. Any thread. */
+  boolean hasEnded() {
+    return ended != null;
+  }
+
   Duration requestTimeout() {
     return config.request();
   }

@@ -138,9 +138,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     return channel.isWritable();
   }
 
-  /** Returns whether any request is waiting for its response. */
+  /** Returns whether a request that delays closing is waiting for its response. */
   boolean hasPendingRequests() {
-    return !answers.isEmpty();
+    return answers.values().stream().anyMatch(ReplyHandler::delaysClose);
   }
 
   /** Closes the connection; the listener receives the reason. */

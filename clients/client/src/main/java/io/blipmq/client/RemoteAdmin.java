@@ -129,6 +129,9 @@ final class RemoteAdmin extends AdminCalls {
     } catch (BlipException.InvalidRequest | BlipException.QueueFull e) {
       return Optional.empty();
     } catch (BlipException.Disconnected | BlipException.ShuttingDown e) {
+      if (clientSession.hasEnded()) {
+        throw e;
+      }
       // The next request waits for a new connection.
       TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
       return Optional.of(JobStatus.of(JobStatus.State.WAITING));

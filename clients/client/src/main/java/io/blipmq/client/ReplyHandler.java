@@ -20,4 +20,9 @@ interface ReplyHandler {
 
   /** Called if the broker refused the request, or the connection ended before the response. */
   void failed(BlipException reason);
+
+  /** Returns whether closing the client waits for this response. */
+  default boolean delaysClose() {
+    return true;
+  }
 }

@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.JobTags;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
 import io.netty.channel.EventLoop;
@@ -93,6 +94,11 @@ final class Requests {
       }
       cancelTimer.run();
       future.completeExceptionally(reason);
+    }
+
+    @Override
+    public boolean delaysClose() {
+      return !(frame instanceof ClientFrame.Call call && call.operation().equals(JobTags.AWAIT));
     }
 
     private void expire() {

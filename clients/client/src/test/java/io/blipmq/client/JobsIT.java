@@ -122,6 +122,34 @@ final class JobsIT {
     await().until(() -> broker.explainer().waiters().bytes() == 0);
   }
 
+  private Future<JobStatus> awaitingANewJob(BlipMQ client) throws InterruptedException {
+    publish(1);
+    Future<JobStatus> wait = awaiting(client, 0);
+    await().until(() -> broker.explainer().waiters().count() == 1);
+    return wait;
+  }
+
+  @Test
+  void aWaitFailsWhenTheClientGivesUpReconnecting() throws Exception {
+    var once = ConnectOptions.to("127.0.0.1:" + gateway.port()).withReconnectLimit(Duration.ZERO);
+    try (BlipMQ client = RemoteBroker.connect(once, ClientConfig.defaults())) {
+      Future<JobStatus> wait = awaitingANewJob(client);
+      gateway.close();
+      assertThatThrownBy(wait::get).hasCauseInstanceOf(BlipException.Disconnected.class);
+    }
+  }
+
+  @Test
+  void closingTheClientEndsAWait() throws Exception {
+    Duration hour = Duration.ofHours(1);
+    var patient =
+        new ClientConfig(hour, hour, hour, hour, hour, hour, hour, hour, 1, 1, 1, Optional.empty());
+    BlipMQ client = connect("127.0.0.1:" + gateway.port(), patient);
+    Future<JobStatus> wait = awaitingANewJob(client);
+    assertThat(threads.submit(client::close)).succeedsWithin(LONG);
+    assertThatThrownBy(wait::get).hasCauseInstanceOf(BlipException.class);
+  }
+
   private void publish(int count) throws InterruptedException {
     for (int i = 0; i < count; i++) {
       embedded.topic("t").publish(Integer.toString(i));

@@ -27,10 +27,8 @@ public final class JobId {
   /** The header in which a resent job and its dead letters keep the job's first id. */
   public static final String HEADER = "blip-job-id";
 
-  /**
-   * Begins a deduplication id that only makes a job's id unique; the broker does not remember it.
-   */
-  public static final String NONCE_PREFIX = Message.GENERATED_ID_PREFIX + "job-";
+  /** The header whose random value gives equal delayed jobs different ids. */
+  public static final String NONCE = "blip-job-nonce";
 
   /** Only the broker can set this header, which marks a resent job. */
   private static final String RESENT = "blip-only-for";
@@ -110,15 +108,19 @@ public final class JobId {
       return KeptResults.fingerprint(message);
     }
     String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
-    return dedupId.isEmpty() ? hash(message.key().orElse(""), message.buffer()) : hash(dedupId);
+    String nonce = message.headers().get(NONCE).orElse("");
+    return dedupId.isEmpty() ? hash(nonce + message.key().orElse(""), message.buffer()) : hash(dedupId);
   }
 
   /**
    * Returns the fingerprint of a duplicate that differs from this message in whether it keeps its
-   * result; 0 if there can be no such duplicate.
+   * result, or the one that release 1.0.0 computes for a job with a nonce; 0 if there is neither.
    */
   public static long alias(Message message) {
     String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
+    if (dedupId.isEmpty() && !KeptResults.isWanted(message) && message.headers().getOrNull(NONCE) != null) {
+      return hash(message.key().orElse(""), message.buffer());
+    }
     if (dedupId.isEmpty() || dedupId.startsWith(Message.GENERATED_ID_PREFIX)) {
       return 0;
     }
@@ -129,18 +131,25 @@ public final class JobId {
   static Message renewed(Message message) {
     Headers headers = message.headers();
     String dedupId = headers.get(Message.DEDUP_ID).orElse("");
-    boolean hasNonce = dedupId.startsWith(NONCE_PREFIX);
+    boolean hasNonce = headers.getOrNull(NONCE) != null;
     boolean needsNonce =
-        (hasNonce || dedupId.isEmpty()) && message.isDelayed() && !KeptResults.isWanted(message);
+        dedupId.isEmpty() && message.isDelayed() && !KeptResults.isWanted(message);
     if (!hasNonce && !needsNonce && headers.getOrNull(HEADER) == null) {
       return message;
     }
-    headers = (hasNonce ? headers.without(Message.DEDUP_ID) : headers).without(HEADER);
+    headers = headers.without(NONCE).without(HEADER);
     if (needsNonce && headers.size() < Headers.MAX_COUNT) {
       long nonce = UUID.randomUUID().getLeastSignificantBits();
-      headers = headers.with(Message.DEDUP_ID, NONCE_PREFIX + Long.toUnsignedString(nonce, RADIX));
+      headers = headers.with(NONCE, Long.toUnsignedString(nonce, RADIX));
     }
     return message.toBuilder().headers(headers).build();
+  }
+
+  /** Removes the nonce, so that a broker of any release can resolve the message's id. */
+  static Message withoutNonce(Message message) {
+    return message.headers().getOrNull(NONCE) == null
+        ? message
+        : message.toBuilder().headers(message.headers().without(NONCE)).build();
   }
 
   static long hash(String text) {

@@ -64,6 +64,11 @@ public final class KeptResults {
         .build();
   }
 
+  /** Prepares a job as {@link BlipMQ#enqueue} does, but adds no {@link JobId#NONCE}. */
+  public static Message addressedWithoutNonce(String topic, Message job) {
+    return JobId.withoutNonce(addressed(topic, job.withoutGeneratedId()));
+  }
+
   /** Returns the token whose hash leads from a repeated publish to its original. */
   static String sharedToken(String dedupId) {
     return text(UUID.nameUUIDFromBytes(dedupId.getBytes(StandardCharsets.UTF_8)));

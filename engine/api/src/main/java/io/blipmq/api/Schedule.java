@@ -92,11 +92,7 @@ public final class Schedule {
     return name;
   }
 
-  private static Message checkMessage(Message given) {
-    // The headers can come from a delayed job, whose publisher has set no deduplication id.
-    boolean hasNonce =
-        given.headers().get(Message.DEDUP_ID).orElse("").startsWith(JobId.NONCE_PREFIX);
-    Message message = hasNonce ? given.withoutGeneratedId() : given;
+  private static Message checkMessage(Message message) {
     Headers headers = message.headers();
     refuseIf(message.qos() != QoS.AT_LEAST_ONCE, "QoS 0; use QoS 1, so that the journal has it");
     refuseIf(message.isDelayed(), "a delay or a delivery time; its cron expression sets the time");

@@ -2,8 +2,10 @@ package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.lookup.Lookup;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -106,6 +109,45 @@ final class LookupTest {
     assertThat(topic.endOffset(0)).isEqualTo(10_001);
     assertThat(finder.indexBytes()).isZero();
     check(newest.keySet().iterator().next());
+  }
+
+  private Watch publishAndWatch(String key, long delayMillis) {
+    Message job = Message.builder("").key(key).delayMillis(delayMillis).build();
+    String id = JobId.of(job, 0, topic.endOffset(0)).text();
+    engine.publish("t", job).confirmed();
+    Watch watch = engine.broker.admin().lookups().watch(new Lookup.OfJob("t", id, ""), () -> {});
+    assertThat(hasEnded(watch)).isFalse();
+    return watch;
+  }
+
+  /** Runs a call that waits for the log, and lets the log answer. */
+  private void runAndRecord(Runnable call) {
+    var done = CompletableFuture.runAsync(call, Thread::startVirtualThread);
+    await().until(() -> {
+      engine.log.settle();
+      return done.isDone();
+    });
+    done.join();
+  }
+
+  private boolean hasEnded(Watch watch) {
+    return engine.broker.admin().lookups().pollJob(watch).isPresent();
+  }
+
+  @Test
+  void cancellingADelayWakesOnlyItsWaiter() {
+    Watch cancelled = publishAndWatch("a", 60_000);
+    Watch other = publishAndWatch("b", 60_000);
+    runAndRecord(() -> engine.broker.admin().cancelDelayed("t", "a"));
+    assertThat(hasEnded(cancelled)).isTrue();
+    assertThat(other.isSignaled()).isFalse();
+  }
+
+  @Test
+  void deletingATopicWakesTheWaitersOfItsJobs() {
+    List<Watch> watches = List.of(publishAndWatch("a", 0), publishAndWatch("b", 60_000));
+    runAndRecord(() -> engine.broker.admin().delete("t"));
+    assertThat(watches).allMatch(this::hasEnded);
   }
 
   @Test

@@ -92,6 +92,7 @@ final class Delayed {
           key != null ? Routing.partitionOf(key, count) : count == 1 ? 0 : LogRecord.Delay.BY_KEY;
     }
     boolean deduplicated = !message.headers().get(Message.DEDUP_ID).orElse("").isEmpty();
+    long alias = JobId.alias(message);
     return new Position(
         topic.id(),
         partition,
@@ -100,7 +101,7 @@ final class Delayed {
         record.dueMillis(),
         record.dueMillis() - record.receivedMillis(),
         hash(JobId.fingerprint(message), deduplicated ? 0 : message.createdMillis()),
-        hash(JobId.alias(message), 0),
+        hash(alias, deduplicated || alias == 0 ? 0 : message.createdMillis()),
         Objects.hashCode(key));
   }
 

@@ -276,11 +276,11 @@ public final class DelayedMessages implements DelayStore {
     int undated = Delayed.hash(id.fingerprint(), 0);
     List<Delayed> found = new ArrayList<>();
     synchronized (index) {
+      int dated = Delayed.hash(id.fingerprint(), id.createdMillis());
       found.addAll(withHash(index.byJob, one -> one.jobHash, undated));
-      found.addAll(
-          withHash(
-              index.byJob, one -> one.jobHash, Delayed.hash(id.fingerprint(), id.createdMillis())));
+      found.addAll(withHash(index.byJob, one -> one.jobHash, dated));
       found.addAll(withHash(index.byAlias, one -> one.aliasHash, undated));
+      found.addAll(withHash(index.byAlias, one -> one.aliasHash, dated));
     }
     return found.stream()
         .filter(one -> one.topic() == topic.id())
@@ -356,7 +356,20 @@ public final class DelayedMessages implements DelayStore {
     synchronized (index) {
       claimed = entry(waiting.id()).filter(index::claim);
     }
-    claimed.ifPresent(one -> releases.cancel(one, done));
+    var listener =
+        new AppendListener() {
+          @Override
+          public void appended(Durability durability) {
+            services.observers().delayCancelled(waiting.topic(), waiting.message());
+            done.appended(durability);
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            done.failed(reason);
+          }
+        };
+    claimed.ifPresent(one -> releases.cancel(one, listener));
     return claimed.isPresent();
   }
 

@@ -1,5 +1,6 @@
 package io.blipmq.core.lookup;
 
+import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.core.result.TopicObservers;
 import io.blipmq.core.topic.MessageScan;
@@ -22,6 +23,9 @@ final class TopicWaiters implements TopicObservers.Observer<Partition> {
   private final Map<String, Set<Waiter>> byKey = new HashMap<>();
   private final NavigableMap<Position, Set<Waiter>> byPosition = new TreeMap<>(ORDER);
 
+  /** The waiters whose job has no known position yet, such as a delayed one. */
+  private final Map<Long, Set<Waiter>> byFingerprint = new HashMap<>();
+
   /** For each partition, the offset up to which new messages have been matched with the keys. */
   private final Map<Integer, Long> matched = new HashMap<>();
 
@@ -42,11 +46,14 @@ final class TopicWaiters implements TopicObservers.Observer<Partition> {
     if (waiter.lookup instanceof Lookup.OfKey wanted) {
       link(byKey, wanted.key(), waiter);
       hasKeys = true;
+    } else {
+      link(byFingerprint, waiter.fingerprint, waiter);
     }
   }
 
   /** Returns whether that was the last waiter. */
   boolean remove(Waiter waiter) {
+    unlink(byFingerprint, waiter.fingerprint, waiter);
     unlink(byPosition, waiter.position, waiter);
     if (waiter.lookup instanceof Lookup.OfKey wanted) {
       unlink(byKey, wanted.key(), waiter);
@@ -59,6 +66,7 @@ final class TopicWaiters implements TopicObservers.Observer<Partition> {
   }
 
   void move(Waiter waiter, Position to) {
+    unlink(byFingerprint, waiter.fingerprint, waiter);
     unlink(byPosition, waiter.position, waiter);
     waiter.position = to;
     link(byPosition, to, waiter);
@@ -95,6 +103,24 @@ final class TopicWaiters implements TopicObservers.Observer<Partition> {
           .subMap(new Position(partition, from), new Position(partition, Math.max(from, to)))
           .values()
           .forEach(TopicWaiters::signal);
+    }
+  }
+
+  @Override
+  public void delayCancelled(Message message) {
+    long fingerprint = JobId.fingerprint(message);
+    long alias = JobId.alias(message);
+    synchronized (monitor) {
+      signal(byFingerprint.getOrDefault(fingerprint, Set.of()));
+      signal(byFingerprint.getOrDefault(alias, Set.of()));
+    }
+  }
+
+  @Override
+  public void deleted() {
+    synchronized (monitor) {
+      byFingerprint.values().forEach(TopicWaiters::signal);
+      byPosition.values().forEach(TopicWaiters::signal);
     }
   }
 

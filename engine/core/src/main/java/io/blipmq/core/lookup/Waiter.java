@@ -1,5 +1,7 @@
 package io.blipmq.core.lookup;
 
+import io.blipmq.api.BlipException;
+import io.blipmq.api.JobId;
 import io.blipmq.core.timer.Timeout;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,9 @@ final class Waiter extends Timeout {
   final String ref;
   final Lookup lookup;
 
+  /** The fingerprint in the job's id; 0 if there is none. */
+  final long fingerprint;
+
   /** Where the job was last found; null for a key, and for a job that has no offset yet. */
   TopicWaiters.@Nullable Position position;
 
@@ -19,6 +24,15 @@ final class Waiter extends Timeout {
     this.watch = watch;
     this.ref = ref;
     this.lookup = lookup;
+    this.fingerprint = lookup instanceof Lookup.OfJob job ? fingerprint(job) : 0;
+  }
+
+  private static long fingerprint(Lookup.OfJob job) {
+    try {
+      return JobId.parse(job.id()).fingerprint();
+    } catch (BlipException.InvalidRequest e) {
+      return 0; // The first poll reports the malformed id.
+    }
   }
 
   long bytes() {

@@ -107,7 +107,7 @@ public final class Waiters {
         });
   }
 
-  /** Schedules a check for the ends that settle nothing, such as an expiry or a deleted topic. */
+  /** Schedules a check for the ends that settle nothing, such as an expiry or a deleted group. */
   void recheck(Waiter waiter, JobStatus status) {
     long millis = Math.max(MIN_RECHECK_MILLIS, count * RECHECK_MILLIS_PER_WAITER);
     if (status.state() == JobStatus.State.SCHEDULED && status.due().isPresent()) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.result;
 
+import io.blipmq.api.Message;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -22,6 +23,12 @@ public final class TopicObservers<P> {
 
     /** A group has settled a range of offsets. The end is exclusive. */
     void settled(int partition, long from, long to);
+
+    /** A delayed message has been cancelled. */
+    void delayCancelled(Message message);
+
+    /** The topic has been deleted. */
+    void deleted();
   }
 
   /** Sets a topic's only observer. */
@@ -48,6 +55,22 @@ public final class TopicObservers<P> {
     Observer<P> observer = observers.get(topic);
     if (observer != null) {
       observer.appended(partition);
+    }
+  }
+
+  /** Calls {@link Observer#delayCancelled} if the topic is observed. */
+  public void delayCancelled(String topic, Message message) {
+    Observer<P> observer = observers.get(topic);
+    if (observer != null) {
+      observer.delayCancelled(message);
+    }
+  }
+
+  /** Calls {@link Observer#deleted} if the topic is observed. */
+  public void deleted(String topic) {
+    Observer<P> observer = observers.get(topic);
+    if (observer != null) {
+      observer.deleted();
     }
   }
 

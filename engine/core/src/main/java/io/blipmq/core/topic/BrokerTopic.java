@@ -652,6 +652,7 @@ public final class BrokerTopic implements TopicEntry {
   public void delete() {
     deleted = true;
     partitions.forEach(Partition::delete);
+    services.observers().deleted(name);
   }
 
   /** Applies retention and overflow policies, and releases unused memory. */

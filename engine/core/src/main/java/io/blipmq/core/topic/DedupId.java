@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import java.nio.ByteBuffer;
@@ -42,7 +41,6 @@ record DedupId(long high, long low) implements Comparable<DedupId> {
     String text = message.headers().getOrNull(Message.DEDUP_ID);
     return text == null
             || text.isEmpty()
-            || text.startsWith(JobId.NONCE_PREFIX)
             || message.qos() == QoS.AT_MOST_ONCE
         ? null
         : text;
