@@ -105,7 +105,6 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <h2.version>2.5.252</h2.version>
     <hivemq-mqtt-client.version>1.4.1</hivemq-mqtt-client.version>
-    <jazzer.version>0.30.0</jazzer.version>
     <jedis.version>8.0.2</jedis.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <junit.version>6.1.3</junit.version>
@@ -130,7 +129,7 @@
     <test.forks>1</test.forks>
     <!-- Most tests end before the optimizing compiler pays off. A module that needs it empties this. -->
     <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.jvm.compiler>
-    <!-- What a test JVM may do with sun.misc.Unsafe; Jazzer's modules need more than deny. -->
+    <!-- What a test JVM may do with sun.misc.Unsafe. -->
     <test.jvm.unsafe>deny</test.jvm.unsafe>
     <!-- -DskipTests leaves out tests with sockets, too. -->
     <skipTests>false</skipTests>
@@ -338,11 +337,6 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.code-intelligence</groupId>
-        <artifactId>jazzer-junit</artifactId>
-        <version>${jazzer.version}</version>
       </dependency>
       <dependency>
         <groupId>com.networknt</groupId>

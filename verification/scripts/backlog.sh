@@ -5,7 +5,7 @@
 #
 #   verification/scripts/backlog.sh [GiB [heap in MiB [folder]]]       5 GiB, 128 MiB, /tmp
 #
-# Ends with 0 if every message came to every group, in order.
+# Exits with 0 if every group received every message in order.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 

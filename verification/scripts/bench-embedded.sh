@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How many messages a second go through a topic of an embedded broker, beside the queues that a Java
+# Compares the throughput of an embedded topic with the queues that a Java
 # program would use instead (Disruptor, JCTools, java.util.concurrent), by JMH: every workload,
 # each product in a JVM of its own, taking turns. Prints a Markdown table at the end: medians, the
 # slowest and the fastest round, and how many times as fast ours is, from the ratios of the rounds.
@@ -15,7 +15,7 @@
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 
-# What is measured inherits these.
+# The measured JVMs inherit these settings.
 PROGRAM_JAVA_OPTS=${JVM_OPTS:--Xms4g -Xmx4g -XX:+UseParallelGC}
 
 if [[ ${1:-} == quick ]]; then

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# How fast our broker is over the loopback beside NATS, Valkey and mosquitto, each
+# Compares the speed of BlipMQ on loopback with NATS, Valkey and mosquitto, each
 # loaded by `blipmq bench` in a process of its own: every workload, all brokers in turns, each
 # started afresh. Installs the others from Debian's packages and Maven Central where they are
 # missing; clients.sh installs Valkey. Prints a Markdown table at the end: medians, the slowest and the fastest round, and how
 # many times as fast ours is, from the ratios of the rounds; for IDLE_CONNECTIONS the bytes of each
-# connection. Where others took more than 0.2 cores, something else was running: measure again.
+# connection. If other processes used more than 0.2 cores, measure again.
 #
 #   verification/scripts/bench-network.sh quick             to see that it works: a few minutes
 #   verification/scripts/bench-network.sh [rounds [seconds [workloads]]]

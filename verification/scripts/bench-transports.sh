@@ -33,7 +33,7 @@ ticks() {
   awk '{ print $14 + $15 }' "/proc/${pids[$1]}/stat"
 }
 
-# measure <label> <server> <command> ...: the command prints how many it did
+# measure <label> <server> <command> ...: the command prints the number of operations
 measure() {
   local before count
   before=$(ticks "$2")

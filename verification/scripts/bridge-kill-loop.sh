@@ -10,7 +10,7 @@
 # With PROGRAM_JAVA_OPTS=-Dmosquitto.unsaved=true the proxy does not wait, and the check fails as
 # soon as a kill falls between an answer and the save.
 #
-# Ends with 0 if every rule was kept; else with 1, and the journals are left where it says.
+# Exits with 0 if all checks pass. Otherwise, exits with 1 and prints where the journals are.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 PATH=$PATH:/usr/sbin

@@ -1,7 +1,7 @@
-# To be sourced: a folder to work in, a broker in it, and an end that leaves neither behind.
+# Source this file to run a broker in a temporary folder. Both are removed when the script exits.
 #
 #   blipmq   how the command is called; set it before start
-#   work     the folder; what ends in .err there is shown when the script fails
+#   work     the folder; its .err files are shown when the script fails
 #   broker   the process id of the broker, while there is one
 
 set -euo pipefail
@@ -58,7 +58,7 @@ free_port() {
 port=$(free_port)
 metrics_port=$(free_port)
 
-# http <method> <path>: the answer, head and all
+# http <method> <path>: prints the response with its headers
 http() {
   exec 3<>"/dev/tcp/127.0.0.1/$metrics_port"
   printf '%s %s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' "$1" "$2" >&3
@@ -87,7 +87,7 @@ start() {
   fail "the broker was not ready after $seconds s"
 }
 
-# stop <name>: ends it as an operator would; it goes with 0, and had nothing to complain about
+# stop <name>: stops the broker, and checks that it exits with 0 and has reported no problem
 stop() {
   kill -TERM "$broker"
   local status=0
@@ -97,7 +97,7 @@ stop() {
   expect "standard error of the broker" "" "$(<"$work/$1.err")"
 }
 
-# blip <command> ...: against the broker; succeeds, without a word on standard error
+# blip <command> ...: runs a command, which must succeed and leave standard error empty
 blip() {
   "$blipmq" "$@" --addr "127.0.0.1:$port" 2>"$work/command.err" || fail "blipmq $* failed"
   expect "standard error of blipmq $*" "" "$(<"$work/command.err")"

@@ -8,7 +8,7 @@
 #
 # Requires root, 3 GB of memory for the disks, and Debian's iproute2, nftables, openssl, python3 and
 # libfaketime.
-# Ends with 0 if every promise was kept; else with 1, and the nodes' logs are left where it says.
+# Exits with 0 if all checks pass. Otherwise, exits with 1 and prints where the nodes' logs are.
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 

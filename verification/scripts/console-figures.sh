@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# What the console costs: how soon Chromium shows it, the longest time for which the page cannot react,
-# and the broker's processor time for each message with somebody looking and without. The broker has
-# 10,000 topics, 1,000 groups and 100,000 messages a second. Wants a quiet machine.
+# Measures the console's load time in Chromium, the longest time for which the page is unresponsive,
+# and the broker's processor time for each message with the console open and closed. The broker has
+# 10,000 topics, 1,000 groups and 100,000 messages a second. Requires a quiet machine.
 #
 #   verification/scripts/console-figures.sh [rounds [seconds]]      5 rounds of 8 seconds unless told otherwise
 set -euo pipefail

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# How long the broker of a release, NATS, Valkey and mosquitto take from their start until they have
+# Measures how long the broker of a release, NATS, Valkey and mosquitto take from their start until they have
 # answered a client, and the memory they occupy 15 seconds later, each with a journal where it has one.
-# Prints their sizes on disk, and a Markdown table: medians, the least and the most. Brokers that are not
+# Prints their sizes on disk, and a Markdown table: medians, minimums and maximums. Brokers that are not
 # installed are left out (bench-network.sh installs them).
 #
 #   verification/scripts/footprint.sh [rounds]             5 rounds unless told otherwise

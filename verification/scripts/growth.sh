@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# What a message costs the engine, against how much of something there is: topics, subscriptions on
+# Measures the engine's time per message with growing numbers of topics, subscriptions on
 # one topic, consumers of a group, patterns, messages that another group has not read. Prints a
-# Markdown table: nanoseconds, the median of the rounds, the least and the most.
+# Markdown table: nanoseconds, the median of the rounds, the minimum and the maximum.
 #
 #   verification/scripts/growth.sh [rounds [seconds]]      5 rounds of 1 second unless told otherwise
 # shellcheck source=verification/scripts/programs.sh

@@ -61,7 +61,7 @@ final class ClientSession implements ConnectionListener {
   private final Requests requests;
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
-  private volatile @Nullable BlipException ended;
+  volatile @Nullable BlipException ended;
 
   private @Nullable Connection connection;
   private boolean up;
@@ -150,11 +150,6 @@ final class ClientSession implements ConnectionListener {
     var future = new CompletableFuture<List<ServerFrame>>();
     orEnded(future, () -> requests.ask(frame, future));
     return await(future);
-  }
-
-  /** Returns whether the session was closed, or has given up reconnecting. Any thread. */
-  boolean hasEnded() {
-    return ended != null;
   }
 
   Duration requestTimeout() {

@@ -129,7 +129,7 @@ final class RemoteAdmin extends AdminCalls {
     } catch (BlipException.InvalidRequest | BlipException.QueueFull e) {
       return Optional.empty();
     } catch (BlipException.Disconnected | BlipException.ShuttingDown e) {
-      if (clientSession.hasEnded()) {
+      if (clientSession.ended != null) {
         throw e;
       }
       // The next request waits for a new connection.

@@ -330,7 +330,7 @@ final class JsonLinesConversationIT {
   // ---- hostile
 
   @Test
-  void aReaderThatDoesNotReadCostsItsOwnMessagesOnly() {
+  void aStalledSubscriberDoesNotAffectOthers() {
     try (Lines stuck = Lines.connect(server.port(), 4_096);
         Lines good = another()) {
       stuck.done(subscribe("t"));

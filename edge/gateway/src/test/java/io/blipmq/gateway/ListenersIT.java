@@ -55,7 +55,7 @@ final class ListenersIT {
   }
 
   @Test
-  void dropsWhoSaysNothingOrTooLittle() {
+  void closesConnectionsThatMissTheHelloDeadline() {
     try (RunningGateway server =
             RunningGateway.start(
                 config -> config.with(LINES).withHelloDeadline(Duration.ofMillis(200)));

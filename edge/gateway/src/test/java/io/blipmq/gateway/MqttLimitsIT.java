@@ -74,7 +74,7 @@ final class MqttLimitsIT {
 
   @Test
   @DisplayName("a session lives no longer than the server lets it, and version 5 is told so")
-  void sessionsEndInTheEnd() {
+  void sessionsExpireAtTheConfiguredLimit() {
     try (RunningGateway gateway = start(10, Duration.ofSeconds(60), 0)) {
       int port = gateway.port();
       MqttPeer five = MqttPeer.silent(port);

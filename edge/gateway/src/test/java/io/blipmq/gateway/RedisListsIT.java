@@ -175,7 +175,7 @@ final class RedisListsIT extends RedisFixture {
   }
 
   @Test
-  void batchesTakenInTransactionsHaveEachValueOnce() {
+  void concurrentTransactionsNeverTakeTheSameValue() {
     Set<String> seen = ConcurrentHashMap.newKeySet();
     List<CompletableFuture<Void>> workers = new ArrayList<>();
     for (String removal : List.of("LTRIM q 1 0", "DEL q", "LTRIM q 1 0")) {

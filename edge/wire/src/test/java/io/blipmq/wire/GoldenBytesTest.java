@@ -40,7 +40,7 @@ final class GoldenBytesTest {
   }
 
   @Test
-  void otherFramesOfVersionOne() {
+  void encodesTheControlFramesOfVersionOne() {
     assertThat(hex(out -> PollFrameCodec.subscribe(out, 2, "demo", QoS.AT_LEAST_ONCE)))
         .isEqualTo("00 00 00 10 04 00 00 00 00 00 00 00 02 00 04 64 65 6D 6F 01");
     assertThat(hex(out -> PollFrameCodec.ack(out, 3, 5)))

@@ -83,7 +83,7 @@ public final class BrowseOptions {
   /** Reads only the partition with the given zero-based number. */
   public BrowseOptions withPartition(int partition) {
     if (partition < 0) {
-      throw new BlipException.InvalidRequest("partition " + partition + "; partitions start at 0");
+      throw new BlipException.InvalidRequest("the partition is " + partition + "; use 0 or more");
     }
     return new BrowseOptions(place, OptionalInt.of(partition), filter, text, max);
   }

@@ -109,7 +109,9 @@ public final class JobId {
     }
     String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
     String nonce = message.headers().get(NONCE).orElse("");
-    return dedupId.isEmpty() ? hash(nonce + message.key().orElse(""), message.buffer()) : hash(dedupId);
+    return dedupId.isEmpty()
+        ? hash(nonce + message.key().orElse(""), message.buffer())
+        : hash(dedupId);
   }
 
   /**
@@ -118,7 +120,9 @@ public final class JobId {
    */
   public static long alias(Message message) {
     String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
-    if (dedupId.isEmpty() && !KeptResults.isWanted(message) && message.headers().getOrNull(NONCE) != null) {
+    if (dedupId.isEmpty()
+        && !KeptResults.isWanted(message)
+        && message.headers().getOrNull(NONCE) != null) {
       return hash(message.key().orElse(""), message.buffer());
     }
     if (dedupId.isEmpty() || dedupId.startsWith(Message.GENERATED_ID_PREFIX)) {
@@ -132,8 +136,7 @@ public final class JobId {
     Headers headers = message.headers();
     String dedupId = headers.get(Message.DEDUP_ID).orElse("");
     boolean hasNonce = headers.getOrNull(NONCE) != null;
-    boolean needsNonce =
-        dedupId.isEmpty() && message.isDelayed() && !KeptResults.isWanted(message);
+    boolean needsNonce = dedupId.isEmpty() && message.isDelayed() && !KeptResults.isWanted(message);
     if (!hasNonce && !needsNonce && headers.getOrNull(HEADER) == null) {
       return message;
     }

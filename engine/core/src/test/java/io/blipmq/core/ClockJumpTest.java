@@ -128,7 +128,7 @@ class ClockJumpTest {
   }
 
   @Test
-  void aJumpIsNoticedBeforeTheNextRound() {
+  void agesIgnoreAClockJumpImmediately() {
     long before = engine.broker.clock().millis();
     time.advance(MINUTE);
     time.jumpWall(MONTH);

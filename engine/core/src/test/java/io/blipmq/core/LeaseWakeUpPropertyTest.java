@@ -161,14 +161,21 @@ final class LeaseWakeUpPropertyTest {
     }
 
     /** Nobody takes for a while; then a client that has no signal must find nothing. */
-    private void check(int step) {
+    private void runShortTimers() {
       for (int i = 0; i < 12; i++) {
         engine.advance(Duration.ofMillis(1));
       }
+    }
+
+    private void check(int step) {
+      runShortTimers();
       // Memory that others give back is found by the broker's regular round.
-      boolean shortOfMemory = engine.broker.budget().usedBytes() > (2 << 20) / 4 * 3;
+      if (engine.broker.budget().usedBytes() > (2 << 20) / 4 * 3) {
+        engine.advance(Duration.ofSeconds(1));
+        runShortTimers();
+      }
       for (Client client : clients) {
-        if (!client.signalled && !shortOfMemory) {
+        if (!client.signalled) {
           assertThat(client.take.apply(1)).as("seed %d, step %d", seed, step).isEmpty();
         }
       }

@@ -123,10 +123,11 @@ final class LookupTest {
   /** Runs a call that waits for the log, and lets the log answer. */
   private void runAndRecord(Runnable call) {
     var done = CompletableFuture.runAsync(call, Thread::startVirtualThread);
-    await().until(() -> {
-      engine.log.settle();
-      return done.isDone();
-    });
+    await()
+        .until(() -> {
+          engine.log.settle();
+          return done.isDone();
+        });
     done.join();
   }
 

@@ -81,7 +81,7 @@ class PromisesTest {
   }
 
   @Test
-  void aPlaceHasOneMessage() {
+  void detectsAReusedOrChangedOffset() {
     stored(0);
     isBroken(() -> stored(0), "has the place of message 0");
     isBroken(() -> got(0, 5, 1), "is now in partition 0 at offset 5");

@@ -94,7 +94,9 @@ final class MessageOptions {
   /** Returns a whole payload as one message, which can ask for its result to be kept. */
   Message message(String topic, byte[] payload) {
     Message message = message(payload, 0, payload.length);
-    return keepResult ? KeptResults.addressed(topic, message.toBuilder().keepResult().build()) : message;
+    return keepResult
+        ? KeptResults.addressed(topic, message.toBuilder().keepResult().build())
+        : message;
   }
 
   boolean keepsResult() {

@@ -150,7 +150,7 @@ final class TopViewTest {
   }
 
   @Test
-  void arrowsAreKeysAndOtherSequencesNone() {
+  void decodesNavigationKeysAndIgnoresOtherEscapeSequences() {
     var events = new ConcurrentLinkedQueue<TopEvent>();
     for (String typed : List.of("\u001b[A", "\u001b[6~", "\u001b[1;5C", "gq")) {
       FullScreen.keys(typed, events);

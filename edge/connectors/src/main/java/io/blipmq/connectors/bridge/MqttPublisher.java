@@ -61,7 +61,7 @@ final class MqttPublisher implements Sink {
   private int lastId;
   private boolean anyConfirmed;
 
-  /** When the oldest unconfirmed message became the oldest. */
+  /** When the ack timeout started. Confirming the oldest message restarts it. */
   private long oldestSinceNanos;
 
   /**

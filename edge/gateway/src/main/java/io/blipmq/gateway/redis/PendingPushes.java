@@ -105,7 +105,9 @@ final class PendingPushes {
     waiting.put(push.topic(), String.valueOf(error.getMessage()));
   }
 
-  /** Ends an entry. The pushes that are left are retried until they succeed. */
+  /**
+   * Removes a transaction from the redo log, or retries its remaining pushes until they succeed.
+   */
   void finish(String key, List<Push> left) {
     if (left.isEmpty()) {
       table.remove(key, Table.NOBODY);

@@ -29,7 +29,9 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Once the target is closed, the source is still read, so that its end is noticed. */
+  /**
+   * Returns whether the target accepts writes. If not, the source is read only to detect its end.
+   */
   private boolean isOpen() {
     return to.unsafe().outboundBuffer() != null;
   }

@@ -76,8 +76,8 @@ public final class ShellCommand {
     if (Printable.isSafe(text)) {
       return "'" + text.replace("'", "'\\''") + "'";
     }
-    // Every shell has printf, but a substitution drops line feeds at its end. Only those need
-    // $'...', which POSIX has had since 2024 and older versions of dash lack.
+    // Prefer printf, because older versions of dash lack $'...'. But a command substitution drops
+    // trailing line feeds, so text that ends with a line feed needs $'...'.
     return text.endsWith("\n")
         ? "$'" + escaped(text) + "'"
         : "\"$(printf -- '" + escaped(text).replace("%", "%%") + "')\"";

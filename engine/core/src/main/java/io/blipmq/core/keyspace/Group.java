@@ -130,7 +130,8 @@ public final class Group {
 
   private Consumer see(String name) {
     if (closed) {
-      throw new BlipException.SubscriptionNotFound("group " + engine.name() + " has ended");
+      throw new BlipException.SubscriptionNotFound(
+          "group " + engine.name() + " was deleted, or the broker is shutting down");
     }
     return consumers.see(name, pending.nowMillis());
   }

@@ -28,7 +28,10 @@ final class PendingList {
   /** How many pending entries are fetched from the engine at a time. */
   private static final int PAGE = 256;
 
-  /** A lease's time and count after a claim or a reread; the engine's attempts stay as they are. */
+  /**
+   * The delivery time and count that Redis clients see. Claiming or rereading an entry changes
+   * them, but not the engine's count of attempts.
+   */
   private record Shown(long deliveredMillis, long deliveries) {}
 
   private final GroupAccess engine;

@@ -39,11 +39,7 @@ record DedupId(long high, long low) implements Comparable<DedupId> {
 
   private static @Nullable String text(Message message) {
     String text = message.headers().getOrNull(Message.DEDUP_ID);
-    return text == null
-            || text.isEmpty()
-            || message.qos() == QoS.AT_MOST_ONCE
-        ? null
-        : text;
+    return text == null || text.isEmpty() || message.qos() == QoS.AT_MOST_ONCE ? null : text;
   }
 
   private static DedupId hash(String text) {

@@ -55,10 +55,6 @@ public final class RedisError extends RuntimeException implements Reply {
     return new RedisError("ERR syntax error");
   }
 
-  public static RedisError notInteger() {
-    return new RedisError(NOT_INTEGER);
-  }
-
   private static RedisError wrongType() {
     return new RedisError(
         ErrorCode.CONFLICT, "WRONGTYPE Operation against a key holding the wrong kind of value");

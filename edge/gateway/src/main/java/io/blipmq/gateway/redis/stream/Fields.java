@@ -120,7 +120,8 @@ final class Fields {
 
   /** Writes a message as an array of names and values: its fields, its key and its headers. */
   static void write(Message message, RespWriter out) {
-    Headers headers = message.headers().without(Publication.ONLY_FOR).without(JobId.HEADER).without(JobId.NONCE);
+    Headers headers =
+        message.headers().without(Publication.ONLY_FOR).without(JobId.HEADER).without(JobId.NONCE);
     List<byte[]> fields =
         switch (String.valueOf(headers.getOrNull(FORMAT_HEADER))) {
           case JSON -> fromJson(message.payload());
