@@ -16,7 +16,7 @@ import java.util.TreeMap;
 
 /**
  * Scatters small messages among traffic that nobody keeps, so that the journal compacts them and
- * those of all other workloads. They must survive, and take disk space in proportion to their size.
+ * those of all other workloads. They must survive, and take disk space and memory in proportion to their size.
  */
 public final class SparseWorkload implements SimulationWorkload {
   private static final String KEPT = "sparse/kept";
@@ -27,6 +27,9 @@ public final class SparseWorkload implements SimulationWorkload {
   private static final int KEPT_BYTES = 150;
 
   private static final int SEGMENT_BYTES = 8_192;
+
+  /** The memory that the timers of other workloads may take meanwhile. */
+  private static final int OTHER_MEMORY_BYTES = 64 << 10;
 
   private final SimulationWorld world;
   private final Random random;
@@ -86,9 +89,10 @@ public final class SparseWorkload implements SimulationWorkload {
     world.deleteTopic(FILLER);
   }
 
-  /** Other workloads keep messages too, so this checks the growth of the journal. */
+  /** Other workloads keep messages too, so this checks the growth of journal and memory. */
   private void checkProportion(long limit) {
     long before = heldBytes();
+    long memoryBefore = world.broker().budget().usedBytes();
     int count = 0;
     while (count < 100 + limit / 4 / FILLER_BYTES && world.call(this::scatter)) {
       count++;
@@ -100,6 +104,10 @@ public final class SparseWorkload implements SimulationWorkload {
         count,
         growth,
         world.broker().logStats());
+    // A topic keeps its newest chunk in memory, whatever its retention.
+    world.deleteTopic(FILLER);
+    long memory = world.broker().budget().usedBytes() - memoryBefore;
+    world.check(memory <= 4L * count * KEPT_BYTES + OTHER_MEMORY_BYTES, "%d small messages take %d bytes of memory", count, memory);
   }
 
   /** Returns the journal's size after maintenance, without what the next checkpoints will free. */
