@@ -67,11 +67,13 @@ final class RollingUpgradeSystemTest {
     private final List<String> heldReceipts = new ArrayList<>();
     private final List<String> settledReceipts = new ArrayList<>();
     private final List<String> list = new ArrayList<>();
+    private final PostponedJobs postponed;
     private String leader = "";
     private int sequence;
 
     Workload(RunningCluster cluster) {
       this.cluster = cluster;
+      postponed = new PostponedJobs(cluster);
     }
 
     /** Makes that node the leader, checks its state, and adds waiting, held and settled work. */
@@ -89,11 +91,13 @@ final class RollingUpgradeSystemTest {
       settle(heldReceipts.subList(0, 1));
       settle(heldReceipts.subList(heldReceipts.size() - 3, heldReceipts.size()));
       useList();
+      postponed.runOn(node);
       assertThat(cluster.leader()).as("the node that served this step").isEqualTo(node);
     }
 
     /** Receives and settles all remaining jobs, and checks that there are no others. */
     void drain() throws IOException {
+      postponed.drain();
       receive(waitingJobs.size());
       settle(heldReceipts);
       assertThat(post(RECEIVE + "wait=2s", "")).contains("\"messages\":[]");

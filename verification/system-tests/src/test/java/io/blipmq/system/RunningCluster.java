@@ -147,14 +147,27 @@ final class RunningCluster implements AutoCloseable {
 
   /** Makes that node the leader, unless it already is. */
   void moveLeaderTo(String name) throws IOException {
-    String before = leader();
-    if (!before.equals(name)) {
+    // A leader abandons a transfer that takes more than a second, and logs that.
+    for (int attempt = 0; attempt < 5 && !leader().equals(name); attempt++) {
+      String before = leader();
       awaitReady(name);
+      long failures = failedMoves(before);
       HttpResponse<String> reply =
           send(before, "POST", "/api/v1/cluster/leader", "{\"node\":\"" + name + "\"}");
       assertThat(reply.statusCode()).as(reply.body()).isEqualTo(202);
-      await(name + " leads").atMost(LONG).until(() -> leader().equals(name));
+      await(name + " leads")
+          .atMost(LONG)
+          .until(() -> leader().equals(name) || failedMoves(before) > failures);
     }
+    assertThat(leader()).isEqualTo(name);
+  }
+
+  private long failedMoves(String name) {
+    return node(name)
+        .output()
+        .lines()
+        .filter(line -> line.contains("event=leader_not_moved"))
+        .count();
   }
 
   @Override

@@ -16,7 +16,8 @@ import java.util.TreeMap;
 
 /**
  * Scatters small messages among traffic that nobody keeps, so that the journal compacts them and
- * those of all other workloads. They must survive, and take disk space and memory in proportion to their size.
+ * those of all other workloads. They must survive, and take disk space and memory in proportion to
+ * their size.
  */
 public final class SparseWorkload implements SimulationWorkload {
   private static final String KEPT = "sparse/kept";
@@ -107,7 +108,11 @@ public final class SparseWorkload implements SimulationWorkload {
     // A topic keeps its newest chunk in memory, whatever its retention.
     world.deleteTopic(FILLER);
     long memory = world.broker().budget().usedBytes() - memoryBefore;
-    world.check(memory <= 4L * count * KEPT_BYTES + OTHER_MEMORY_BYTES, "%d small messages take %d bytes of memory", count, memory);
+    world.check(
+        memory <= 4L * count * KEPT_BYTES + OTHER_MEMORY_BYTES,
+        "%d small messages take %d bytes of memory",
+        count,
+        memory);
   }
 
   /** Returns the journal's size after maintenance, without what the next checkpoints will free. */
