@@ -60,7 +60,7 @@ public final class Watch extends Timeout {
    * Removes and then adds lookups, by the references that the caller has chosen.
    *
    * @return whether this is the first change of the watch
-   * @throws BlipException.QueueFull if there is no memory; nothing is added then
+   * @throws io.blipmq.api.BlipException.QueueFull if there is no memory; nothing is added then
    */
   public boolean change(List<String> removed, Map<String, Lookup> added) {
     synchronized (all) {
