@@ -334,6 +334,35 @@ class JobFactsTest {
         .containsExactly(State.DONE, State.UNKNOWN, State.DONE);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOlderDelayedJobDoesNotMakeALostJobDone(boolean stamped) {
+    if (stamped) {
+      run(() ->
+          engine.broker.admin().alterTopic("t", TopicSettings.unchanged().withBrokerTimestamps()));
+    }
+    engine.advance(Duration.ofSeconds(1));
+    long now = engine.broker.clock().millis();
+    enqueue(job("synced"));
+    enqueue(job("delayed").delay(Duration.ofSeconds(5)));
+    var survivors = List.copyOf(Objects.requireNonNull(engine.log).records());
+    String lostAtOnce = enqueue(job("lost").createdMillis(now));
+    String lostLater = enqueue(job("lost").createdMillis(now + 1));
+    engine = Engine.on(new MemoryLog(survivors));
+    worker = engine.reader("t", GROUP);
+    engine.advance(Duration.ofSeconds(10));
+    String successor = enqueue(job("successor"));
+    // Longer pauses make the first spans merge.
+    for (int i = 0; i < 20; i++) {
+      engine.advance(Duration.ofSeconds(20));
+      enqueue(job("later"));
+      worker.ackAll(worker.poll());
+    }
+    purge();
+    assertThat(states(lostAtOnce, lostLater, successor))
+        .containsExactly(State.UNKNOWN, State.UNKNOWN, State.DONE);
+  }
+
   @Test
   void aJobOfADeletedTopicIsUnknownIfItsSuccessorLooksOlder() {
     engine.advance(Duration.ofSeconds(10));

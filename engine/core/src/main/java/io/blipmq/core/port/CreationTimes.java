@@ -40,6 +40,11 @@ public final class CreationTimes {
     }
   }
 
+  /** Notes that no id names the messages from an offset on by their position. */
+  public void addEmpty(long offset) {
+    add(offset, Long.MAX_VALUE, Long.MIN_VALUE);
+  }
+
   /** Notes the inclusive bounds of the messages from an offset on. */
   public void add(long offset, long minMillis, long maxMillis) {
     // The offsets of a refused publication are used again.
@@ -51,6 +56,7 @@ public final class CreationTimes {
         && !restarted
         && spans[last + MIN] <= minMillis
         && maxMillis <= spans[last + MAX]
+        && isEmpty(last) == (minMillis > maxMillis)
         && isUnknown(last) == (minMillis == Long.MIN_VALUE)) {
       return;
     }
@@ -87,10 +93,18 @@ public final class CreationTimes {
   }
 
   private double gapMillis(int one, int other) {
-    return isUnknown(one) != isUnknown(other)
-        ? Double.MAX_VALUE
+    if (isUnknown(one) != isUnknown(other)) {
+      return Double.MAX_VALUE;
+    }
+    // An empty span joins the later neighbor, because the earlier one may precede a restart.
+    return isEmpty(one)
+        ? 0
         : (double) Math.max(spans[one + MIN], spans[other + MIN])
             - (double) Math.min(spans[one + MAX], spans[other + MAX]);
+  }
+
+  private boolean isEmpty(int at) {
+    return spans[at + MIN] > spans[at + MAX];
   }
 
   private boolean isUnknown(int at) {

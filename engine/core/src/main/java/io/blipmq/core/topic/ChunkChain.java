@@ -97,7 +97,12 @@ final class ChunkChain {
   }
 
   void put(Message message, long deadlineNanos, long arrival) {
-    times.add(next, message.createdMillis(), message.createdMillis());
+    if (message.isDelayed()) {
+      // Its id has no position, and its early time would stretch a span over lost jobs' times.
+      times.addEmpty(next);
+    } else {
+      times.add(next, message.createdMillis(), message.createdMillis());
+    }
     store(message, deadlineNanos, arrival);
   }
 

@@ -75,8 +75,10 @@ final class Stamps implements MessageLog.AppendListener {
     long minMillis = millis;
     long maxMillis = millis;
     for (Message message : messages) {
-      minMillis = Math.min(minMillis, message.createdMillis());
-      maxMillis = Math.max(maxMillis, message.createdMillis());
+      if (!message.isDelayed()) {
+        minMillis = Math.min(minMillis, message.createdMillis());
+        maxMillis = Math.max(maxMillis, message.createdMillis());
+      }
       stamped.add(message.toBuilder().createdMillis(millis).build());
     }
     // A job's id holds either the publisher's time or the stamp.

@@ -34,6 +34,19 @@ class CreationTimesPropertyTest {
   }
 
   @Test
+  void anEmptySpanTakesOnlyLaterTimes() {
+    var times = new CreationTimes();
+    times.add(0, 10, 10);
+    times.addEmpty(1);
+    times.restore(times.stored());
+    for (long offset = 2; offset < 100; offset++) {
+      assertThat(times.excludes(1, 10)).isTrue();
+      times.add(offset, 1_000 + offset, 1_000 + offset);
+      assertThat(times.excludes(offset, 1_000 + offset)).isFalse();
+    }
+  }
+
+  @Test
   void aShortRestartOutlastsLongerPauses() {
     var times = new CreationTimes();
     times.add(0, 10, 10);
