@@ -14,6 +14,7 @@ import io.blipmq.api.Requester;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.port.LogRecord;
@@ -404,6 +405,25 @@ class JobFactsTest {
     assertThat(states(discarded, resent)).containsExactly(State.DEAD, State.DONE);
     purge();
     assertThat(states(discarded, resent)).containsExactly(State.DEAD, State.UNKNOWN);
+  }
+
+  @Test
+  void anEarlierCopyDoesNotMakeAResentJobDead() {
+    run(() -> engine.broker.admin().delete("t"));
+    run(() -> engine.broker.admin().create("t", TopicOptions.defaults().withPartitions(2)));
+    worker = engine.reader("t", GROUP);
+    String id = enqueue(job("a"));
+    for (int i = 0; i < 2; i++) {
+      reject(take());
+      assertThat(states(id)).containsExactly(State.DEAD);
+      run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    }
+    Got last = take();
+    worker.ack(last);
+    assertThat(states(id)).containsExactly(State.DONE);
+    List<Long> ends = List.of(last.offset() + 1, 0L);
+    run(() -> engine.broker.admin().purge("t", last.partition() == 0 ? ends : ends.reversed()));
+    assertThat(states(id)).containsExactly(State.UNKNOWN);
   }
 
   @Test

@@ -50,6 +50,8 @@ record JobLookup(
   /** An id that is further in the future comes from before a change of the clock. */
   private static final long MAX_AHEAD_MILLIS = 3_600_000;
 
+  private static final JobStatus RESENT = unknown("it was resent, and is no longer stored");
+
   /** If groups are in different states, the job reports the one that comes first in this list. */
   private static final List<State> PRECEDENCE =
       List.of(
@@ -333,8 +335,11 @@ record JobLookup(
       JobId own = message == null ? id : JobId.of(message, partition.index(), offset);
       return follow ? resent(group, jobs, own.text()) : Optional.empty();
     }
-    if (!follow || DeadLetterQueue.isOpen(registry, letter.partition(), letter.offset())) {
+    if (DeadLetterQueue.isOpen(registry, letter.partition(), letter.offset())) {
       return Optional.of(dead(group, letter));
+    }
+    if (!follow) {
+      return Optional.of(resentOrDiscarded(group, letter));
     }
     return resent(group, jobs, DeadLetters.jobId(letter.message()))
         .or(() ->
@@ -343,11 +348,13 @@ record JobLookup(
                 .filter(
                     copy -> copy.partition().index() != partition.index() || copy.offset() > offset)
                 .flatMap(copy -> ofCopy(group, copy, true)))
-        .or(() ->
-            Optional.of(
-                registry.deadLetters().wasResent(letter.partition(), letter.offset())
-                    ? unknown("it was resent, and is no longer stored")
-                    : dead(group, letter)));
+        .or(() -> Optional.of(resentOrDiscarded(group, letter)));
+  }
+
+  private JobStatus resentOrDiscarded(Subscription group, Found letter) {
+    return registry.deadLetters().wasResent(letter.partition(), letter.offset())
+        ? RESENT
+        : dead(group, letter);
   }
 
   /** Returns the status of a job's last copy. All earlier copies are dead. */
@@ -355,7 +362,9 @@ record JobLookup(
     return search().copies(jobs, group.name(), jobId).stream()
         .sorted(Comparator.comparingLong(copy -> -copy.message().createdMillis()))
         .flatMap(copy -> ofCopy(group, copy, false).stream())
-        .min(Comparator.comparing(status -> status.state() == State.DEAD));
+        .min(
+            Comparator.<JobStatus, Boolean>comparing(RESENT::equals)
+                .thenComparing(status -> status.state() == State.DEAD));
   }
 
   private Optional<JobStatus> ofCopy(Subscription group, Found copy, boolean follow) {
