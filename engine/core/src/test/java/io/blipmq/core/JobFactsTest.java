@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.DeadLetterSelection;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
@@ -152,6 +153,22 @@ class JobFactsTest {
     worker.ack(take());
     engine = engine.restart();
     assertThat(states(us)).containsExactly(State.DONE);
+  }
+
+  @Test
+  void explainDoesNotBlameTheRateLimitForFilteredJobs() {
+    worker.close();
+    worker = engine.reader("t", GROUP.withFilter("key == 'eu'"));
+    GroupSettings limit = GroupSettings.unchanged().withRateLimit(1, Duration.ofSeconds(10));
+    run(() -> engine.broker.admin().alterGroup("t", "g", limit));
+    enqueue(job("first").key("eu"));
+    worker.ack(take());
+    enqueue(job("filtered").key("us"));
+    assertThat(engine.broker.admin().explain("t", "g").findings().getFirst().code())
+        .isEqualTo("group-up-to-date");
+    enqueue(job("second").key("eu"));
+    assertThat(engine.broker.admin().explain("t", "g").findings().getFirst().code())
+        .isEqualTo("group-rate-limit");
   }
 
   @Test

@@ -115,7 +115,8 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     if (subscription.isPaused()) {
       return GroupCheck.paused(subscription, progress);
     }
-    if (progress.lag() == 0) {
+    if (progress.lag() == 0
+        || subscription.lock.call(subscription.admission::holdsBackOnlyFiltered)) {
       return upToDate();
     }
     if (!progress.stuck().isZero()) {

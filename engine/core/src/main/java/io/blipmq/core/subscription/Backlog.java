@@ -126,6 +126,23 @@ public final class Backlog implements BacklogReader.Owner {
     }
   }
 
+  /** Counts the next messages in memory that the filter excludes, up to a limit. Moves nothing. */
+  int countFiltered(int max) {
+    long visible = partition.visible();
+    var ahead = new ChunkWalker(walker.chunk, walker.offset);
+    int count = 0;
+    for (; count < max && ahead.before(visible); ahead.offset++) {
+      Message message = ahead.message();
+      if (message == null
+          || subscription.wants(cursor, message)
+          || cursor.awaitsHolder(ahead.offset)) {
+        break;
+      }
+      count++;
+    }
+    return count;
+  }
+
   /** Returns the number of unread messages. */
   long count() {
     Chunk memory = chunk;

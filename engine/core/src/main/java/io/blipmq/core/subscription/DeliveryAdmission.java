@@ -26,6 +26,9 @@ public final class DeliveryAdmission {
     PICKED
   }
 
+  /** How many unread messages a report tests against the filter. */
+  private static final int MAX_INSPECTED = 1_000;
+
   private final Subscription subscription;
   private boolean paused;
 
@@ -107,6 +110,22 @@ public final class DeliveryAdmission {
   /** Returns whether a further lease would exceed {@code max_running}. */
   public boolean isAtRunningLimit() {
     return limits != null && limits.refusal() == Refusal.RUNNING_LIMIT;
+  }
+
+  /** Returns whether the whole lag is filtered messages that are unread because of a limit. */
+  public boolean holdsBackOnlyFiltered() {
+    if (limits == null || limits.refusal() == null) {
+      return false;
+    }
+    int left = MAX_INSPECTED;
+    for (Cursor cursor : subscription.cursors()) {
+      int filtered = cursor.backlog().countFiltered(left);
+      if (cursor.taken.count() > 0 || filtered < cursor.backlog().count()) {
+        return false;
+      }
+      left -= filtered;
+    }
+    return true;
   }
 
   /** Counts a delivery against the rate limit. */
