@@ -7,6 +7,7 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -20,6 +21,8 @@ from relay import Relay
 
 HERE = Path(__file__).resolve().parent
 PATIENCE = 60
+# Celery imports its parts on first use, which fails if two threads do so at once.
+CELERY_LOCK = threading.Lock()
 
 
 def command(kind: str) -> list[str]:
@@ -42,7 +45,8 @@ class Stage:
         self._celery = None
         if kind.startswith("celery"):
             address = ",".join(map(str, self._client._nodes))
-            self._celery = celery_app(address, KEY, folder.name, brokers.certificate, brokers.key)
+            with CELERY_LOCK:
+                self._celery = celery_app(address, KEY, folder.name, brokers.certificate, brokers.key)
             self._topic = f"celery/queues/{folder.name}"
         # A follower would redirect the Java client past the relay.
         ports = [brokers.leader()] if kind == "java" else brokers.ports
@@ -78,7 +82,8 @@ class Stage:
         jobs = [f"{action}-{next(self._numbers)}" for action in actions]
         if self._celery:
             for job in jobs:
-                self._celery.send_task("perform", [job])
+                with CELERY_LOCK:
+                    self._celery.send_task("perform", [job])
             return jobs
         # Jobs with a key have no result, so that nothing but the contract holds their successors back.
         headers = {"content-type": "text/plain", **({} if key else {"blip-keep-result": "true"})}
