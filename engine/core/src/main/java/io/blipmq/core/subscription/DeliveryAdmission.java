@@ -81,7 +81,7 @@ public final class DeliveryAdmission {
     return refusal;
   }
 
-  /** Checks the limits of the whole group. Whoever lifts one calls {@link Dispatcher#signalAll}. */
+  /** Checks the limits of the whole group. Whoever lifts one must signal the consumers. */
   @Nullable Refusal ofGroup() {
     if (paused) {
       return Refusal.PAUSED;
@@ -135,11 +135,16 @@ public final class DeliveryAdmission {
     }
   }
 
-  /** Signals the consumers that a limit no longer holds back. Runs before the lock is released. */
+  /** Returns whether consumers wait for a limit, so that {@link #signalIfLifted} will pick one. */
+  boolean isAwaited() {
+    return limits != null && limits.refused;
+  }
+
+  /** Signals a consumer if a limit no longer holds them back. Runs before the lock is released. */
   void signalIfLifted() {
     if (limits != null && limits.refused && limits.refusal() == null) {
       limits.refused = false;
-      subscription.dispatcher.signalAll();
+      subscription.dispatcher.limitLifted();
     }
   }
 

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ public final class Dispatcher extends Timeout {
   private final Subscription subscription;
 
   private final ArrayDeque<Cursor> ready = new ArrayDeque<>(1);
-  private final Set<Poller> waiting = new LinkedHashSet<>();
+  private final SequencedSet<Poller> waiting = new LinkedHashSet<>();
 
   /** Consumers that take nothing until the next page of a more urgent topic has been read. */
   private final Set<Poller> awaitingPage = new LinkedHashSet<>();
@@ -75,6 +76,24 @@ public final class Dispatcher extends Timeout {
   void signalAll() {
     waiting.forEach(Poller::signal);
     waiting.clear();
+  }
+
+  /**
+   * Signals a waiting consumer, because a limit allows another delivery. Signalling all of them
+   * would favor the fastest. The choice is random, because a client that polls again would lose its
+   * place in a queue.
+   */
+  void limitLifted() {
+    if (waiting.size() > 1) {
+      int passed = subscription.services().environment().random().nextInt(waiting.size());
+      for (; passed > 0; passed--) {
+        waiting.addLast(waiting.removeFirst());
+      }
+    }
+    tellNext();
+    signal(
+        poller -> !poller.consumer.owed.isEmpty() || subscription.suspects.concern(poller.consumer),
+        Integer.MAX_VALUE);
   }
 
   /** Delivers the messages that a consumer may take now. */
@@ -223,6 +242,7 @@ public final class Dispatcher extends Timeout {
   /** Signals a consumer with credit when there may be a message for it, which may be at once. */
   public void await(Poller poller) {
     if (isHalted()
+        || subscription.admission.isAwaited()
         || (poller.consumer.owed.isEmpty()
             && !isReadyFor(poller)
             && !subscription.suspects.concern(poller.consumer))) {

@@ -1,0 +1,98 @@
+package io.blipmq.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.SubscribeOptions;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+/** How the workers of a limited group share its jobs. */
+final class GroupLimitsTest {
+  private static final int JOBS = 300;
+  private static final int WORKERS = 6;
+
+  private final Engine engine = Engine.inMemory();
+  private final List<Worker> workers = new ArrayList<>();
+  private final Queue<Runnable> acknowledgements = new ArrayDeque<>();
+
+  /** Polls only when it is signalled. */
+  private final class Worker {
+    final Engine.Reader reader = engine.reader("t", SubscribeOptions.group("g").withPrefetch(JOBS));
+    int seenSignals = -1;
+    int jobs;
+
+    boolean pollIfSignalled() {
+      if (seenSignals == reader.signals) {
+        return false;
+      }
+      seenSignals = reader.signals;
+      for (Engine.Got got : reader.poll()) {
+        jobs++;
+        acknowledgements.add(() -> reader.ack(got));
+      }
+      return true;
+    }
+  }
+
+  private void start(GroupSettings limits) {
+    for (int i = 0; i < WORKERS; i++) {
+      workers.add(new Worker());
+    }
+    engine.broker.admin().alterGroup("t", "g", limits);
+    for (int i = 0; i < JOBS; i++) {
+      engine.publish("t", "job");
+    }
+  }
+
+  /** Lets the signalled workers poll. An earlier worker is always faster than a later one. */
+  private void race() {
+    while (workers.stream().anyMatch(Worker::pollIfSignalled)) {}
+  }
+
+  private void assertSharedFairly() {
+    assertThat(workers.stream().mapToInt(worker -> worker.jobs).sum()).isEqualTo(JOBS);
+    assertThat(workers)
+        .allSatisfy(worker -> assertThat(worker.jobs).isGreaterThan(JOBS / WORKERS / 2));
+  }
+
+  @Test
+  void theFastestWorkerDoesNotTakeAllJobsUnderARateLimit() {
+    start(GroupSettings.unchanged().withRateLimit(20, Duration.ofSeconds(1)));
+    for (int i = 0; i < JOBS; i++) {
+      race();
+      engine.advance(Duration.ofMillis(50));
+    }
+    race();
+    assertSharedFairly();
+  }
+
+  @Test
+  void theFastestWorkerDoesNotKeepTheOnlySlot() {
+    start(GroupSettings.unchanged().withMaxRunning(1));
+    for (race(); !acknowledgements.isEmpty(); race()) {
+      assertThat(acknowledgements).hasSize(1);
+      acknowledgements.remove().run();
+    }
+    assertSharedFairly();
+  }
+
+  @Test
+  void aFreeSlotWakesOneWorkerAndThenOthersIfThatOneDoesNotPoll() {
+    start(GroupSettings.unchanged().withMaxRunning(1));
+    race();
+    acknowledgements.remove().run();
+    List<Worker> signalled =
+        workers.stream().filter(one -> one.seenSignals != one.reader.signals).toList();
+    assertThat(signalled).hasSize(1);
+
+    workers.removeAll(signalled);
+    engine.advance(Duration.ofMillis(5));
+    race();
+    assertThat(acknowledgements).hasSize(1);
+  }
+}
