@@ -2,6 +2,7 @@ package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import javax.management.JMException;
 import javax.management.ObjectName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -75,5 +77,30 @@ final class CountedMemoryTest {
     String row =
         histogram.toString().lines().filter(line -> line.contains(" [B")).findFirst().orElseThrow();
     return Long.parseLong(row.strip().split(" +", -1)[2]);
+  }
+
+  private static long beyondState(Engine engine) {
+    engine.advance(Duration.ofSeconds(2));
+    return engine.broker.budget().usedBytes() - engine.broker.budget().stateBytes();
+  }
+
+  @Test
+  void timingHistogramsAndCreationTimesAreCountedUntilTheirTopicIsDeleted() {
+    Engine engine = Engine.inMemory();
+    long empty = beyondState(engine);
+    engine.broker.admin().create("t", TopicOptions.defaults());
+    long withTopic = beyondState(engine);
+    engine.reader("t", SubscribeOptions.group("g")).close();
+    long withGroup = beyondState(engine);
+    assertThat(withGroup - withTopic).isGreaterThan(2L * 13 * Long.BYTES);
+
+    for (int i = 1; i <= 16; i++) {
+      engine.publish("t", Message.builder("").createdMillis(1_000L * i).build()).confirmed();
+    }
+    engine.broker.admin().purge("t");
+    assertThat(beyondState(engine) - withGroup).isBetween(15L * 3 * Long.BYTES, 512L);
+
+    engine.broker.admin().delete("t");
+    assertThat(beyondState(engine)).isEqualTo(empty);
   }
 }

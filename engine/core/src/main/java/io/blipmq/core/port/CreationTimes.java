@@ -125,6 +125,11 @@ public final class CreationTimes {
     return false;
   }
 
+  /** Returns the memory of the spans after the first, which every partition has. */
+  public long bytes() {
+    return (long) Math.max(0, spans.length - WIDTH) * Long.BYTES;
+  }
+
   /** Returns the spans for a checkpoint. */
   public List<Long> stored() {
     return Arrays.stream(spans, 0, end).boxed().toList();

@@ -26,6 +26,9 @@ public final class SubscriptionRegistry {
   /** The memory of a subscription without its cursors and texts, in bytes. */
   private static final long SUBSCRIPTION_BYTES = 1_200;
 
+  /** The memory of a group's timing histograms. It is not state, because none of it is stored. */
+  private static final long TIMES_BYTES = 336;
+
   /** A filter is stored twice: as text, and parsed into parts. */
   private static final int FILTER_COPIES = 2;
 
@@ -127,6 +130,7 @@ public final class SubscriptionRegistry {
     subscription.journal().storeAttemptsIn(attempts);
     lastId = Math.max(lastId, identity.id());
     services.budget().takeState(bytes(identity));
+    services.budget().take(subscription.times == null ? 0 : TIMES_BYTES);
     byId.put(identity.id(), subscription);
     identity.group().ifPresent(name -> named.put(new Name(identity.pattern(), name), subscription));
     if (!identity.pattern().isEmpty()) {
@@ -270,6 +274,7 @@ public final class SubscriptionRegistry {
       return false;
     }
     services.budget().takeState(-bytes(subscription.identity()));
+    services.budget().release(subscription.times == null ? 0 : TIMES_BYTES);
     filters.forget(subscription);
     if (subscription.named()) {
       named.remove(new Name(subscription.pattern(), subscription.name()));

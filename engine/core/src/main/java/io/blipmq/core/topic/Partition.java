@@ -475,6 +475,7 @@ public final class Partition {
       memory.release();
       if (!deleted) {
         memory.unlink();
+        memory.countTimes();
       }
     } finally {
       lock.unlock();

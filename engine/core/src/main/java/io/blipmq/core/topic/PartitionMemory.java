@@ -23,6 +23,9 @@ final class PartitionMemory {
   /** The total bytes released so far. */
   private long released;
 
+  /** The memory that has been charged for the creation times. */
+  private long timesBytes;
+
   PartitionMemory(
       ChunkChain chain, History history, List<PartitionReader> followers, EngineServices services) {
     this.chain = chain;
@@ -148,8 +151,18 @@ final class PartitionMemory {
     }
   }
 
+  /** Charges the growth of the creation times. Doing that later keeps it out of a publish. */
+  void countTimes() {
+    long now = chain.times().bytes();
+    if (now != timesBytes) {
+      services.budget().take(now - timesBytes);
+      timesBytes = now;
+    }
+  }
+
   void releaseAll() {
-    services.budget().release(bytes());
+    services.budget().release(bytes() + timesBytes);
+    timesBytes = 0;
     released = chain.bytes();
   }
 
