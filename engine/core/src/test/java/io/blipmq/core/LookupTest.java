@@ -9,6 +9,7 @@ import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.lookup.Lookup;
+import io.blipmq.core.lookup.Waiters;
 import io.blipmq.core.lookup.Watch;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryPressure;
@@ -166,5 +167,56 @@ final class LookupTest {
         .isBetween(LIMIT_BYTES / 5L, LIMIT_BYTES / 4L);
     watch.release(() -> {});
     assertThat(engine.broker.budget().usedBytes()).isEqualTo(before);
+  }
+
+  @Test
+  void resultsThatNobodyHasSearchedMakeRoomForASearch() {
+    // The index has room for these messages by result or by key, but not for both.
+    for (int first = 0; first < 132_000; first += 1_000) {
+      engine.publish(
+          "results/t",
+          IntStream.range(first, first + 1_000)
+              .mapToObj(
+                  i -> Message.builder("").key("k" + i).header("correlation-data", "c" + i).build())
+              .toArray(Message[]::new));
+    }
+    BrokerTopic results = engine.broker.topic("results/t");
+    engine.advance(Duration.ofSeconds(2));
+    assertThat(finder.withKey(results, 0, "k0", message -> true)).isPresent();
+    int before = engine.log.reads();
+    assertThat(finder.withKey(results, 0, "k1", message -> true)).isPresent();
+    assertThat(engine.log.reads() - before).isOne();
+  }
+
+  /** Adds waiters until one is refused; returns how many were accepted. */
+  private int fill(Watch watch) {
+    for (int count = 0; ; count++) {
+      try {
+        watch.change(List.of(), Map.of("ref " + count, new Lookup.OfKey("t", "k", "", 0)));
+      } catch (BlipException.QueueFull e) {
+        return count;
+      }
+    }
+  }
+
+  @Test
+  void aCallerLeavesRoomForTheWaitersOfOthers() {
+    Waiters waiters = engine.broker.explainer().waiters();
+    Watch greedy = waiters.open("greedy");
+    int taken = fill(greedy);
+    assertThatThrownBy(() ->
+            waiters
+                .open("greedy", "another")
+                .change(List.of(), Map.of("", new Lookup.OfKey("t", "k", "", 0))))
+        .hasMessageContaining("no memory for more lookups");
+    Watch modest = waiters.open("modest");
+    assertThat(fill(modest)).isBetween(taken / 10, taken / 7);
+
+    // As the first caller's waiters end, their memory goes to the second.
+    int held = modest.size();
+    greedy.change(IntStream.range(0, taken / 4).mapToObj(i -> "ref " + i).toList(), Map.of());
+    fill(modest);
+    assertThat(modest.size()).isGreaterThan(2 * held);
+    assertThat(waiters.bytes()).isLessThanOrEqualTo(LIMIT_BYTES / 4);
   }
 }

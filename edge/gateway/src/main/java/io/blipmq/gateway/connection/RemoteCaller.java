@@ -28,6 +28,11 @@ public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnectio
   }
 
   @Override
+  public String name() {
+    return access.principal().name();
+  }
+
+  @Override
   public void checkManage() {
     access.manage();
   }

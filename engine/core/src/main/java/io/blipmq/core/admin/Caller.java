@@ -9,6 +9,11 @@ import org.jspecify.annotations.Nullable;
  */
 // style: one question for each permission, and the audit trail
 public interface Caller {
+  /** Returns the name of the caller's API key or user; empty within the broker's process. */
+  default String name() {
+    return "";
+  }
+
   /** Throws {@link BlipException.NotPermitted} unless the caller may manage topics and groups. */
   void checkManage();
 

@@ -41,12 +41,12 @@ public final class Lookups {
 
   /** Opens a watch for one request. The caller must release it. */
   public Watch watch() {
-    return waiters.open();
+    return waiters.open(caller.name());
   }
 
-  /** Opens a watch that an owner's requests share. The caller must release it. */
-  public Watch watch(String owner, String name) {
-    return waiters.open(owner, name);
+  /** Opens a watch that this caller's requests share. The caller must release it. */
+  public Watch watch(String name) {
+    return waiters.open(caller.name(), name);
   }
 
   /** Opens a watch for one job, with a listener. The caller must release it. */

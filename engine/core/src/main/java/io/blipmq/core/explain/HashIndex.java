@@ -25,7 +25,8 @@ import java.util.function.ToLongFunction;
  *
  * <p>The blocks take at most an eighth of the memory limit. A block that does not fit displaces an
  * idle one, or one that is further from the end of its partition; otherwise it is discarded after
- * the search. So a scan of old messages cannot evict the index of recent ones.
+ * the search. So a scan of old messages cannot evict the index of recent ones. Full blocks of
+ * results that no search has used count as the furthest.
  *
  * <p>An entry's lock is held while its messages are read. The index's monitor guards the map and
  * the accounting, and is never held while waiting.
@@ -34,6 +35,7 @@ final class HashIndex {
   private static final int MEMORY_SHARE = 8;
   private static final int ENTRY_BYTES = 320;
   private static final int MIN_READ_OFFSETS = 256;
+  private static final int UNSEARCHED_DEPTH = Integer.MAX_VALUE;
   private static final long IDLE_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final MemoryBudget budget;
@@ -119,7 +121,8 @@ final class HashIndex {
       long base = from & -HashBlock.MAX_OFFSETS;
       long to = Math.min(end, base + HashBlock.MAX_OFFSETS);
       Key key = new Key(partition.topic().id(), partition.index(), base, kind[0]);
-      extend(use(key, from, to < end ? 1 : 0, nanos.getAsLong()), partition, from, to);
+      int depth = to - base == HashBlock.MAX_OFFSETS ? UNSEARCHED_DEPTH : 0;
+      extend(use(key, from, depth, nanos.getAsLong()), partition, from, to);
       from = to;
     }
   }

@@ -13,11 +13,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A broker's watches, and the memory that they take. Any thread.
  *
+ * <p>An owner may use at most seven times the memory that is still free. So it leaves an eighth for
+ * the others even when it is alone, and busy owners converge on equal parts as their waiters end.
+ *
  * <p>This object's monitor guards the whole package. A subscription may hold its lock when it
  * enters the monitor. Inside, only the locks of a partition and of the timers are taken.
  */
 public final class Waiters {
   private static final int MEMORY_SHARE = 4;
+  private static final int MAX_OWNED_PER_FREE_BYTE = 7;
   private static final long MIN_RECHECK_MILLIS = 1_000;
 
   /** Limits the periodic checks of all waiters together to 250 a second. */
@@ -29,6 +33,7 @@ public final class Waiters {
   private final EngineServices services;
   private final Map<String, TopicWaiters> topics = new HashMap<>();
   private final Map<Name, Watch> named = new HashMap<>();
+  private final Map<String, Long> bytesByOwner = new HashMap<>();
   private long bytes;
   private int count;
 
@@ -39,9 +44,9 @@ public final class Waiters {
   }
 
   /** Opens a watch that ends when it is released. */
-  public synchronized Watch open() {
-    charge(Watch.BYTES);
-    return new Watch(this, null).retain();
+  public synchronized Watch open(String owner) {
+    charge(owner, Watch.BYTES);
+    return new Watch(this, owner, null).retain();
   }
 
   /** Opens or creates a watch that outlives its release by a minute. */
@@ -50,8 +55,8 @@ public final class Waiters {
         .computeIfAbsent(
             new Name(owner, name),
             absent -> {
-              charge(2 * Watch.BYTES);
-              return new Watch(this, absent);
+              charge(owner, 2 * Watch.BYTES);
+              return new Watch(this, owner, absent);
             })
         .retain();
   }
@@ -65,20 +70,24 @@ public final class Waiters {
     return bytes;
   }
 
-  void closed(@Nullable Name name) {
+  void closed(String owner, @Nullable Name name) {
     named.remove(name);
-    charge(name == null ? -Watch.BYTES : -2 * Watch.BYTES);
+    charge(owner, name == null ? -Watch.BYTES : -2 * Watch.BYTES);
   }
 
   /** Like consumers, waiters may use the margin above the limit. A negative number releases. */
-  void charge(long more) {
+  void charge(String owner, long more) {
     MemoryBudget budget = services.budget();
     long share = budget.limitBytes() / MEMORY_SHARE;
-    if (more > 0 && (bytes + more > share || !budget.fitsMargin(more))) {
+    long owned = bytesByOwner.getOrDefault(owner, 0L);
+    long free = share - bytes - more;
+    if (more > 0 && (owned + more > MAX_OWNED_PER_FREE_BYTE * free || !budget.fitsMargin(more))) {
       throw new BlipException.QueueFull(
-          "no memory for more lookups: %d are waiting, and use %d of at most %d bytes; ask for fewer at once, or raise memory_limit_bytes"
-              .formatted(count, bytes, share));
+          "no memory for more lookups: %d are waiting, and use %d of at most %d bytes; this client has %d of those, and must leave some for others; ask for fewer at once, or raise memory_limit_bytes"
+              .formatted(count, bytes, share, owned));
     }
+    bytesByOwner.put(owner, owned + more);
+    bytesByOwner.remove(owner, 0L);
     bytes += more;
     budget.take(more);
   }

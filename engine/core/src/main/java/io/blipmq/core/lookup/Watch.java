@@ -25,6 +25,7 @@ public final class Watch extends Timeout {
   private static final long IDLE_MILLIS = 60_000;
 
   private final Waiters all;
+  private final String owner;
   private final Waiters.@Nullable Name name;
 
   /** A tree, because a hash table would keep its size after its waiters have left. */
@@ -45,8 +46,9 @@ public final class Watch extends Timeout {
     Optional<LookupResult> resolve(Lookup lookup, ObjLongConsumer<Partition> located);
   }
 
-  Watch(Waiters all, Waiters.@Nullable Name name) {
+  Watch(Waiters all, String owner, Waiters.@Nullable Name name) {
     this.all = all;
+    this.owner = owner;
     this.name = name;
   }
 
@@ -72,7 +74,7 @@ public final class Watch extends Timeout {
         waiters.add(new Waiter(this, one.getKey(), one.getValue()));
         more += waiters.getLast().bytes() - (replaced == null ? 0 : replaced.bytes());
       }
-      all.charge(more);
+      all.charge(owner, more);
       for (Waiter waiter : waiters) {
         all.add(waiter);
         Waiter replaced = pending.put(waiter.ref, waiter);
@@ -205,7 +207,7 @@ public final class Watch extends Timeout {
     Waiter waiter = pending.remove(ref);
     if (waiter != null) {
       unlink(waiter);
-      all.charge(-waiter.bytes());
+      all.charge(owner, -waiter.bytes());
     }
   }
 
@@ -221,7 +223,7 @@ public final class Watch extends Timeout {
       if (users == 0 && !closed) {
         closed = true;
         List.copyOf(pending.keySet()).forEach(this::remove);
-        all.closed(name);
+        all.closed(owner, name);
       }
     }
   }

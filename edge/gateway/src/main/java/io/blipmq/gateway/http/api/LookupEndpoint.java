@@ -36,7 +36,7 @@ record LookupEndpoint(Duration maxWait) implements Endpoint {
     Lookups lookups = Api.admin(exchange).lookups();
 
     boolean named = !request.watch.isEmpty();
-    Watch watch = named ? lookups.watch(principal.name(), request.watch) : lookups.watch();
+    Watch watch = named ? lookups.watch(request.watch) : lookups.watch();
     LongPoll poll = LongPoll.hold(exchange, watch);
     boolean first = watch.change(request.removed, request.items);
     boolean created = named && first;
