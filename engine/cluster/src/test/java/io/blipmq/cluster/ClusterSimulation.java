@@ -439,6 +439,15 @@ final class ClusterSimulation implements SimulationWorld {
   }
 
   @Override
+  public boolean afterShortage(Runnable action) {
+    passSeconds();
+    boolean relieved = hasRoom();
+    passSeconds();
+    action.run();
+    return relieved && hasRoom();
+  }
+
+  @Override
   public Promises promises() {
     return promises;
   }

@@ -136,7 +136,10 @@ final class FormatRecords {
             1,
             true,
             5,
-            List.of(2L, (3L << 32) | 2, 1L << 32, 1_700_000_000_000L, 60_000L, 4L, 1L)),
+            List.of(2L, (3L << 32) | 2, 1L << 32, 1_700_000_000_000L, 60_000L, 4L, 1L),
+            0),
+        new LogRecord.AttemptRows(
+            1, 1, 0, true, 5, List.of(9L, 2L << 32, 0L, 0L, 0L, 0L, 0x2_0002L << 32), 3),
         new LogRecord.MessageFilterChanged(1, "key == 'größe'"),
         new LogRecord.Settle(1, 1, 1, false, 0, List.of(3L, 4L)),
         new LogRecord.FilterAdded(3, "more/#"),
@@ -170,6 +173,9 @@ final class FormatRecords {
             "delayed/canceled", "jobs/d-1-1", Message.builder("").createdMillis(1).build()));
     // A running job that was canceled.
     records.add(
-        new LogRecord.AttemptRows(1, 1, 0, false, 1, List.of(2L, 1L << 32, 0L, 0L, 0L, 0L, 2L)));
+        new LogRecord.AttemptRows(1, 1, 0, false, 1, List.of(2L, 1L << 32, 0L, 0L, 0L, 0L, 2L), 0));
+    var canceled = new OutcomeUpdate.Builder();
+    canceled.range(0, 1, Outcome.CANCELED);
+    records.add(new LogRecord.Settle(1, 1, 0, 1, List.of()).with(canceled.build(0, 1)));
   }
 }

@@ -283,6 +283,7 @@ final class OldFormatTest {
           record
               .toString()
               .replace(", settings=TopicSettings{}", "")
+              .replace(", seeks=0", "")
               .replace(", earliestMillis=0, creationTimes=[]", "");
     };
   }

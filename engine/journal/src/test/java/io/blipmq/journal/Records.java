@@ -101,7 +101,8 @@ final class Records {
               random.nextInt(),
               random.nextBoolean(),
               random.nextLong(),
-              random.longs(7L * random.nextInt(4)).boxed().toList());
+              random.longs(7L * random.nextInt(4)).boxed().toList(),
+              random.nextInt(3));
       default -> publish(random);
     };
   }

@@ -491,6 +491,24 @@ final class Simulation implements SimulationWorld {
     return !troubled;
   }
 
+  @Override
+  public boolean afterShortage(Runnable action) {
+    boolean before = !hasRoom();
+    SimulationTrace.say("the shortage ends");
+    Runnable restore = disk.relieve();
+    try {
+      passSeconds();
+      troubled = false;
+      noteTrouble();
+      passSeconds();
+      action.run();
+      return hasRoom();
+    } finally {
+      troubled |= before;
+      restore.run();
+    }
+  }
+
   private void noteTrouble() {
     troubled =
         troubled

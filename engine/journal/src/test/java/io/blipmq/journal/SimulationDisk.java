@@ -110,6 +110,18 @@ public final class SimulationDisk implements Disk {
     room = bytes;
   }
 
+  /** Stops the faults and lifts the limit on room, until the returned action runs. */
+  Runnable relieve() {
+    int permille = faultPermille;
+    long bytes = room;
+    faults(0);
+    room(Long.MAX_VALUE);
+    return () -> {
+      faults(permille);
+      room(bytes);
+    };
+  }
+
   /** A disk with the same content, synced or not, after the end of the process. */
   public SimulationDisk afterProcessEnd() {
     var next = new SimulationDisk(random);

@@ -48,6 +48,13 @@ public interface SimulationWorld {
   /** Returns whether this broker has had no disk fault, and no shortage of space or memory. */
   boolean hasRoom();
 
+  /**
+   * Ends the disk's faults and its lack of space, gives the broker a few seconds to notice, and
+   * runs an action. Returns whether the broker had room throughout the action, and so owed
+   * progress.
+   */
+  boolean afterShortage(Runnable action);
+
   Promises promises();
 
   SimulationTime time();
@@ -120,6 +127,14 @@ public interface SimulationWorld {
       }
     }
     return true;
+  }
+
+  /** Lets the retries and the maintenance run that follow a shortage. */
+  default void passSeconds() {
+    for (int i = 0; i < 3; i++) {
+      advance(Duration.ofSeconds(1));
+      runUntil(() -> false);
+    }
   }
 
   default void finishReads() {

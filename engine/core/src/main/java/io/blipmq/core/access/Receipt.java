@@ -1,6 +1,7 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.lease.LeaseClaim;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
@@ -13,17 +14,16 @@ import java.util.regex.Pattern;
  * fields, from the most significant:
  *
  * <pre>
- *   group (32 bits) │ topic (32) │ partition (16) │ created (16) │ owner (64)
+ *   group (32 bits) │ topic (32) │ partition (16) │ tag (16) │ owner (64)
  * </pre>
  *
  * @param signature proves that the broker has issued it, see {@link Receipts}
- * @param created the low bits of the message's creation time. A journal that has lost its end gives
- *     an offset to another message, which this receipt must not settle.
+ * @param tag tells the delivery from others at its offset, see {@link LeaseClaim}
  * @param owner the request that holds the lease
  */
 // style: these are the fields of one receipt string
 public record Receipt(
-    long signature, int group, int topic, short partition, short created, long owner, long offset) {
+    long signature, int group, int topic, short partition, short tag, long owner, long offset) {
   private static final int NUMBER_BYTES = 20;
   private static final Pattern FORM = Pattern.compile("([0-9a-f]{16})-([0-9]{1,48})-([0-9]{1,18})");
 
@@ -51,7 +51,7 @@ public record Receipt(
   }
 
   Receipt withSignature(long signed) {
-    return new Receipt(signed, group, topic, partition, created, owner, offset);
+    return new Receipt(signed, group, topic, partition, tag, owner, offset);
   }
 
   /** Returns the bytes that the signature covers: those of the number, then the offset. */
@@ -60,7 +60,7 @@ public record Receipt(
         .putInt(group)
         .putInt(topic)
         .putShort(partition)
-        .putShort(created)
+        .putShort(tag)
         .putLong(owner)
         .putLong(offset)
         .array();

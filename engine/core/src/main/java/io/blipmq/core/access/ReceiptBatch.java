@@ -95,14 +95,7 @@ final class ReceiptBatch implements RecordedListener {
     if (!receipts.isOfEarlierRun(receipt)) {
       return null;
     }
-    return place
-        .leases()
-        .resume(
-            Receipts.name(receipt.owner()),
-            place.partition(),
-            receipt.offset(),
-            verdict instanceof Verdict.Acknowledge,
-            message -> (short) message.createdMillis() == receipt.created());
+    return place.leases().resume(place.partition(), Receipts.claim(receipt, verdict));
   }
 
   private void applyOrNote(Receipt receipt, @Nullable Place place) {
@@ -111,11 +104,9 @@ final class ReceiptBatch implements RecordedListener {
     }
   }
 
-  /** A journal that has lost its end gives an earlier run's offset to another message. */
-  private boolean namesSameMessage(Receipt receipt, Place place) {
+  private boolean mayAcknowledgeLate(Receipt receipt, Place place) {
     return !receipts.isOfEarlierRun(receipt)
-        || (short) place.leases().createdMillis(place.partition(), receipt.offset())
-            == receipt.created();
+        || place.leases().holds(place.partition(), Receipts.claim(receipt, verdict));
   }
 
   private void awaitJournal() {
@@ -151,7 +142,7 @@ final class ReceiptBatch implements RecordedListener {
     if (!done && receipts.hasReturned(receipt)) {
       late.add(receipt);
     }
-    if (!done && verdict instanceof Verdict.Acknowledge && namesSameMessage(receipt, place)) {
+    if (!done && verdict instanceof Verdict.Acknowledge && mayAcknowledgeLate(receipt, place)) {
       done =
           place
               .leases()

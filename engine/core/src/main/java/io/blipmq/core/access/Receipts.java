@@ -3,6 +3,7 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.lease.Lease;
+import io.blipmq.core.lease.LeaseClaim;
 import io.blipmq.core.lease.Leases;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.subscription.Subscription;
@@ -33,6 +34,9 @@ public final class Receipts {
   private static final String SECRET = "secret";
   private static final int SECRET_BYTES = 32;
   private static final String ALGORITHM = "HmacSHA256";
+
+  /** Marks the owners whose receipts have a digest. Release 1.0.0 counted requests from 1. */
+  private static final long DIGESTED = 1L << 31;
 
   private record Delivery(long owner, int topic, int partition, long offset) {}
 
@@ -100,7 +104,10 @@ public final class Receipts {
   }
 
   String newOwner() {
-    return name(((long) run << Integer.SIZE) | Integer.toUnsignedLong(requests.incrementAndGet()));
+    return name(
+        ((long) run << Integer.SIZE)
+            | DIGESTED
+            | Integer.toUnsignedLong(requests.incrementAndGet()));
   }
 
   static String name(long owner) {
@@ -115,6 +122,15 @@ public final class Receipts {
     return (int) (receipt.owner() >>> Integer.SIZE) != run;
   }
 
+  static LeaseClaim claim(Receipt receipt, Verdict verdict) {
+    return new LeaseClaim(
+        name(receipt.owner()),
+        receipt.offset(),
+        receipt.tag(),
+        (receipt.owner() & DIGESTED) != 0,
+        verdict instanceof Verdict.Acknowledge);
+  }
+
   // ---- signatures
 
   Receipt issue(int group, Lease lease) {
@@ -124,7 +140,7 @@ public final class Receipts {
             group,
             lease.topicId(),
             (short) lease.partition(),
-            (short) lease.message().createdMillis(),
+            lease.tag(),
             number(lease),
             lease.offset());
     return receipt.withSignature(sign(receipt));

@@ -13,7 +13,13 @@ import java.util.Comparator;
  * group can record their outcome. For threads that may wait for the log.
  */
 record CanceledDelays(Registry registry) {
-  private static final int MAX_ENTRIES = 1_000;
+  private static final int MIN_ENTRIES = 1_000;
+
+  /** Every checkpoint repeats the entries. */
+  private static final int MAX_ENTRIES = 100_000;
+
+  /** An entry takes about 400 bytes, so they all take a fortieth of the memory limit. */
+  private static final long LIMIT_BYTES_PER_ENTRY = 16 << 10;
 
   boolean contains(String topic, JobId id) {
     return table().get(topic + "/" + id.text()) != null;
@@ -21,10 +27,15 @@ record CanceledDelays(Registry registry) {
 
   void add(String topic, JobId id) {
     Table table = table();
-    while (table.entries().size() >= MAX_ENTRIES) {
+    long limitBytes = registry.services().budget().limitBytes();
+    int max = Math.clamp(limitBytes / LIMIT_BYTES_PER_ENTRY, MIN_ENTRIES, MAX_ENTRIES);
+    int excess = table.entries().size() - max;
+    if (excess >= max / 100) {
+      // Remove many at once, because finding the oldest reads all entries.
       table.entries().entrySet().stream()
-          .min(Comparator.comparingLong(entry -> entry.getValue().createdMillis()))
-          .ifPresent(oldest -> table.remove(oldest.getKey(), Table.NOBODY));
+          .sorted(Comparator.comparingLong(entry -> entry.getValue().createdMillis()))
+          .limit(excess)
+          .forEach(oldest -> table.remove(oldest.getKey(), Table.NOBODY));
     }
     try {
       var recorded = new RecordedFuture();

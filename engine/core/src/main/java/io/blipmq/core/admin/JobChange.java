@@ -16,6 +16,7 @@ import io.blipmq.core.subscription.JobControl;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.Publication;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -23,8 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds a job by its id, and cancels or retries it. For threads that may wait for the log.
@@ -48,12 +50,19 @@ record JobChange(
         "job.canceled",
         remembering,
         Cancellation.NOT_STARTED,
-        JobControl::cancel,
+        JobChange::cancel,
         Cancellation.ENDED);
   }
 
+  /** A resent job has been delivered before, at another offset. */
+  private static Cancellation cancel(JobControl job, @Nullable Message message) {
+    Cancellation found = job.cancel();
+    boolean first = message != null && message.headers().getOrNull(Publication.ONLY_FOR) == null;
+    return found == Cancellation.NOT_STARTED && !first ? Cancellation.MAY_HAVE_STARTED : found;
+  }
+
   boolean retry(LongPredicate deliverDelayed) {
-    return change("job.retried", deliverDelayed, true, JobControl::retryNow, false);
+    return change("job.retried", deliverDelayed, true, (job, message) -> job.retryNow(), false);
   }
 
   /** Returns the greatest result of any group, once the log has stored the changes. */
@@ -61,7 +70,7 @@ record JobChange(
       String action,
       LongPredicate changeDelayed,
       T ifDelayed,
-      Function<JobControl, T> change,
+      BiFunction<JobControl, @Nullable Message, T> change,
       T unchanged) {
     caller.checkSubscribe(topic);
     Set<Place> places = new LinkedHashSet<>();
@@ -127,7 +136,7 @@ record JobChange(
 
   /** Applies a change, unless the message has ended in the group or is not meant for it. */
   private static <T> Optional<T> apply(
-      Subscription group, Place place, Function<JobControl, T> change) {
+      Subscription group, Place place, BiFunction<JobControl, @Nullable Message, T> change) {
     Message message =
         MessageFinder.at(place.partition(), place.offset())
             .map(found -> found.message())
@@ -142,7 +151,7 @@ record JobChange(
           status instanceof MessageStatus.Passed || status instanceof MessageStatus.Acknowledged;
       return cursor == null || ended
           ? Optional.empty()
-          : Optional.of(change.apply(new JobControl(cursor, place.offset())));
+          : Optional.of(change.apply(new JobControl(cursor, place.offset()), message));
     });
   }
 }

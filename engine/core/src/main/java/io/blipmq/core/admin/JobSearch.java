@@ -6,6 +6,8 @@ import io.blipmq.api.Message;
 import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.explain.MessageFinder.Found;
 import io.blipmq.core.explain.MessageFinder.Kind;
+import io.blipmq.core.lease.KeptLeases;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.result.ResultTokens;
@@ -18,8 +20,10 @@ import io.blipmq.core.topic.Publication;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -229,11 +233,17 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
     long readable = partition.resume(0).offset();
     return groups.stream()
         .filter(group -> readable > 0)
-        .flatMap(group ->
-            new SubscriptionReport(group).heldBefore(partition, readable).entrySet().stream())
+        .flatMap(group -> heldBefore(group, partition, readable).entrySet().stream())
         .filter(one -> test.test(one.getValue()))
         .map(one -> new Found(partition, one.getKey(), one.getValue()))
         .max(Comparator.comparingLong(Found::offset));
+  }
+
+  private static Map<Long, Message> heldBefore(Subscription group, Partition partition, long end) {
+    CompletableFuture<?> restored = KeptLeases.of(group).restored();
+    Blocking.beforeWaiting(restored);
+    restored.join();
+    return new SubscriptionReport(group).heldBefore(partition, end);
   }
 
   /** The log keeps unsettled messages even before the topic's history. */

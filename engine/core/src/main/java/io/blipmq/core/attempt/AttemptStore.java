@@ -34,7 +34,8 @@ public final class AttemptStore {
 
   private static final String EMBEDDED = "embedded";
   private static final int WATCHED_DELIVERIES = 4_096;
-  private static final LogRecord ANY_ROWS = new LogRecord.AttemptRows(0, 0, 0, false, 0, List.of());
+  private static final LogRecord ANY_ROWS =
+      new LogRecord.AttemptRows(0, 0, 0, false, 0, List.of(), 0);
 
   final EngineServices services;
   private final int group;
@@ -116,8 +117,8 @@ public final class AttemptStore {
     return log.supports(ANY_ROWS);
   }
 
-  LogRecord record(int topic, int partition, boolean reset, List<Long> rows) {
-    return new LogRecord.AttemptRows(group, topic, partition, reset, errors().next(), rows);
+  LogRecord record(int topic, int partition, boolean reset, int seeks, List<Long> rows) {
+    return new LogRecord.AttemptRows(group, topic, partition, reset, errors().next(), rows, seeks);
   }
 
   /** Appends rows. The settlement record that follows tells whether they were stored. */
@@ -173,7 +174,7 @@ public final class AttemptStore {
         if (left.isEmpty()) {
           // Even without rows, a restart must not give the offsets of errors out again.
           if (errors != null && errors.next() > 1) {
-            parts.accept(record(0, 0, false, List.of()));
+            parts.accept(record(0, 0, false, 0, List.of()));
           }
           return false;
         }

@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class AttemptTable {
   private static final int ROWS_PER_RECORD = 32;
 
+  /** Its small multiples are far apart in 16 bits, so ended leases do not make up for a seek. */
+  private static final int GENERATIONS_PER_SEEK = 40_503;
+
   private final AttemptStore store;
   private final EngineServices services;
   private final int topic;
@@ -50,6 +53,8 @@ public final class AttemptTable {
 
   /** Whether the journal may have rows that a seek must end. */
   private boolean hadRows;
+
+  private int seeks;
 
   private record Range(long from, long to) {}
 
@@ -78,6 +83,24 @@ public final class AttemptTable {
   /** Returns the first row at or after an offset, or null. */
   public @Nullable Attempts ceiling(long offset) {
     return rows.ceiling(offset);
+  }
+
+  /**
+   * Returns the generation of a message, which rises whenever one of its leases ends, and with each
+   * seek. Only its low 16 bits count.
+   */
+  public int generation(long offset) {
+    Attempts row = get(offset);
+    return seeks * GENERATIONS_PER_SEEK + (row == null ? 0 : row.endedLeases);
+  }
+
+  /** Starts a new generation of all messages, after a seek has cleared the table. */
+  public void sought() {
+    seeks++;
+    if (store.writesRows()) {
+      next.reset = true;
+      store.changed(this);
+    }
   }
 
   /** Returns the holders from before the start by offset. The caller removes those it restores. */
@@ -151,6 +174,11 @@ public final class AttemptTable {
   /** Returns whether a delivery is recorded, and its end is not. */
   public boolean isHeld(long offset) {
     return entries.contains(offset) && !replaced.contains(offset);
+  }
+
+  /** Returns the offsets of a range that are {@link #isHeld}, in order. The end is exclusive. */
+  public List<Long> heldBetween(long from, long to) {
+    return entries.subSet(from, to).stream().filter(this::isHeld).toList();
   }
 
   private boolean put(long offset, DeliveryEntry entry) {
@@ -252,7 +280,7 @@ public final class AttemptTable {
       row.encode(numbers);
       row = rows.ceiling(row.offset + 1);
     }
-    if (!numbers.isEmpty()) {
+    if (!numbers.isEmpty() || seeks != 0) {
       log.accept(record(false, numbers));
     }
     return row == null ? -1 : row.offset;
@@ -260,6 +288,7 @@ public final class AttemptTable {
 
   /** Replays rows. */
   public void recover(LogRecord.AttemptRows record) {
+    seeks = record.seeks();
     if (record.reset()) {
       remove(0, Long.MAX_VALUE);
     }
@@ -310,7 +339,7 @@ public final class AttemptTable {
   }
 
   private LogRecord record(boolean reset, List<Long> numbers) {
-    return store.record(topic, partition, reset, numbers);
+    return store.record(topic, partition, reset, seeks, numbers);
   }
 
   private String name(long offset) {

@@ -2,11 +2,9 @@ package io.blipmq.core.attempt;
 
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.timer.EngineClock;
-import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,8 +71,11 @@ public final class Attempts {
   /** The offset of the last error in the {@link ErrorLog}; 0 for none. */
   long error;
 
-  /** The hash of the lease owner that last returned the message; 0 for none. */
-  private int returnedBy;
+  /** Counts the leases on the message that have ended, and wraps around. */
+  short endedLeases;
+
+  /** One bit for each of the last 16 leases, the latest lowest: whether it expired. */
+  private short expiredLeases;
 
   public Attempts(long offset) {
     this.offset = offset;
@@ -95,26 +96,27 @@ public final class Attempts {
     losses++;
   }
 
-  /** Notes that a lease owner has returned the message, which uses up its receipt. */
-  public void returnedBy(String owner) {
-    returnedBy = hash(owner);
+  /** Notes that a lease has ended: it has expired, or its owner has returned the message. */
+  public void leaseEnded(boolean expired) {
+    endedLeases++;
+    expiredLeases = (short) ((expiredLeases << 1) | (expired ? 1 : 0));
   }
 
-  /** Returns whether any lease owner has returned the message. */
-  public boolean wasReturned() {
-    return returnedBy != 0;
+  /** Returns whether a lease has expired; 1 is the last one that ended, 2 the one before it. */
+  public boolean hasExpired(int leasesAgo) {
+    return leasesAgo >= 1
+        && leasesAgo <= Short.SIZE
+        && ((expiredLeases >> (leasesAgo - 1)) & 1) != 0;
   }
 
-  /** Returns whether this lease owner was the last to return the message. */
-  public boolean wasReturnedBy(String owner) {
-    return returnedBy == hash(owner);
+  /** Returns the history of the leases as it is stored. */
+  int leases() {
+    return (endedLeases << Short.SIZE) | Short.toUnsignedInt(expiredLeases);
   }
 
-  /** Owners of requests have consecutive numbers, for which String.hashCode often collides. */
-  private static int hash(String owner) {
-    var crc = new CRC32();
-    crc.update(owner.getBytes(StandardCharsets.UTF_8));
-    return crc.getValue() == 0 ? 1 : (int) crc.getValue();
+  void leases(int stored) {
+    endedLeases = (short) (stored >> Short.SIZE);
+    expiredLeases = (short) stored;
   }
 
   /** Returns the rest of the stored backoff. A change of the wall clock never makes it longer. */
@@ -134,7 +136,7 @@ public final class Attempts {
         storedMillis,
         backoffMillis,
         error,
-        pair(returnedBy, (overdue ? OVERDUE : 0) | (canceled ? CANCELED : 0)));
+        pair(leases(), (overdue ? OVERDUE : 0) | (canceled ? CANCELED : 0)));
   }
 
   /** Reads the next row. */
@@ -150,7 +152,7 @@ public final class Attempts {
     attempts.backoffMillis = rows.next();
     attempts.error = rows.next();
     long last = rows.next();
-    attempts.returnedBy = (int) (last >> Integer.SIZE);
+    attempts.leases((int) (last >> Integer.SIZE));
     attempts.overdue = (last & OVERDUE) != 0;
     attempts.canceled = (last & CANCELED) != 0;
     return attempts;

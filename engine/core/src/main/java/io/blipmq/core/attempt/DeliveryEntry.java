@@ -24,6 +24,9 @@ record DeliveryEntry(Message value) {
             .header("running", running ? "1" : "0")
             .header("due", Long.toString(due))
             .createdMillis(attempts.storedMillis);
+    if (attempts.leases() != 0) {
+      value.header("leases", Integer.toString(attempts.leases()));
+    }
     if (holder != null) {
       value
           .header("peer", holder.peer())
@@ -33,9 +36,12 @@ record DeliveryEntry(Message value) {
     return new DeliveryEntry(value.build());
   }
 
-  /** Returns whether the message has failed since, and the journal missed this entry's removal. */
+  /**
+   * Returns whether the message has returned since, and the journal missed this entry's removal.
+   */
   boolean isOlderThan(Attempts attempts) {
-    return number("failures") + number("losses") < (long) attempts.failures + attempts.losses;
+    return number("failures") + number("losses") < (long) attempts.failures + attempts.losses
+        || (short) ((number("leases") >> Short.SIZE) - attempts.endedLeases) < 0;
   }
 
   void copyTo(Attempts attempts) {
@@ -43,6 +49,7 @@ record DeliveryEntry(Message value) {
     attempts.failures = (int) number("failures");
     attempts.losses = (int) number("losses");
     attempts.blames = (int) number("blames");
+    attempts.leases((int) number("leases"));
     attempts.storedMillis = value.createdMillis();
     attempts.backoffMillis = Math.max(0, number("due") - value.createdMillis());
   }

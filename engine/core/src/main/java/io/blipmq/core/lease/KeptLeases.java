@@ -31,7 +31,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * connection is an owner too, and its worker takes its leases over when it subscribes again.
  *
  * <p>In any group, a client with a receipt can regain its lease if nobody else holds the message,
- * and the receipt is not known to be used.
+ * and its {@link LeaseClaim} holds.
  */
 public final class KeptLeases implements Subscription.LeaseRestorer {
 
@@ -147,6 +146,11 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
     return true;
   }
 
+  /** Restores all leases, and completes when that is done. Any thread. */
+  public CompletableFuture<?> restored() {
+    return subscription.lock.call(this::readAll);
+  }
+
   /**
    * Restores all leases, so that their owners find them. Otherwise each would be restored only when
    * the cursor comes to it.
@@ -209,9 +213,7 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
 
   @Override
   public CompletableFuture<List<Integer>> resume(ConsumerState consumer, List<Running> running) {
-    return subscription
-        .lock
-        .call(this::readAll)
+    return restored()
         .thenApply(ignored -> subscription.lock.call(() -> takeOver(consumer, running)));
   }
 
@@ -243,39 +245,30 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
   }
 
   /** See {@link Leases#resume}. Any thread. */
-  CompletableFuture<?> resume(
-      Leases leases,
-      String owner,
-      Partition partition,
-      long offset,
-      boolean acknowledges,
-      Predicate<Message> same) {
-    if (!subscription.lock.call(
-        () -> isFree(subscription.cursor(partition), offset, owner, acknowledges))) {
+  CompletableFuture<?> resume(Leases leases, Partition partition, LeaseClaim claim) {
+    if (!subscription.lock.call(() -> isFree(subscription.cursor(partition), claim))) {
       return CompletableFuture.completedFuture(false);
     }
-    return read(partition, offset)
+    return read(partition, claim.offset())
         .thenAccept(message ->
             subscription.lock.run(() -> {
               Cursor cursor = subscription.cursor(partition);
               if (message != null
                   && cursor != null
-                  && same.test(message)
-                  && isFree(cursor, offset, owner, acknowledges)) {
-                leases.returningOwner(owner).takeAt(cursor, offset, message);
+                  && claim.holds(cursor, message)
+                  && isFree(cursor, claim)) {
+                leases.returningOwner(claim.owner()).takeAt(cursor, claim.offset(), message);
               }
             }));
   }
 
-  /** Whether a message is unsettled and not in flight, and this owner was not its last holder. */
-  private boolean isFree(@Nullable Cursor cursor, long offset, String owner, boolean acknowledges) {
-    if (cursor == null
-        || subscription.hasEnded()
-        || cursor.wasReplayed(offset)
-        || isUsed(cursor, offset, owner, acknowledges)) {
+  /** Whether a message is unsettled and not in flight, and the claimant was not its last holder. */
+  private boolean isFree(@Nullable Cursor cursor, LeaseClaim claim) {
+    long offset = claim.offset();
+    if (cursor == null || subscription.hasEnded()) {
       return false;
     }
-    if (!acknowledges
+    if (!claim.acknowledges()
         && subscription.keepsLeases()
         && subscription.admission.isAtRunningLimit()
         && !cursor.isLeasedUnread(offset)) {
@@ -287,28 +280,16 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
     }
     ConsumerRole.Owner last = unacked.consumer == null ? null : unacked.consumer.role.owner();
     return unacked.state != UnackedMessage.State.IN_FLIGHT
-        && (last == null || !last.name().equals(owner));
-  }
-
-  /**
-   * Whether an owner from before the restart has already returned the message. Only the last such
-   * owner is stored, but no other can hold a message that has not been delivered since.
-   */
-  private boolean isUsed(Cursor cursor, long offset, String owner, boolean acknowledges) {
-    Attempts row = cursor.storedAttempts(offset);
-    if (row == null || !row.wasReturned()) {
-      return false;
-    }
-    boolean undelivered =
-        subscription.keepsLeases()
-            ? !cursor.requireAttempts().isHeld(offset)
-            : row.waitMillis(subscription.services().clock()) > 0;
-    return row.wasReturnedBy(owner) || (undelivered && !(acknowledges && row.overdue));
+        && (last == null || !last.name().equals(claim.owner()));
   }
 
   /** Reads one message from memory or from the journal; null if there is none at that offset. */
-  private static CompletableFuture<@Nullable Message> read(Partition partition, long offset) {
-    ReadPosition place = partition.resume(offset);
+  private CompletableFuture<@Nullable Message> read(Partition partition, long offset) {
+    // The journal keeps a purged message while it has a recorded lease.
+    ReadPosition place =
+        offset < partition.purged() && subscription.services().journaled()
+            ? new ReadPosition(null, offset, 0)
+            : partition.resume(offset);
     Chunk chunk = place.chunk();
     if (place.offset() != offset || offset >= partition.visible()) {
       return CompletableFuture.completedFuture(null);

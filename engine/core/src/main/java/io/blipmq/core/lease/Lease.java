@@ -21,6 +21,7 @@ public final class Lease {
   private final Message message;
 
   private final boolean needsSettling;
+  private final int generation;
 
   /** Null at QoS 0, where the group forgets a message as it delivers it. */
   @Nullable UnackedMessage unacked;
@@ -37,6 +38,7 @@ public final class Lease {
     this.offset = offset;
     this.attempt = attempt;
     this.message = message;
+    this.generation = cursor.generation(offset);
   }
 
   /** Returns the lease on an entry; null unless a lease owner has it in flight. */
@@ -68,6 +70,11 @@ public final class Lease {
   /** Returns the number of this delivery, from 1. */
   public int attempt() {
     return attempt;
+  }
+
+  /** Returns a number that tells this delivery from others at its offset, even after a restart. */
+  public short tag() {
+    return LeaseClaim.tag(message, generation);
   }
 
   /** Returns the name of the current or last owner. */

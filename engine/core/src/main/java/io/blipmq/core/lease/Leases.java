@@ -3,7 +3,6 @@ package io.blipmq.core.lease;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliveryAdmission;
@@ -29,7 +28,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -137,7 +135,7 @@ public final class Leases {
 
   /** Completes, on any thread, when the leases from before a restart have been restored. */
   public CompletableFuture<?> restored() {
-    return subscription.lock.call(() -> KeptLeases.of(subscription).readAll());
+    return KeptLeases.of(subscription).restored();
   }
 
   // ---- taking
@@ -194,17 +192,10 @@ public final class Leases {
   /**
    * Restores a lease that an owner held before the restart, unless the message is settled or held.
    *
-   * @param acknowledges whether the owner acknowledges the message, which it may also do late
-   * @param same whether the message at that offset is the one that the owner had
    * @return completes on any thread, once the message has been read or has proved unreadable
    */
-  public CompletableFuture<?> resume(
-      String owner,
-      Partition partition,
-      long offset,
-      boolean acknowledges,
-      Predicate<Message> same) {
-    return KeptLeases.of(subscription).resume(this, owner, partition, offset, acknowledges, same);
+  public CompletableFuture<?> resume(Partition partition, LeaseClaim claim) {
+    return KeptLeases.of(subscription).resume(this, partition, claim);
   }
 
   /**
@@ -337,15 +328,12 @@ public final class Leases {
     });
   }
 
-  /** Returns when a delivered, unsettled message was created; 0 if there is none at the offset. */
-  public long createdMillis(Partition partition, long offset) {
+  /** Returns whether a claim holds for a message that has been delivered and is in memory. */
+  public boolean holds(Partition partition, LeaseClaim claim) {
     return subscription.lock.call(() -> {
       Cursor cursor = subscription.cursor(partition);
-      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(offset);
-      Attempts row = cursor == null ? null : cursor.storedAttempts(offset);
-      return unacked != null
-          ? unacked.message.createdMillis()
-          : row == null ? 0 : row.createdMillis;
+      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(claim.offset());
+      return unacked != null && claim.holds(unacked.cursor, unacked.message);
     });
   }
 

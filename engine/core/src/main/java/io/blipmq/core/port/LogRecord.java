@@ -205,9 +205,16 @@ public sealed interface LogRecord {
    * @param reset whether all earlier rows of this group and partition end, as after a seek
    * @param nextError the next offset of the group's partition of {@link Publish#ERRORS}
    * @param rows {@value #ROW_NUMBERS} numbers for each message, as the journal format describes
+   * @param seeks how often the group has been moved in this partition
    */
   record AttemptRows(
-      int subscription, int topic, int partition, boolean reset, long nextError, List<Long> rows)
+      int subscription,
+      int topic,
+      int partition,
+      boolean reset,
+      long nextError,
+      List<Long> rows,
+      int seeks)
       implements LogRecord {
     /** The length of a row. */
     public static final int ROW_NUMBERS = 7;

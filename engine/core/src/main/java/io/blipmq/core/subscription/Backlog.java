@@ -277,7 +277,8 @@ public final class Backlog implements BacklogReader.Owner {
   public void applyPolicies() {
     long floor = partition.retentionFloor();
     if (position < floor) {
-      retire(floor);
+      // The retention does not end a running job.
+      retire(Math.min(floor, cursor.nextAwaitingHolder()));
     }
     cursor.pending.retire(floor);
     SubscriptionSettings settings = subscription.settings();
@@ -412,7 +413,9 @@ public final class Backlog implements BacklogReader.Owner {
     commit();
     Chunk memory = chunk;
     if (memory != null && partition.isGone(memory)) {
-      ReadPosition found = partition.resume(position);
+      boolean purgedLease = cursor.nextAwaitingHolder() < partition.purged();
+      ReadPosition found =
+          purgedLease ? new ReadPosition(null, position, 0) : partition.resume(position);
       moveTo(new ReadPosition(found.chunk(), found.offset(), notBeforeMillis));
     }
   }

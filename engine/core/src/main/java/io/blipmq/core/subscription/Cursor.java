@@ -19,6 +19,7 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
 import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -70,15 +71,12 @@ public final class Cursor extends PartitionReader {
    */
   long recoveredEnd;
 
-  /** Offsets before this one may have been settled before a seek back that recovery has seen. */
-  private long replayedEnd;
-
-  /** Whether the cursor has been moved since the broker started. */
-  boolean sought;
+  /** The end of the partition when the broker started; 0 if the cursor is newer. */
+  private long endAtStart;
 
   final Outcomes outcomes;
 
-  /** Offsets below this one may have had deliveries of which there is no record. */
+  /** Offsets below this one may have been delivered before a restart or a seek. */
   long recordedFrom;
 
   /** The cursor has read or skipped every offset from this one up to its position. */
@@ -219,10 +217,20 @@ public final class Cursor extends PartitionReader {
         && subscription.wants(this, message);
   }
 
-  /** Whether a seek is known to have ended all deliveries of an offset from before the restart. */
-  public boolean wasReplayed(long offset) {
-    return sought
-        || (offset < replayedEnd && subscription.keepsLeases() && storedAttempts(offset) == null);
+  /** Whether an offset had its message when the broker started, rather than one that was lost. */
+  public boolean predatesStart(long offset) {
+    return offset < endAtStart;
+  }
+
+  /** See {@link AttemptTable#generation}. */
+  public int generation(long offset) {
+    return attempts == null ? 0 : attempts.generation(offset);
+  }
+
+  /** Returns the first unread offset that {@link #awaitsHolder}, or {@code Long.MAX_VALUE}. */
+  long nextAwaitingHolder() {
+    Long offset = attempts == null ? null : attempts.holders().ceilingKey(position());
+    return offset == null ? Long.MAX_VALUE : offset;
   }
 
   /** Whether an offset has a lease from before the restart that is not restored yet. */
@@ -263,10 +271,6 @@ public final class Cursor extends PartitionReader {
   public boolean isLeasedUnread(long offset) {
     Holder holder = attempts == null ? null : attempts.holders().get(offset);
     return holder != null && subscription.keptLeases().left(holder).isPositive();
-  }
-
-  void deliveriesForgotten() {
-    recordedFrom = partition.visible();
   }
 
   // ---- what has been settled
@@ -424,7 +428,7 @@ public final class Cursor extends PartitionReader {
   }
 
   void forgetUnsettled() {
-    deliveriesForgotten();
+    recordedFrom = partition.visible();
     taken.clear();
 
     backlog.close();
@@ -437,9 +441,7 @@ public final class Cursor extends PartitionReader {
     if (attempts != null) {
       attempts.recover(record);
     }
-    if (!placed && record.whole() && record.floor() < settledOffsets.floor()) {
-      replayedEnd = Math.max(replayedEnd, recoveredEnd);
-    }
+
     start = placed ? record.floor() : Math.min(start, record.floor());
     long floor = Math.min(settledOffsets.floor(), record.floor());
     recoveredEnd = settledOffsets.recover(record);
@@ -467,34 +469,57 @@ public final class Cursor extends PartitionReader {
       placed = true;
       backlog.moveTo(partition.resume(settledOffsets.floor()));
     }
-    if (partition.purged() > 0) {
-      passOverPurged();
-    }
+    endAtStart = partition.visible();
+    // A broker whose journal refuses writes still delivers, and leaves no trace of that.
+    recordedFrom = endAtStart;
   }
 
   /**
-   * Settles the purged messages, except those in flight, which their consumers can still settle.
+   * Settles the purged messages, except those in flight, which their consumers can still settle. A
+   * recorded delivery stays unsettled, so that the journal keeps what a restart needs to restore
+   * it.
    */
-  private void passOverPurged() {
-    settleAllBefore(partition.purged(), false, Outcome.PURGED);
+  void passOverPurged() {
+    long end = partition.purged();
+    if (end == 0) {
+      return;
+    }
+    taken.settleBefore(end, false, Outcome.PURGED);
+    long from = Math.min(trackedFrom(), end);
+    long unread = end;
+    for (long held : attempts == null ? List.<Long>of() : attempts.heldBetween(from, end)) {
+      if (awaitsHolder(held) || taken.findDelivered(held) != null) {
+        unread = awaitsHolder(held) ? Math.min(unread, held) : unread;
+        settleRange(from, held, Outcome.PURGED);
+        from = held + 1;
+      }
+    }
+    settleRange(from, end, Outcome.PURGED);
+    if (unread < end) {
+      recoveredEnd = Math.max(recoveredEnd, end);
+      backlog.moveTo(new ReadPosition(null, unread, 0));
+    } else if (end > backlog.position()) {
+      backlog.skipTo(end);
+    }
+    subscription.look(this);
   }
 
   /** Settles all existing messages before an offset. */
   void commit(long offset) {
     subscription.stalls.succeeded(1);
     subscription.answered();
-    settleAllBefore(Math.min(offset, partition.visible()), true, Outcome.ACKNOWLEDGED);
+    long end = Math.min(offset, partition.visible());
+    taken.settleBefore(end, true, Outcome.ACKNOWLEDGED);
+    settleRange(Math.min(trackedFrom(), end), end, Outcome.ACKNOWLEDGED);
+    if (end > backlog.position()) {
+      backlog.skipTo(end);
+    }
+    subscription.look(this);
   }
 
-  private void settleAllBefore(long offset, boolean inFlight, Outcome outcome) {
-    taken.settleBefore(offset, inFlight, outcome);
-    long from = trackedFrom();
-    noteUnsettled(from, offset, outcome);
-    if (offset > backlog.position()) {
-      backlog.skipTo(offset);
-    }
-    markSettled(Math.min(from, offset), offset);
-    subscription.look(this);
+  private void settleRange(long from, long to, Outcome outcome) {
+    noteUnsettled(from, to, outcome);
+    markSettled(from, to);
   }
 
   // ---- statistics

@@ -86,7 +86,9 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
     cursor.start = Long.MAX_VALUE;
     skipBefore(readPosition.offset());
     cursor.forgetUnsettled();
-    cursor.sought = true;
+    if (subscription.attempts() != null) {
+      cursor.requireAttempts().sought();
+    }
     cursor.settledOffsets = new SettledOffsets(readPosition.offset());
     backlog.moveTo(readPosition);
 

@@ -77,14 +77,15 @@ public final class DeliveryRecorder {
     }
   }
 
-  /** Records that a recorded delivery has come back without a failure. */
+  /** Records that a recorded delivery or a released lease has come back without a failure. */
   void returned(UnackedMessage unacked) {
     ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
     AttemptTable table = unacked.cursor.attempts;
     boolean mayStillRun =
         subscription.hasEnded() || (consumer.ended != null && consumer.role.owner() == null);
-    if (table != null && !mayStillRun && table.isHeld(unacked.offset)) {
-      unacked.useReceipt();
+    boolean released = unacked.released && consumer.role.owner() != null;
+    if (!mayStillRun && (released || (table != null && table.isHeld(unacked.offset)))) {
+      unacked.leaseEnded(false);
       unacked.storeWait(0);
     }
   }

@@ -126,8 +126,8 @@ final class PendingMessages {
   }
 
   void makePending(UnackedMessage unacked) {
-    // A canceled job may run on through a shutdown, and must then keep its lease.
-    if (isPurged(unacked) || (unacked.isCanceled() && !subscription.hasEnded())) {
+    // A purged or canceled job may run on through a shutdown, and must then keep its lease.
+    if ((isPurged(unacked) || unacked.isCanceled()) && !subscription.hasEnded()) {
       taken.settle(unacked, Outcome.PURGED);
       return;
     }
@@ -218,9 +218,9 @@ final class PendingMessages {
         return null;
       }
       boolean settled = best.state == UnackedMessage.State.SETTLED;
-      if (!settled && best.isCanceled()) {
+      if (!settled && (best.isCanceled() || isPurged(best))) {
         remove(best);
-        taken.settle(best, Outcome.CANCELED);
+        taken.settle(best, Outcome.PURGED);
         continue;
       }
       if (!settled && !hasExpired(best)) {

@@ -110,9 +110,7 @@ final class Redeliveries {
       return;
     }
     long delay = delayNanos < 0 ? subscription.backoffNanos(attempts.failures) : delayNanos;
-    if (cause == DeadLetters.Cause.FAILED) {
-      unacked.useReceipt();
-    }
+    unacked.leaseEnded(cause != DeadLetters.Cause.FAILED);
     keepFailure(unacked, cause, detail);
     unacked.storeWait(delay);
     if (delay > 0) {
@@ -130,7 +128,7 @@ final class Redeliveries {
     unacked.state = UnackedMessage.State.WAITING;
     boolean ends = cursor.pending.isPurged(unacked) || unacked.isCanceled();
     if (!ends) {
-      unacked.useReceipt();
+      unacked.leaseEnded(false);
       unacked.storeWait(delayNanos);
     }
     if (ends || delayNanos == 0) {

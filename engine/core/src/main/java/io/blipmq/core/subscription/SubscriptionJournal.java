@@ -88,9 +88,9 @@ public final class SubscriptionJournal {
           subscription.keptLeases().started();
           // The last delivery may have been just before the restart.
           subscription.admission.delivered();
-          if (!subscription.keepsLeases() || attempts.isWatching()) {
-            cursors.all().forEach(Cursor::deliveriesForgotten);
-          }
+        }
+        if (!reading) {
+          cursors.all().forEach(Cursor::passOverPurged);
         }
         cursors.all().forEach(subscription::look);
       });

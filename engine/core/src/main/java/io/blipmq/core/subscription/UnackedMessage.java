@@ -131,11 +131,10 @@ public final class UnackedMessage extends Timeout {
     return cursor.requireAttempts().delivered(counts, holder);
   }
 
-  /** Notes that the owner of the message's last lease, if it was one, has returned it. */
-  void useReceipt() {
-    ConsumerRole.Owner owner = Objects.requireNonNull(consumer).role.owner();
-    if (owner != null) {
-      attempts().returnedBy(owner.name());
+  /** Notes that the last delivery has ended, if it was a lease. {@link #storeWait} follows. */
+  void leaseEnded(boolean expired) {
+    if (Objects.requireNonNull(consumer).role.owner() != null) {
+      attempts().leaseEnded(expired);
     }
   }
 

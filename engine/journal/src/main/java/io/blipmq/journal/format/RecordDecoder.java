@@ -139,7 +139,8 @@ public final class RecordDecoder {
       case RecordDescriptor.TABLE_REMOVED ->
           new LogRecord.TableRemoved(
               StoredMessageDecoder.text(payload), StoredMessageDecoder.text(payload));
-      case RecordDescriptor.ATTEMPT_ROWS -> attemptRows(payload);
+      case RecordDescriptor.ATTEMPT_ROWS, RecordDescriptor.ATTEMPT_ROWS_AFTER_SEEK ->
+          attemptRows(type, payload);
       case RecordDescriptor.HISTORY ->
           new LogRecord.History(
               payload.getInt(), payload.getInt(), payload.getLong(), numbers(payload));
@@ -266,7 +267,8 @@ public final class RecordDecoder {
     return count;
   }
 
-  private static LogRecord attemptRows(ByteBuffer payload) throws MalformedRecordException {
+  private static LogRecord attemptRows(byte type, ByteBuffer payload)
+      throws MalformedRecordException {
     var record =
         new LogRecord.AttemptRows(
             payload.getInt(),
@@ -274,7 +276,8 @@ public final class RecordDecoder {
             payload.getInt(),
             payload.get() != 0,
             payload.getLong(),
-            numbers(payload));
+            numbers(payload),
+            type == RecordDescriptor.ATTEMPT_ROWS ? 0 : payload.getInt());
     if (record.rows().size() % LogRecord.AttemptRows.ROW_NUMBERS != 0) {
       throw new MalformedRecordException(
           record.rows().size() + " numbers do not make whole rows of attempts");

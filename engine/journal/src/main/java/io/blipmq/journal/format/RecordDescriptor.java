@@ -78,11 +78,14 @@ public final class RecordDescriptor {
   static final byte DELAYED_POSITIONS = 36;
   public static final byte SUBSCRIPTION_LIMITED = 37;
 
+  /** The body of {@link #ATTEMPT_ROWS}, followed by the number of seeks. */
+  static final byte ATTEMPT_ROWS_AFTER_SEEK = 38;
+
   /** The size of each entry of {@link #DELAYED_POSITIONS}. */
   static final int POSITION_BYTES = 5 * Integer.BYTES + 4 * Long.BYTES;
 
   /** The highest type number. */
-  public static final byte NEWEST_TYPE = SUBSCRIPTION_LIMITED;
+  public static final byte NEWEST_TYPE = ATTEMPT_ROWS_AFTER_SEEK;
 
   /** The highest version of any type's body. */
   public static final byte NEWEST_BODY = 4;

@@ -90,7 +90,11 @@ public final class RecordEncoder {
           case LogRecord.ProducerState state -> 2 * Long.BYTES + listBytes(state.stored());
           case LogRecord.Stamped ignored -> 2 * Integer.BYTES + 2 * Long.BYTES;
           case LogRecord.AttemptRows attempts ->
-              3 * Integer.BYTES + 1 + Long.BYTES + listBytes(attempts.rows());
+              3 * Integer.BYTES
+                  + 1
+                  + Long.BYTES
+                  + listBytes(attempts.rows())
+                  + (attempts.seeks() == 0 ? 0 : Integer.BYTES);
           case LogRecord.DedupIds known -> listBytes(known.ids());
         };
   }
@@ -206,15 +210,7 @@ public final class RecordEncoder {
               .putLong(applied.index())
               .putInt(applied.count());
       case LogRecord.PartitionState state -> encode(state, target);
-      case LogRecord.AttemptRows attempts -> {
-        begin(RecordDescriptor.ATTEMPT_ROWS, target)
-            .putInt(attempts.subscription())
-            .putInt(attempts.topic())
-            .putInt(attempts.partition())
-            .put((byte) (attempts.reset() ? 1 : 0))
-            .putLong(attempts.nextError());
-        encode(attempts.rows(), target);
-      }
+      case LogRecord.AttemptRows attempts -> encode(attempts, target);
       case LogRecord.History history -> {
         begin(RecordDescriptor.HISTORY, target)
             .putInt(history.topic())
@@ -334,6 +330,20 @@ public final class RecordEncoder {
         .putLong(release.offset())
         .putLong(release.delayed());
     messages.encode(release.message(), target);
+  }
+
+  private static void encode(LogRecord.AttemptRows attempts, ByteBuffer target) {
+    boolean sought = attempts.seeks() != 0;
+    begin(sought ? RecordDescriptor.ATTEMPT_ROWS_AFTER_SEEK : RecordDescriptor.ATTEMPT_ROWS, target)
+        .putInt(attempts.subscription())
+        .putInt(attempts.topic())
+        .putInt(attempts.partition())
+        .put((byte) (attempts.reset() ? 1 : 0))
+        .putLong(attempts.nextError());
+    encode(attempts.rows(), target);
+    if (sought) {
+      target.putInt(attempts.seeks());
+    }
   }
 
   private static void encode(LogRecord.PartitionState state, ByteBuffer target) {

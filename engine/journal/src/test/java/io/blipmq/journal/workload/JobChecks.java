@@ -31,9 +31,7 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
         .ifPresent(result ->
             world.check(
                 result.text().equals(job.result()), "%s returns the %s", job, result.text()));
-    if (isIndistinct(job, JobId.parse(id))) {
-      return;
-    }
+
     evidence(job, status);
     world.check(
         status.state() != State.DONE || job.acknowledged || job.replied,
@@ -53,19 +51,6 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     } else if (!isUntraceable(job, id, status)) {
       stored(job, status);
     }
-  }
-
-  /** A documented limit: another job of the same millisecond has taken the position. */
-  private boolean isIndistinct(ModelJob job, JobId id) {
-    return (job.displaced || job.untracked)
-        && id.hasPosition()
-        && queue.copies.stream()
-            .anyMatch(copy ->
-                copy.job.number != job.number
-                    && copy.job.topic.equals(job.topic)
-                    && copy.partition == id.partition()
-                    && copy.offset == id.offset()
-                    && copy.job.message.createdMillis() == id.createdMillis());
   }
 
   /** Checks what holds for every job, even if its topic is gone. */
@@ -191,16 +176,13 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
 
   /** Checks what a free worker got, after the broker has had every chance to wake it. */
   void progress(List<Lease> leases) {
-    if (!world.hasRoom()) {
-      return;
-    }
     JobCopy owed = queue.deliverable();
     if (leases.isEmpty()) {
       world.check(
           owed == null,
           "a free worker gets nothing, although %s is ready",
           owed == null ? null : owed.job);
-      if (random.nextInt(4) == 0) {
+      if (world.hasRoom() && random.nextInt(4) == 0) {
         explanation();
       }
     } else if (owed != null) {

@@ -13,6 +13,7 @@ final class JobCopy {
   final ModelJob job;
   final int partition;
   final long offset;
+  final String id;
 
   /** The copies with the same key in this partition, in order, including this one. */
   final List<JobCopy> lane;
@@ -48,6 +49,9 @@ final class JobCopy {
   /** Whether its lease is from an earlier broker. */
   boolean restored;
 
+  /** Whether its holder can regain a lease that a restart has ended. */
+  boolean resumable;
+
   /** Whether the expiry of the current lease has been counted. */
   boolean expiryCounted;
 
@@ -62,12 +66,13 @@ final class JobCopy {
 
   boolean canceled;
 
-  /** Whether a worker has received it since the group last moved or lost records. */
+  /** Whether a worker has received it. */
   boolean received;
 
   boolean postponed;
 
-  JobCopy(ModelJob job, int partition, long offset, List<JobCopy> lane) {
+  JobCopy(ModelJob job, int partition, long offset, String id, List<JobCopy> lane) {
+    this.id = id;
     this.job = job;
     this.partition = partition;
     this.offset = offset;
@@ -130,7 +135,7 @@ final class JobCopy {
 
   void restarted(boolean lossy) {
     canceled &= !lossy;
-    received &= !lossy;
+
     if (lossy || version != confirmedVersion) {
       holder = null;
       earliestExpiryMillis = 0;

@@ -173,7 +173,7 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
     for (JobCopy copy : queue.copies) {
       copy.holder = null;
       copy.canceled = false;
-      copy.received = false;
+
       copy.minFailures = 0;
       copy.earliestRetryMillis = 0;
       if (!back) {
@@ -183,7 +183,7 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
         replay(copy);
       }
     }
-    workers.groupMoved();
+
     admin()
         .seek(
             queue.pattern, GROUP, back ? new StartPosition.Earliest() : new StartPosition.Latest());
@@ -194,6 +194,12 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
           !journaled
               .computeIfAbsent(queue.partition(copy), this::journaledOffsets)
               .contains(copy.offset);
+    }
+    if (random.nextBoolean()) {
+      world.sync();
+      if (world.hasRoom()) {
+        workers.groupMoved();
+      }
     }
   }
 
@@ -272,7 +278,8 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
   private void withOpenJob(BiConsumer<JobCopy, String> action) {
     List<JobCopy> open =
         queue.copies.stream()
-            .filter(copy -> copy.mayBeOpen() && copy.job.copies.size() == 1)
+            .filter(copy ->
+                copy.mayBeOpen() && !copy.job.ambiguous && copy.equals(copy.job.copies.getLast()))
             .toList();
     if (!open.isEmpty()) {
       JobCopy copy = open.get(random.nextInt(open.size()));
@@ -293,7 +300,10 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
     world.check(
         switch (outcome) {
           case ENDED -> !held && !ready;
-          case NOT_STARTED -> !held && !copy.received && queue.plan.keepsLeases();
+          case NOT_STARTED ->
+              !held
+                  && copy.job.copies.stream().noneMatch(one -> one.received)
+                  && queue.plan.keepsLeases();
           case MAY_HAVE_STARTED -> !held;
           case RUNNING -> !ready;
         },

@@ -1,5 +1,6 @@
 package io.blipmq.journal.workload;
 
+import io.blipmq.api.Confirmation;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.JobId;
 import io.blipmq.api.KeptResults;
@@ -116,6 +117,7 @@ final class JobProducer {
   /** Publishes a job, whose id must lead to {@code original}. */
   private void send(ModelJob job, ModelJob original) {
     Message sent = KeptResults.addressed(job.topic, job.message);
+    job.delayedId = JobId.of(sent, 0, Confirmation.UNKNOWN_OFFSET).text();
     SimulationTrace.say(
         "enqueue %s: key %s, delay %d, TTL %d, %s, original %d",
         job,

@@ -1,5 +1,6 @@
 package io.blipmq.journal.workload;
 
+import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.MessageScan;
@@ -162,7 +163,8 @@ final class JobQueue {
             .key()
             .map(key -> lanes.computeIfAbsent(job.topic + partition + key, _ -> new ArrayList<>()))
             .orElseGet(ArrayList::new);
-    var copy = new JobCopy(job, partition, offset, lane);
+    var copy =
+        new JobCopy(job, partition, offset, JobId.of(message, partition, offset).text(), lane);
     copy.become(matches(job) || job.filterChanged ? Phase.READY : Phase.EXCLUDED);
     job.ambiguous |= job.copies.stream().anyMatch(earlier -> !earlier.is(Phase.DEAD));
     job.copies.add(copy);
@@ -179,12 +181,8 @@ final class JobQueue {
         copy.possible.remove(Phase.HELD);
       }
     }
-    if (copy.restored
-        && copy.may(Phase.HELD)
-        && (copy.offset < partition(copy).purged()
-            || isBeyondRetention(copy)
-            || copy.onlyInMemory)) {
-      // A lease can be restored only while the topic has its message.
+    if (copy.restored && copy.may(Phase.HELD) && copy.onlyInMemory) {
+      // A lease can be restored only while the journal has its message.
       copy.allow(Phase.DROPPED);
     }
     if (copy.waitsAgainMillis > 0) {
@@ -242,7 +240,7 @@ final class JobQueue {
   void restarted(boolean lossy) {
     limits.counted();
     for (ModelJob job : lossy ? jobs : List.<ModelJob>of()) {
-      job.displaced |= job.copies.isEmpty();
+
       job.stored = false;
       job.forbidden = false;
       job.resultOffset = -1;
@@ -254,7 +252,7 @@ final class JobQueue {
     for (JobCopy copy : List.copyOf(copies)) {
       if (copy.offset >= partition(copy).visible()) {
         world.check(lossy, "%s was lost in a restart", copy.job);
-        copy.job.displaced = true;
+
         List.of(copies, copy.lane, copy.job.copies).forEach(list -> list.remove(copy));
       } else {
         restarted(copy, lossy);
@@ -272,6 +270,7 @@ final class JobQueue {
       if (copy.may(Phase.HELD)) {
         applyTime(copy);
       }
+      copy.resumable = copy.is(Phase.HELD);
       copy.move(Phase.HELD, Phase.READY);
     }
     // A clock that is behind makes a wait start again.

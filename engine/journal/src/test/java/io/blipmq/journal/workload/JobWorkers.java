@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Workers that lease jobs and settle them with receipts, as the packages do over HTTP. They outlive
@@ -46,8 +47,11 @@ final class JobWorkers {
     final String worker;
     final Message message;
 
-    /** Whether the broker has confirmed a verdict that ends the lease. */
+    /** Whether the broker has confirmed a verdict or a seek that ends the lease. */
     boolean used;
+
+    /** Whether the receipt comes from an earlier broker. */
+    boolean old;
 
     Grant(JobCopy copy, Receipt receipt, String worker, Message message) {
       this.copy = copy;
@@ -97,22 +101,19 @@ final class JobWorkers {
 
   void restarted(boolean lossy) {
     receipts = new Receipts(10_000);
-    // A receipt names an offset and a creation time. After a power cut, a delayed job can get both.
-    List.of(held, former)
-        .forEach(grants ->
-            grants.removeIf(grant ->
-                lossy
-                    && queue.jobs.stream()
-                        .anyMatch(job ->
-                            job.message.isDelayed()
-                                && job.message.createdMillis() == grant.message.createdMillis())
-                    && !grant.copy.job.copies.contains(grant.copy)));
-    former.forEach(grant -> grant.used &= !lossy);
+    for (Grant grant : all()) {
+      grant.used &= !lossy;
+      grant.old = true;
+    }
   }
 
-  /** Notes that the group has forgotten its deliveries, and so which receipts were used. */
+  /** Notes that the broker has confirmed a seek, which ends all receipts. */
   void groupMoved() {
-    former.forEach(grant -> grant.used = false);
+    all().forEach(grant -> grant.used = true);
+  }
+
+  private List<Grant> all() {
+    return Stream.concat(held.stream(), former.stream()).toList();
   }
 
   /** Finishes every job that can be had now. */
@@ -140,18 +141,12 @@ final class JobWorkers {
     List<Grant> grants = new ArrayList<>();
     boolean received = false;
     try {
-      do {
-        queue.refresh();
-        signaled.set(false);
-      } while (fetch.take(max, leases::add) == 0 && world.runUntil(signaled::get));
+      boolean hasRoom = take(fetch, max, leases, signaled);
       fetch.stopWaiting();
-      if (leases.isEmpty()) {
-        queue.refresh();
-      }
-      if (free && leases.isEmpty() && !queue.paused && !queue.limits.mayHoldBack()) {
-        queue.copies.forEach(copy -> copy.waitsAgainMillis = 0);
-      }
-      if (free) {
+      if (free && hasRoom) {
+        if (leases.isEmpty() && !queue.paused && !queue.limits.mayHoldBack()) {
+          queue.copies.forEach(copy -> copy.waitsAgainMillis = 0);
+        }
         checks.progress(leases);
       }
       leases.forEach(lease -> grants.add(delivered(lease, fetch.receipt(lease), worker)));
@@ -163,7 +158,7 @@ final class JobWorkers {
       }
       received = true;
       held.addAll(grants);
-      grants.forEach(grant -> grant.copy.received |= world.hasRoom());
+      grants.forEach(grant -> grant.copy.received = true);
     } finally {
       fetch.end(received);
       if (!received) {
@@ -171,6 +166,28 @@ final class JobWorkers {
       }
     }
     return grants.size();
+  }
+
+  /** Takes like a long poll, which may outlast a shortage. Returns whether the broker has room. */
+  private boolean take(Fetch fetch, int max, List<Lease> leases, AtomicBoolean signaled) {
+    signaled.set(true);
+    takeWhenSignaled(fetch, max, leases, signaled);
+    if (world.hasRoom() || !leases.isEmpty() || queue.deliverable() == null) {
+      return world.hasRoom();
+    }
+    return world.afterShortage(() -> takeWhenSignaled(fetch, max, leases, signaled))
+        && leases.isEmpty();
+  }
+
+  private void takeWhenSignaled(Fetch fetch, int max, List<Lease> leases, AtomicBoolean signaled) {
+    while (leases.isEmpty() && world.runUntil(signaled::get)) {
+      queue.refresh();
+      signaled.set(false);
+      fetch.take(max, leases::add);
+    }
+    if (leases.isEmpty()) {
+      queue.refresh();
+    }
   }
 
   private Grant delivered(Lease lease, Receipt receipt, String worker) {
@@ -181,6 +198,7 @@ final class JobWorkers {
     var grant = new Grant(copy, receipt, worker, lease.message());
     copy.become(Phase.HELD);
     copy.restored = false;
+    copy.resumable = false;
     copy.earliestRetryMillis = 0;
     leased(grant);
     String id = JobId.of(lease.message(), lease.partition(), lease.offset()).text();
@@ -244,12 +262,16 @@ final class JobWorkers {
     }
     copy.job.acknowledged |= verdict instanceof Verdict.Acknowledge;
     boolean live = queue.copies.contains(copy);
-    boolean valid = live && copy.is(Phase.HELD) && grant.equals(copy.holder);
+    boolean valid =
+        live
+            && grant.equals(copy.holder)
+            && (copy.is(Phase.HELD) || (copy.resumable && copy.is(Phase.READY) && world.hasRoom()));
     boolean free =
         copy.may(Phase.READY)
             || (copy.may(Phase.HELD) && (copy.holder == null || grant.equals(copy.holder)));
     // A late acknowledgement still settles a job that nobody else holds.
-    boolean invalid = !live || !free || (grant.used && !(verdict instanceof Verdict.Acknowledge));
+    boolean invalid =
+        !live || !free || (grant.used && (grant.old || !(verdict instanceof Verdict.Acknowledge)));
     var answer = world.access().settle(receipts, queue.pattern, List.of(grant.receipt), verdict);
     if (valid && random.nextBoolean()) {
       // The request may have to read the job. Its records stay unwritten, so a crash can lose them.
@@ -280,7 +302,7 @@ final class JobWorkers {
     if (verdict instanceof Verdict.Acknowledge
         || (world.hasRoom() && !(verdict instanceof Verdict.Extend))) {
       copy.confirmation().run();
-      grant.used = queue.plan.keepsLeases() || !(verdict instanceof Verdict.Release);
+      grant.used = true;
     }
   }
 
@@ -294,10 +316,7 @@ final class JobWorkers {
     if (certain) {
       copy.possible.clear();
     }
-    if (!queue.plan.keepsLeases()) {
-      // Such a group records no deliveries, and only the last worker that returned a job.
-      former.forEach(earlier -> earlier.used &= !earlier.copy.equals(copy));
-    }
+    copy.resumable = false;
     copy.earliestRetryMillis = 0;
     switch (verdict) {
       case Verdict.Acknowledge _ -> copy.allow(Phase.DONE);

@@ -58,6 +58,7 @@ public final class JobWorkload implements SimulationWorkload {
     new JobProducer(queue, random).addActions(actions);
     workers.addActions(actions);
     operator.addActions(actions);
+    actions.add(2, new JobListingCheck(queue, world, random)::run);
     actions.add(
         2,
         () ->
@@ -98,6 +99,18 @@ public final class JobWorkload implements SimulationWorkload {
   private void drain() {
     operator.pause(false);
     operator.limit(0, 0);
+    finishJobs();
+    boolean hasRoom =
+        world.hasRoom()
+            || (!queue.jobs.stream().allMatch(this::hasEnded)
+                && world.afterShortage(this::finishJobs));
+    for (ModelJob job : queue.jobs) {
+      checks.status(job);
+      world.check(hasEnded(job) || !hasRoom, "%s never ends", job);
+    }
+  }
+
+  private void finishJobs() {
     for (int i = 0; i < FINAL_ROUNDS; i++) {
       queue.refresh();
       workers.drain();
@@ -116,10 +129,6 @@ public final class JobWorkload implements SimulationWorkload {
               .orElse(0);
       world.advance(
           Duration.ofMillis(Math.max(0, until - queue.nowMillis()) + JobProducer.MAX_DELAY_MILLIS));
-    }
-    for (ModelJob job : queue.jobs) {
-      checks.status(job);
-      world.check(hasEnded(job) || !world.hasRoom(), "%s never ends", job);
     }
   }
 

@@ -76,8 +76,11 @@ public final class ListWorkload extends KeyWorkload {
     try {
       while ((taken = take.attempt(true)) == null) {
         boolean woken = world.runUntil(() -> taker.woken);
-        world.check(woken || !world.hasRoom(), "a pop from %s is never woken", key());
         if (!woken) {
+          boolean hasRoom = world.hasRoom() || world.afterShortage(() -> {});
+          world.check(taker.woken || !hasRoom, "a pop from %s is never woken", key());
+        }
+        if (!taker.woken) {
           throw new BlipException.TimedOut("the pop waits for the disk or for memory");
         }
         taker.woken = false;

@@ -19,6 +19,9 @@ final class ModelJob {
   /** The original, once it is in the topic, and then each resent copy. */
   final List<JobCopy> copies = new ArrayList<>();
 
+  /** The id that a listing shows while the job is delayed. */
+  String delayedId = "";
+
   int life;
   long sentMillis;
   long dueMillis;
@@ -36,9 +39,6 @@ final class ModelJob {
 
   /** Whether only one of the filters that the group has had since matches the job. */
   boolean filterChanged;
-
-  /** Whether a power cut may have given its offset to another job. */
-  boolean displaced;
 
   boolean acknowledged;
   boolean replied;

@@ -119,12 +119,18 @@ public final class ScheduleWorkload implements SimulationWorkload {
     long due = world.time().millis() / PERIOD_MILLIS * PERIOD_MILLIS;
     observe();
     if (due > runningMillis && !world.time().jumping()) {
-      for (int i = 0; i < 10 && lastMillis() < due; i++) {
-        world.advance(Duration.ofSeconds(1));
-        world.sync();
-        observe();
+      awaitTick(due);
+      if (lastMillis() < due && (world.hasRoom() || world.afterShortage(() -> awaitTick(due)))) {
+        world.check(lastMillis() >= due, "the schedule has stopped");
       }
-      world.check(lastMillis() >= due || !world.hasRoom(), "the schedule has stopped");
+    }
+  }
+
+  private void awaitTick(long due) {
+    for (int i = 0; i < 10 && lastMillis() < due; i++) {
+      world.advance(Duration.ofSeconds(1));
+      world.sync();
+      observe();
     }
   }
 

@@ -136,7 +136,16 @@ public final class StreamWorkload extends KeyWorkload {
   private void readGroup() {
     String consumer = "consumer" + random.nextInt(2);
     List<Entry> entries = new ArrayList<>();
-    world.runUntil(() -> entries.addAll(group().read(consumer, null, 3, false, unlimited())));
+    Runnable read =
+        () ->
+            world.runUntil(
+                () -> entries.addAll(group().read(consumer, null, 3, false, unlimited())));
+    read.run();
+    boolean owed =
+        values.stream().anyMatch(one -> !acknowledged.contains(one) && !pending.contains(one));
+    if (entries.isEmpty() && owed && (world.hasRoom() || world.afterShortage(read))) {
+      world.check(!entries.isEmpty(), "of %s, only %s are delivered", values, pending);
+    }
     for (Entry entry : entries) {
       String value = value(entry);
       world.check(
@@ -145,13 +154,6 @@ public final class StreamWorkload extends KeyWorkload {
           value);
       pending.remove(value);
       pending.add(value);
-    }
-    if (entries.isEmpty() && world.hasRoom()) {
-      values.forEach(value ->
-          world.check(
-              acknowledged.contains(value) || pending.contains(value),
-              "entry %s is not delivered",
-              value));
     }
   }
 
