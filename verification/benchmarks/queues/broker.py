@@ -52,7 +52,7 @@ class Broker:
         }
 
     def __enter__(self) -> Broker:  # noqa: PYI034 (Self needs Python 3.11)
-        self.start()
+        self.start_seconds = self.start()
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -62,15 +62,19 @@ class Broker:
     def start(self) -> float:
         """Returns how many seconds the start took."""
         began, log = time.monotonic(), self.folder / "log"
-        command = [self.launcher, "start", "--config", "blipmq.toml"]
-        with log.open("w") as out:
-            self.process = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=out, stderr=out)
+        self.launch()
         while "event=started" not in log.read_text():
             check(self.process.poll() is None, f"the broker did not start: {log.read_text()[-500:]}")
-            time.sleep(0.02)
+            time.sleep(0.005)
         self.connection = http.client.HTTPConnection(self.address, timeout=120)
         self.used = time.monotonic()
         return self.used - began
+
+    def launch(self) -> None:
+        """Starts the process without waiting for it."""
+        command = [self.launcher, "start", "--config", "blipmq.toml"]
+        with (self.folder / "log").open("w") as out:
+            self.process = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=out, stderr=out)
 
     def stop(self, kill: bool) -> None:
         if kill:
@@ -82,6 +86,9 @@ class Broker:
     def cpu_seconds(self) -> float:
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    def peak_resident_bytes(self) -> int:
+        return 1024 * int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[0])
 
     def java(self) -> Path:
         return Path(f"/proc/{self.process.pid}/exe").resolve()

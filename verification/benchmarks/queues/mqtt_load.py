@@ -1,0 +1,81 @@
+"""A steady MQTT load at QoS 0. Unlike `blipmq bench`, it has no warm-up of its own, so it can measure a cold broker."""
+
+from __future__ import annotations
+
+import gc
+import resource
+import select
+import socket
+import struct
+import time
+from contextlib import ExitStack
+
+from broker import check
+
+PAYLOAD_BYTES = 256
+DUE = struct.Struct("d")
+
+
+def text(value: str) -> bytes:
+    return len(value).to_bytes(2, "big") + value.encode()
+
+
+def connect(stack: ExitStack, port: int, name: str) -> socket.socket:
+    client = stack.enter_context(socket.create_connection(("127.0.0.1", port)))
+    client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    body = text("MQTT") + b"\x04\x02\x00\x00" + text(name)
+    client.sendall(bytes([0x10, len(body)]) + body)
+    check(client.recv(4, socket.MSG_WAITALL) == b"\x20\x02\x00\x00", "the connection was refused")
+    return client
+
+
+def subscribe(client: socket.socket, topic: str) -> None:
+    body = b"\x00\x01" + text(topic) + b"\x00"
+    client.sendall(bytes([0x82, len(body)]) + body)
+    check(client.recv(5, socket.MSG_WAITALL) == b"\x90\x03\x00\x01\x00", "the subscription was refused")
+
+
+def publish_header(topic: str) -> bytes:
+    length = len(text(topic)) + PAYLOAD_BYTES
+    return bytes([0x30, length & 0x7F | 0x80, length >> 7]) + text(topic)
+
+
+def delays(port: int, topics: int, rate: int, seconds: int) -> list[float]:
+    """Gives each topic a publisher and a subscriber. Returns the milliseconds from due time to delivery, in order."""
+    limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
+    with ExitStack() as stack:
+        poll = stack.enter_context(select.epoll())
+        publishers, subscribers = [], {}
+        for topic in (f"device/{number:06}" for number in range(topics)):
+            subscriber = connect(stack, port, f"subscriber {topic}")
+            subscribe(subscriber, topic)
+            subscribers[subscriber.fileno()] = subscriber, bytearray()
+            poll.register(subscriber, select.EPOLLIN)
+            publishers.append((connect(stack, port, f"publisher {topic}"), publish_header(topic)))
+        size, padding = len(publishers[0][1]) + PAYLOAD_BYTES, bytes(PAYLOAD_BYTES - DUE.size)
+        gc.disable()
+        stack.callback(gc.enable)
+        found: list[float] = []
+        sent, total, began = 0, rate * seconds, time.monotonic()
+        while len(found) < total:
+            now = time.monotonic()
+            check(now < began + seconds + 10, f"{total - len(found)} messages were lost")
+            while sent < total and (due := began + sent / rate) <= now:
+                publisher, header = publishers[sent % topics]
+                publisher.sendall(header + padding + DUE.pack(due))
+                sent += 1
+            # The timeout of epoll is whole milliseconds.
+            select.select([poll], [], [], max(0.0, began + sent / rate - time.monotonic()))
+            for descriptor, _ in poll.poll(0):
+                subscriber, unread = subscribers[descriptor]
+                unread += subscriber.recv(1 << 16)
+                now = time.monotonic()
+                while len(unread) >= size:
+                    found.append(1000 * (now - DUE.unpack_from(unread, size - DUE.size)[0]))
+                    del unread[:size]
+        return found
+
+
+def percentile(values: list[float], share: float) -> float:
+    return sorted(values)[int(len(values) * share)]
