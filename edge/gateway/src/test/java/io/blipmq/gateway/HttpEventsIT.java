@@ -124,6 +124,20 @@ final class HttpEventsIT {
   }
 
   @Test
+  void aStreamResumesWithoutAGapAfterItsTopicWasDeleted() {
+    for (int i = 0; i < 5; i++) {
+      http.post(T + "/messages", "seen").expect(200);
+    }
+    http.send("DELETE", T, "").expect(204);
+    http.post(T + "/messages", "meanwhile").expect(200);
+    try (RawHttp events = follow("Last-Event-ID: 4\r\n")) {
+      http.post(T + "/messages", "next").expect(200);
+      assertThat(events.until("\n\n")).startsWith("id: 0\ndata: {").contains("meanwhile");
+      assertThat(events.until("\n\n")).startsWith("id: 1\ndata: {").contains("next");
+    }
+  }
+
+  @Test
   void theFirstIdIsTakenBackIfTheTopicGetsSeveralPartitions() {
     try (RawHttp events = follow("")) {
       events.until("id: -1\n\n");

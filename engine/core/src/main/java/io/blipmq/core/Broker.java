@@ -48,6 +48,7 @@ import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.core.topic.TrafficCounters;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -83,12 +84,14 @@ public final class Broker implements AutoCloseable {
   private final Recovered recovered;
   private final Scheduler scheduler;
   private final Optional<RetryingLog> state;
+  private final Instant opened;
   private volatile boolean abandoned;
 
   /** How many records and messages were replayed from the journal at startup, and in what time. */
   public record Recovered(long records, long messages, Duration took) {}
 
   private Broker(BrokerConfig config, Optional<MessageLog> log, Environment environment) {
+    this.opened = environment.wall().instant();
     this.timers = new TimerThread(environment.nanos(), environment.manual());
     this.state = log.map(one -> new RetryingLog(one, timers.wheel(), environment.nanos()));
     this.services =
@@ -349,6 +352,11 @@ public final class Broker implements AutoCloseable {
   /** Returns the engine's clocks, so that protocols measure time as it does. */
   public Environment environment() {
     return services.environment();
+  }
+
+  /** Returns when this broker was opened, by the wall clock. */
+  public Instant opened() {
+    return opened;
   }
 
   /** Returns the clock that is used for stored timestamps and for computing their age. */

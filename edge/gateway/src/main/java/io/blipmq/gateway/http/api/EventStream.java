@@ -91,6 +91,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     SubscribeOptions options = exchange.access().restrict(FetchParameters.options(query));
     Optional<String> last =
         withRetained ? Optional.empty() : exchange.request().header(LAST_EVENT_ID);
+    long resumesAt = 0;
     if (last.isPresent() && !last.get().isEmpty()) {
       if (!numbered) {
         throw new BlipException.InvalidRequest(
@@ -101,17 +102,19 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
               ? -1
               : Values.number(LAST_EVENT_ID, last.get(), 0, Long.MAX_VALUE >> 1);
       options = options.from(new StartPosition.Offset(seen + 1));
+      resumesAt = seen + 1;
     }
     EventStream stream = new EventStream(exchange, numbered, heartbeat.toMillis());
     stream.provisionalId = last.filter("-1"::equals).isPresent();
-    stream.run(topic, options, withRetained);
+    stream.run(topic, options, withRetained, resumesAt);
   }
 
-  private void run(String topic, SubscribeOptions options, boolean withRetained) {
+  private void run(String topic, SubscribeOptions options, boolean withRetained, long resumesAt) {
     ConsumerState attached =
         Api.broker(exchange).subscribe(topic, options, () -> exchange.post(this));
     consumer = attached;
     exchange.hold(this);
+    catchUpIfBeyondTheEnd(resumesAt);
     if (withRetained) {
       retained =
           new RetainedScan(
@@ -129,6 +132,17 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     attached.addCredit(POLL_MESSAGES, 0);
     send();
     beatLater();
+  }
+
+  /**
+   * Handles an id that the topic has not reached: the topic was deleted, or a restart has lost its
+   * last messages. Starting at the end would skip the messages that were published since then.
+   */
+  private void catchUpIfBeyondTheEnd(long resumesAt) {
+    List<Long> committed = new ConsumerProgress(consumer()).committed();
+    if (committed.size() == 1 && committed.getFirst() < resumesAt) {
+      consumer().seek(new StartPosition.Time(broker.opened()));
+    }
   }
 
   /**
