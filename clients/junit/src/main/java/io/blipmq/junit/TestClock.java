@@ -56,11 +56,10 @@ public final class TestClock {
 
   /** Messages get their creation time from the system clock, so this wall clock builds on it. */
   Environment environment() {
-    return new Environment(
+    return Environment.stopped(
         () -> START_NANOS + TimeUnit.MILLISECONDS.toNanos(movedMillis.get()),
         () -> Instant.now().plusMillis(movedMillis.get()),
-        new WithoutJitter(),
-        true);
+        new WithoutJitter());
   }
 
   /** Random numbers without jitter, so that a retry is due exactly after its backoff. */

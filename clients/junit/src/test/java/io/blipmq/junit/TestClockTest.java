@@ -10,6 +10,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 @BlipMQTest
@@ -38,6 +39,19 @@ final class TestClockTest {
     assertTopic(broker, "orders").hasMessages();
     clock.advance(Duration.ofMillis(1));
     assertTopic(broker, "orders").hasMessages("two hats");
+  }
+
+  @Test
+  void anIdleConsumerDoesNotHoldUpItsGroupWhileTheClockIsStopped() throws InterruptedException {
+    try (Consumer idle = broker.topic("orders").subscribe("billing");
+        Consumer waiting = broker.topic("orders").subscribe("billing")) {
+      assertThat(idle.receive(Duration.ZERO)).isEmpty();
+      CompletableFuture<Delivery> next = waiting.receiveAsync();
+
+      broker.topic("orders").publish("two hats");
+
+      assertThat(next.join().text()).isEqualTo("two hats");
+    }
   }
 
   @Test

@@ -16,14 +16,29 @@ import java.util.random.RandomGenerator;
  * @param inStep whether both clocks run at the same rate, so that a difference means that the wall
  *     clock has jumped
  * @param limitDivisor shrinks the engine's fixed limits, so that a short simulation reaches them
+ * @param stopped whether an application's test has stopped the clock, so that its threads may wait
+ *     for messages while no timer runs
  */
+// style: each component is one independent property of the clocks or the limits
 public record Environment(
     LongSupplier nanos,
     InstantSource wall,
     RandomGenerator random,
     boolean manual,
     boolean inStep,
-    int limitDivisor) {
+    int limitDivisor,
+    boolean stopped) {
+
+  /** Creates an environment whose owner runs the timers while consumers wait. */
+  public Environment(
+      LongSupplier nanos,
+      InstantSource wall,
+      RandomGenerator random,
+      boolean manual,
+      boolean inStep,
+      int limitDivisor) {
+    this(nanos, wall, random, manual, inStep, limitDivisor, false);
+  }
 
   /** Creates an environment with the usual limits. */
   public Environment(
@@ -39,6 +54,12 @@ public record Environment(
   public Environment(
       LongSupplier nanos, InstantSource wall, RandomGenerator random, boolean manual) {
     this(nanos, wall, random, manual, false);
+  }
+
+  /** Returns the environment of an application's test, whose clocks move only when it says so. */
+  public static Environment stopped(
+      LongSupplier nanos, InstantSource wall, RandomGenerator random) {
+    return new Environment(nanos, wall, random, true, false, 1, true);
   }
 
   /** Returns the value to use for a fixed limit, which must be at least 2. */
