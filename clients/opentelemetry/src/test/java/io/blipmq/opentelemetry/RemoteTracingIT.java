@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
-import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.DeliveryListener;
 import io.blipmq.api.GroupSettings;
@@ -22,6 +21,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
+import io.blipmq.core.subscription.Subscription;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.connection.auth.Authenticator;
@@ -39,15 +39,18 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Traces through a broker behind a socket, whose ack deadline is short. */
+/** Traces through a broker behind a socket, whose time moves only when a test moves it. */
 final class RemoteTracingIT {
   private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -60,6 +63,7 @@ final class RemoteTracingIT {
                   .build())
           .setPropagators(ContextPropagators.create(W3CTraceContextPropagator.getInstance()))
           .build();
+  private final AtomicLong nanos = new AtomicLong(1);
   private Broker broker;
   private Gateway gateway;
   private BlipMQ client;
@@ -76,7 +80,7 @@ final class RemoteTracingIT {
         Broker.open(
             usual.withSubscriptions(usual.subscriptions().with(quick)),
             Optional.empty(),
-            Environment.system());
+            new Environment(nanos::get, InstantSource.system(), new Random(1), true));
     GatewayConfig config =
         GatewayConfig.on(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     gateway = Gateway.start(config.withEventLoops(1), broker, Authenticator.OPEN);
@@ -90,6 +94,20 @@ final class RemoteTracingIT {
     gateway.close();
     broker.close();
     telemetry.close();
+  }
+
+  private void advance(Duration by) {
+    nanos.addAndGet(by.toNanos());
+    broker.runTimers();
+  }
+
+  /** Returns whether the listener has reported that it has started on a job. */
+  private boolean hasStartedJob() {
+    Subscription group = broker.findGroup("orders", "billing").orElseThrow();
+    return group.lock.call(() ->
+        group.consumers.all().stream()
+            .flatMap(consumer -> consumer.inFlight.all().stream())
+            .anyMatch(job -> job.started));
   }
 
   private Listening listen(DeliveryListener listener) {
@@ -134,6 +152,12 @@ final class RemoteTracingIT {
           }
           done.add(order);
         })) {
+      await()
+          .atMost(LONG)
+          .until(() -> {
+            advance(Duration.ofMillis(10));
+            return done.size() == 24;
+          });
       awaitSpans(SpanKind.CONSUMER, 25);
     }
     for (SpanData processed : spans(SpanKind.CONSUMER)) {
@@ -166,11 +190,10 @@ final class RemoteTracingIT {
         });
     began.join();
     Thread closing = Thread.startVirtualThread(listening::close);
-    try (Consumer clock = client.topic("orders").subscribe("clock")) {
-      for (int attempt = 1; attempt <= 2; attempt++) {
-        assertThat(clock.receive(LONG).map(Delivery::attempt)).contains(attempt);
-      }
-    }
+    await()
+        .atMost(LONG)
+        .until(() -> hasStartedJob() && closing.getState() != Thread.State.RUNNABLE);
+    advance(Duration.ofSeconds(2));
     release.complete(null);
     closing.join();
     assertThat(spans(SpanKind.CONSUMER))

@@ -9,10 +9,14 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
+import io.blipmq.core.port.Environment;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -20,6 +24,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -30,12 +35,20 @@ import org.springframework.boot.autoconfigure.context.LifecycleAutoConfiguration
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Listeners whose broker is behind a socket. */
+/** Listeners whose broker is behind a socket. The broker's time moves only when a test moves it. */
 final class RemoteListenersIT {
   private static final Duration LONG = Duration.ofSeconds(30);
 
+  /** Longer than the ack deadline, and than the second after which a buffer is taken back. */
+  private static final Duration PAST_THE_DEADLINE = Duration.ofSeconds(2);
+
+  private final AtomicLong nanos = new AtomicLong(1);
   private final CapturedLog log = new CapturedLog();
-  private final RunningBroker broker = new RunningBroker(0);
+  private final RunningBroker broker =
+      new RunningBroker(
+          RunningBroker.on(0),
+          Authenticator.OPEN,
+          new Environment(nanos::get, InstantSource.system(), new Random(1), true));
   private final BlipMQ client = broker.connect();
 
   /** Each call of a listener, as text and attempt. */
@@ -63,8 +76,23 @@ final class RemoteListenersIT {
         .orElseThrow();
   }
 
+  private void advance(Duration by) {
+    nanos.addAndGet(by.toNanos());
+    broker.runTimers();
+  }
+
   private void awaitSettled(String topic) {
-    await().atMost(LONG).pollInterval(Duration.ofMillis(10)).until(() -> group(topic).lag() == 0);
+    await().atMost(LONG).until(() -> group(topic).lag() == 0);
+  }
+
+  /** Lets backoffs end while it waits. That uses less than a minute of the broker's time. */
+  private void awaitSettledWithRetries(String topic) {
+    await()
+        .atMost(LONG)
+        .until(() -> {
+          advance(Duration.ofMillis(20));
+          return group(topic).lag() == 0;
+        });
   }
 
   private Delivery deadLetter(String topic) throws InterruptedException {
@@ -73,14 +101,12 @@ final class RemoteListenersIT {
     }
   }
 
-  /** Returns when the broker's default deadline has passed for a message of its own. */
-  private void outlastTheDeadline() throws InterruptedException {
-    client.topic("clock").publish("tick");
-    try (Consumer idle = client.topic("clock").subscribe("idle")) {
-      for (int attempt = 1; attempt <= 2; attempt++) {
-        assertThat(idle.receive(LONG).map(Delivery::attempt)).contains(attempt);
-      }
+  /** Lets the broker's default deadline pass for the running job of each topic. */
+  private void outlastTheDeadline(List<String> topics) {
+    for (String topic : topics) {
+      await().atMost(LONG).until(() -> broker.hasStartedJob(topic, "workers"));
     }
+    advance(PAST_THE_DEADLINE);
   }
 
   static class Failing {
@@ -107,6 +133,9 @@ final class RemoteListenersIT {
           for (String topic : List.of("checked", "error", "typed")) {
             client.topic(topic).publish("job");
           }
+          awaitSettled("error");
+          awaitSettled("typed");
+          awaitSettledWithRetries("checked");
           assertThat(deadLetter("checked").headers().get("blip-dead-detail"))
               .contains("java.io.IOException: no such customer");
           assertThat(deadLetter("error").headers().get("blip-dead-detail"))
@@ -166,7 +195,7 @@ final class RemoteListenersIT {
             client.topic(topic).publish("bad");
             assertThat(calls.take()).isEqualTo("good#1");
           }
-          outlastTheDeadline();
+          outlastTheDeadline(topics);
           topics.forEach(topic -> assertThat(group(topic).lag()).as(topic).isEqualTo(2));
           release.complete(null);
           for (String topic : topics) {
@@ -203,7 +232,10 @@ final class RemoteListenersIT {
     }
     await().atMost(LONG).until(() -> !calls.isEmpty());
     await().atMost(LONG).until(() -> held.test(group("jobs")));
-    outlastTheDeadline();
+    long inFlight = group("jobs").inFlight();
+    outlastTheDeadline(List.of("jobs"));
+    // The broker has taken the buffer back. It refills it once the client has emptied its own.
+    await().atMost(LONG).until(() -> group("jobs").inFlight() >= inFlight);
     release.complete(null);
     awaitSettled("jobs");
     assertThat(calls)
@@ -221,10 +253,6 @@ final class RemoteListenersIT {
 
   @Test
   void waitingInThePrefetchIsNoAttempt() {
-    // The broker takes a buffer back after a second at the earliest.
-    SubscribeOptions slow =
-        SubscribeOptions.group("idle").withAckDeadline(Duration.ofMillis(1_300));
-    client.subscribe("clock", slow).close();
     broker
         .application()
         .withBean(SlowWithPrefetch.class, SlowWithPrefetch::new)
@@ -255,6 +283,7 @@ final class RemoteListenersIT {
                 .contains(Duration.ofMillis(5));
             client.topic("fixed").publish("job");
             client.topic("capped").publish("job");
+            outlastTheDeadline(List.of("fixed", "capped"));
             for (String topic : List.of("fixed", "capped")) {
               assertThat(deadLetter(topic).headers().get("blip-dead-cause")).contains("deadline");
             }
@@ -282,7 +311,10 @@ final class RemoteListenersIT {
       sent.add(key + "-" + i);
       client.topic("jobs").publish(Message.builder(sent.getLast()).key(key).build());
     }
-    broker.application().withBean(Keyed.class, Keyed::new).run(context -> awaitSettled("jobs"));
+    broker
+        .application()
+        .withBean(Keyed.class, Keyed::new)
+        .run(context -> awaitSettledWithRetries("jobs"));
     for (String key : List.of("k0", "k1", "k2")) {
       assertThat(calls.stream().filter(text -> text.startsWith(key)))
           .containsExactlyElementsOf(sent.stream().filter(text -> text.startsWith(key)).toList());
@@ -322,8 +354,11 @@ final class RemoteListenersIT {
         .withBean(SlowWithPrefetch.class, SlowWithPrefetch::new)
         .run(context -> {
           assertThat(calls.take()).isEqualTo("running#1");
+          await().atMost(LONG).until(() -> group("jobs").inFlight() == 2);
+          BlipListeners listeners = context.getBean(BlipListeners.class);
           Thread closing = Thread.startVirtualThread(context::close);
-          outlastTheDeadline();
+          await().atMost(LONG).until(() -> !listeners.isRunning());
+          outlastTheDeadline(List.of("jobs"));
           assertThat(closing.isAlive()).isTrue();
           release.complete(null);
           closing.join();

@@ -5,6 +5,7 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
+import io.blipmq.core.subscription.Subscription;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.connection.auth.Authenticator;
@@ -32,12 +33,16 @@ final class RunningBroker implements AutoCloseable {
   }
 
   RunningBroker(GatewayConfig config, Authenticator keys) {
+    this(config, keys, Environment.system());
+  }
+
+  RunningBroker(GatewayConfig config, Authenticator keys, Environment environment) {
     BrokerConfig usual = BrokerConfig.defaults(64 << 20);
     broker =
         Broker.open(
             usual.withSubscriptions(usual.subscriptions().with(DEFAULTS)),
             Optional.empty(),
-            Environment.system());
+            environment);
     try {
       gateway = Gateway.start(config, broker, keys);
     } catch (IOException e) {
@@ -62,6 +67,19 @@ final class RunningBroker implements AutoCloseable {
 
   int port() {
     return gateway.port();
+  }
+
+  void runTimers() {
+    broker.runTimers();
+  }
+
+  /** Returns whether a worker has reported that it has started on a job. */
+  boolean hasStartedJob(String topic, String group) {
+    Subscription found = broker.findGroup(topic, group).orElseThrow();
+    return found.lock.call(() ->
+        found.consumers.all().stream()
+            .flatMap(consumer -> consumer.inFlight.all().stream())
+            .anyMatch(job -> job.started));
   }
 
   BlipMQ connect() {
