@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 /**
  * A seeded conversation with Valkey and BlipMQ in lockstep, which fails at the first reply that
  * differs. Where a documented difference depends on the state, Valkey is asked for that state
- * first, and the step is left out if it would meet the difference.
+ * first, and the step is left out if it would meet the difference. {@link ValkeyDifferences} checks
+ * those steps.
  */
 final class ValkeyConversation implements AutoCloseable {
   private static final int STEPS = 40;

@@ -66,6 +66,10 @@ final class ValkeyRefereeSystemTest {
       if (only == null) {
         assertThat(used).as("commands that were compared").contains(COMMANDS.split("\\s+"));
       }
+      try (var theirs = new ValkeySocket(referee.port());
+          var ours = new ValkeySocket(daemon.port())) {
+        new ValkeyDifferences(theirs, ours).check();
+      }
       assertThat(daemon.errors()).isEmpty();
       assertThat(exact.errors()).isEmpty();
     }
