@@ -19,6 +19,7 @@ import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
+import io.blipmq.gateway.http.Problem;
 import io.blipmq.gateway.http.Request;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes.Route;
@@ -109,7 +110,15 @@ final class SubscriptionRequests {
     String pattern = exchange.request().path("topic");
     String group = exchange.request().path("group");
     exchange.request().query().allow(List.of());
-    GroupSettings settings = Api.admin(exchange).groupSettings(pattern, group);
+    GroupSettings settings;
+    try {
+      settings = Api.admin(exchange).groupSettings(pattern, group);
+    } catch (BlipException.SubscriptionNotFound | BlipException.TopicNotFound missing) {
+      // Clients ask this before they create a group, so it is no refusal for the log.
+      Response answer = Problem.of(missing).response();
+      exchange.answer(new Response(answer.status(), answer.headers(), answer.content()));
+      return;
+    }
     Optional<String> filter = Api.broker(exchange).groupFilter(pattern, group);
     exchange.answer(
         Response.json(json -> {
