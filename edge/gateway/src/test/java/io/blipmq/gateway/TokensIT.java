@@ -1,7 +1,9 @@
 package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.blipmq.gateway.connection.Incidents;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.http.api.Api;
@@ -50,6 +52,13 @@ final class TokensIT {
     }
   }
 
+  private long count(String reason) {
+    return server.gateway().stats().incidents().counts().stream()
+        .filter(count -> count.cause().code().equals(reason))
+        .mapToLong(Incidents.Count::total)
+        .sum();
+  }
+
   private WebSocketPeer socket(String credential) {
     return WebSocketPeer.open(server.port(), "/ws?access_token=" + credential, "blipmq.jsonlines");
   }
@@ -90,6 +99,8 @@ final class TokensIT {
       assertThat(lines.next()).startsWith("close");
       mqtt.expectClosed();
       assertThat(refusal(token)).contains(revoked ? "revoked" : "expired at");
+      await().until(() -> count("key-revoked") + count("token-expired") == 3);
+      assertThat(count(revoked ? "key-revoked" : "token-expired")).isEqualTo(3);
     }
   }
 
@@ -140,6 +151,19 @@ final class TokensIT {
     for (String topic : List.of("u%2F2", "u%2F%23", "u%2F%2B%2Fa")) {
       http.get(TOPICS + topic + "/messages", bearer(token)).problem(403, 403);
     }
+  }
+
+  @Test
+  void noRefusalAdvisesPuttingAnApiKeyInThePage() {
+    assertThat(http.get(TOPICS + "u%2F2/messages", bearer(token)).expect(403).body())
+        .contains("a token only reads the topics that it was issued for")
+        .doesNotContain("API key");
+    assertThat(http.get(OWN + "?group=g", bearer(token)).expect(403).body())
+        .contains("from your server")
+        .doesNotContain("API key");
+    assertThat(http.post(OWN, "mine", bearer(token)).expect(403).body())
+        .contains("from your server")
+        .doesNotContain("API key");
   }
 
   @Test

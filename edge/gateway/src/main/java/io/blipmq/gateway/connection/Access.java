@@ -45,7 +45,7 @@ public record Access(Principal principal, GatewayStats stats) {
   /** Throws if the client has only a browser token. */
   public void refuseToken(String action) {
     if (principal.holdsToken()) {
-      throw refused(action);
+      throw refused(action, "do that from your server");
     }
   }
 
@@ -132,12 +132,19 @@ public record Access(Principal principal, GatewayStats stats) {
   }
 
   private BlipException refused(String what) {
-    stats.countNotPermitted();
-    stats.incidents().log(DetailEvent.NOT_PERMITTED, principal.name(), Token.redact(what));
-    String remedy =
+    if (principal.holdsToken()) {
+      return refused(what, "a token only reads the topics that it was issued for");
+    }
+    return refused(
+        what,
         principal.isUser()
             ? "give the user that permission"
-            : "use an API key with that permission";
+            : "use an API key with that permission");
+  }
+
+  private BlipException refused(String what, String remedy) {
+    stats.countNotPermitted();
+    stats.incidents().log(DetailEvent.NOT_PERMITTED, principal.name(), Token.redact(what));
     String client = (principal.holdsToken() ? "a token of " : "") + principal.name();
     return new BlipException.NotPermitted(client + " may not " + what + "; " + remedy);
   }

@@ -19,6 +19,8 @@ public enum Cause {
   ADMINISTRATOR,
   /** The key, user or login of the connection is no longer valid. */
   KEY_REVOKED,
+  /** The connection's browser token has expired. */
+  TOKEN_EXPIRED,
   NOT_LEADER,
   PROTOCOL_ERROR(
       Concern.HIGH,

@@ -125,7 +125,7 @@ sealed interface RequestAdmission {
     if (token && !(route.endpoint() instanceof Endpoint.ForTokens)) {
       services.stats().countNotPermitted();
       throw new BlipException.NotPermitted(
-          "a token only reads messages without a group; use an API key for this request");
+          "a token only reads messages without a group; send this request from your server");
     }
     Optional<String> cookie = LoginCookie.used(head.headers());
     if (token || cookie.isEmpty()) {

@@ -62,7 +62,7 @@ public final class TokenExpiry extends Timeout {
     if (remainingMillis() > 0) {
       schedule();
     } else {
-      connection.close(Cause.KEY_REVOKED, "its token has expired");
+      connection.close(Cause.TOKEN_EXPIRED, "");
     }
   }
 }
