@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -254,6 +255,24 @@ final class JobCommandsIT {
     assertThat(run.stdout).hasToString("1\n2\n");
     assertThat(others).containsExactlyInAnyOrder("3/1", "4/1", "5/1", "6/1", "7/1", "8/1");
     assertThat(workers().lag()).isZero();
+  }
+
+  @Test
+  void aKeyNamesTheNewestJobToChange() throws InterruptedException {
+    run("groups settings jobs --group workers --preset jobs");
+    for (String key : List.of("task", "task", "task-2", "it's")) {
+      broker.topic("jobs").publish(Message.builder("task").key(key).build());
+    }
+    broker.topic("jobs").publish(Message.builder("").key("later").delayMillis(3_600_000).build());
+
+    assertThat(run("job jobs task --cancel")).isEqualTo("canceled: the job had not started\n");
+    assertThat(run("job jobs it's --cancel")).startsWith("canceled");
+    assertThat(Stream.of(0, 1, 2, 3).map(n -> run("job jobs 0:" + n).contains("canceled")))
+        .containsExactly(false, true, false, true);
+    assertThat(run("job jobs later --retry-now")).isEqualTo("the job is due now\n");
+    Run unknown = served.run();
+    assertThat(unknown.exit("job", "jobs", "tas", "--cancel")).isEqualTo(2);
+    assertThat(unknown.errText()).contains("no job in jobs has the id or key \"tas\"");
   }
 
   @Test

@@ -47,7 +47,9 @@ public final class JobCommand implements Callable<Integer> {
   @Parameters(
       index = "1",
       paramLabel = "<id>",
-      description = "The id that publishing returned, or PARTITION:OFFSET.")
+      description =
+          "The id that publishing returned, or PARTITION:OFFSET. With --cancel and --retry-now,"
+              + " also a key, which names the newest job that has it.")
   private String id = "";
 
   @Option(
@@ -76,7 +78,6 @@ public final class JobCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var _ = JobId.parse(id); // refuses a malformed id before it connects
     if (cancel || retryNow) {
       if ((cancel && retryNow) || wait != null) {
         throw new CommandException(
@@ -87,6 +88,7 @@ public final class JobCommand implements Callable<Integer> {
       }
       return ExitCode.OK;
     }
+    var _ = JobId.parse(id); // refuses a malformed id before it connects
     Duration timeout = wait == null ? Duration.ZERO : wait;
     JobStatus status;
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT.plus(timeout))) {
@@ -104,10 +106,11 @@ public final class JobCommand implements Callable<Integer> {
   }
 
   private void change(Admin admin) throws IOException {
+    String job = new JobSearch(admin, topic).id(id);
     JsonWriter json = new JsonWriter().beginObject();
     String text;
     if (cancel) {
-      Cancellation outcome = admin.cancelJob(topic, id, group);
+      Cancellation outcome = admin.cancelJob(topic, job, group);
       json.name("outcome").value(outcome.text());
       text =
           switch (outcome) {
@@ -117,7 +120,7 @@ public final class JobCommand implements Callable<Integer> {
             case RUNNING -> "canceled: the job runs until its worker stops";
           };
     } else {
-      boolean retried = admin.retryJob(topic, id, group);
+      boolean retried = admin.retryJob(topic, job, group);
       json.name("retried").value(retried);
       text = retried ? "the job is due now" : "the job is not waiting for a retry or a delay";
     }
