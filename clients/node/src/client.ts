@@ -7,6 +7,7 @@ import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
 import { BlipError, ProxyRefused, Refused, Unavailable, WrongAnswer } from './errors.js';
+import { Nodes, parseNode, testAddress } from './nodes.js';
 import { warnOfUnknown } from './options.js';
 import { type Fields, GENERATED_ID_PREFIX, type Line } from './payload.js';
 
@@ -76,7 +77,8 @@ const sharedClients = new Map<string, Client>();
 export function sharedClient({ address, apiKey, tls, timeout }: ClientOptions): Client {
   const isData = (value: unknown) => Object(value) !== value || Buffer.isBuffer(value);
   if (!Object.values(tls ?? {}).flat().every(isData)) return new Client({ address, apiKey, tls, timeout });
-  const key = JSON.stringify([address ?? process.env.BLIPMQ_ADDR, apiKey ?? process.env.BLIPMQ_API_KEY, tls, `${timeout}`]);
+  const where = address ?? { default: process.env.BLIPMQ_ADDR };
+  const key = JSON.stringify([where, apiKey ?? process.env.BLIPMQ_API_KEY, tls, `${timeout}`]);
   const client = sharedClients.get(key) ?? new Client({ address, apiKey, tls, timeout });
   if (sharedClients.size > MAX_SHARED_CLIENTS) sharedClients.clear();
   sharedClients.set(key, client);
@@ -108,16 +110,6 @@ function workerName(): string {
   return (given || `${hostname()}:${String(process.pid)}`).slice(0, 255).replace(/[^ -~]/g, '?');
 }
 
-function parseNode(address: string, tls: boolean): URL {
-  const [, scheme = '', rest = ''] = /^(?:(\w+):(?=\/\/))?(?:\/\/)?(.*)$/.exec(address.trim()) ?? [];
-  const port = scheme.startsWith('http') || /:\d+(\/|$)/.test(rest) ? '' : ':7878';
-  const text = `${tls || scheme.endsWith('s') ? 'https' : 'http'}://${rest.replace(/(?=\/)|$/, port)}`;
-  if (!['', 'http', 'https', 'blip', 'blips'].includes(scheme) || !URL.canParse(text)) {
-    throw new TypeError(`"${address}" is not a broker's address; use host:port or https://host:port`);
-  }
-  return new URL(text);
-}
-
 function readAll(response: http.IncomingMessage): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
@@ -141,8 +133,11 @@ function endIfSilent(request: http.ClientRequest): void {
 /** The connections to a broker. Idle ones do not keep the process alive. */
 export class Client {
   readonly timeout: number;
-  readonly #nodes: URL[];
-  #current: URL;
+  readonly #ownNodes: Nodes;
+  /** Whether it was given no address, and so follows a test's default broker. */
+  readonly #isDefault: boolean;
+  readonly #secure: boolean;
+  #testNodes: Nodes | undefined;
   readonly #headers: Record<string, string> = {};
   readonly #tls: SecureContextOptions;
   readonly #secureAgents: typeof plainAgents;
@@ -151,11 +146,9 @@ export class Client {
   readonly #pending = new Map<string, Pending[]>();
 
   constructor({ address, apiKey, tls = false, timeout = 30_000 }: ClientOptions = {}) {
-    const given = address ?? (process.env.BLIPMQ_ADDR || '127.0.0.1');
-    const addresses = typeof given === 'string' ? given.split(',') : given;
-    const secure = tls !== false || /^\s*blips:/.test(addresses[0] ?? '');
-    this.#nodes = addresses.map((each) => parseNode(each, secure));
-    this.#current = this.#nodes[0] ?? parseNode('', secure);
+    this.#isDefault = (address ?? undefined) === undefined;
+    this.#secure = tls !== false;
+    this.#ownNodes = new Nodes(address ?? (process.env.BLIPMQ_ADDR || '127.0.0.1'), this.#secure);
     this.#tls = typeof tls === 'object' ? { ...tls } : {};
     this.#secureAgents = agents(https.Agent, this.#tls);
     const key = (apiKey ?? process.env.BLIPMQ_API_KEY ?? '').trim();
@@ -182,9 +175,21 @@ export class Client {
     }
   }
 
+  /**
+   * Returns another object whenever the address has changed.
+   *
+   * @internal
+   */
+  get nodes(): Nodes {
+    const address = this.#isDefault ? testAddress() : undefined;
+    if (address === undefined) return this.#ownNodes;
+    if (this.#testNodes?.address !== address) this.#testNodes = new Nodes(address, this.#secure);
+    return this.#testNodes;
+  }
+
   /** @internal */
   get connection(): Connection {
-    return { nodes: this.#nodes.map(String), headers: this.#headers, tls: this.#tls };
+    return { nodes: this.nodes.all.map(String), headers: this.#headers, tls: this.#tls };
   }
 
   /**
@@ -202,7 +207,7 @@ export class Client {
    * @internal
    */
   async attempt<Answer>(method: string, target: string, body?: object | string, sending: Sending = {}): Promise<Answer> {
-    const node = this.#current;
+    const node = this.nodes.current;
     const data = typeof body === 'object' ? JSON.stringify(body) : body;
     const headers = typeof body === 'string' ? BATCH_HEADERS : {};
     try {
@@ -215,7 +220,7 @@ export class Client {
   async #repeat<Answer>(call: () => Promise<Answer>, timeout: number): Promise<Answer> {
     const deadline = performance.now() + timeout;
     // Each node is tried at once, and so is a fresh connection after a stale one.
-    for (let attempt = -this.#nodes.length; ; attempt++) {
+    for (let attempt = -this.nodes.all.length; ; attempt++) {
       try {
         return await call();
       } catch (error) {
@@ -256,7 +261,7 @@ export class Client {
     const headers: Record<string, string> = { accept: 'text/event-stream' };
     const sending = { headers, signal, direct: true, silence: 6 * ANSWER_MILLIS };
     while (!signal.aborted) {
-      const node = this.#current;
+      const node = this.nodes.current;
       try {
         let rest = '';
         for await (const chunk of await this.#open(node, 'GET', target, undefined, sending)) {
@@ -347,8 +352,8 @@ export class Client {
     if (status < 300) return response;
     const text = await readAll(response);
     if (status === 307) {
-      this.#current = parseNode(response.headers.location?.split('/api/v1')[0] ?? '', node.protocol === 'https:');
-      throw new Refused(503, `the leader is ${this.#current.host}`);
+      this.nodes.current = parseNode(response.headers.location?.split('/api/v1')[0] ?? '', node.protocol === 'https:');
+      throw new Refused(503, `the leader is ${this.nodes.current.host}`);
     }
     const fromBroker = response.headers['content-type']?.includes('problem+json');
     const detail = fromBroker ? (JSON.parse(text) as { detail: string }).detail : `HTTP status ${status} from ${node.host}`;
@@ -378,9 +383,7 @@ export class Client {
     if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
       throw new BlipError(`the certificate of ${node.host} is not trusted: ${message}; pass tls: { ca }`, { cause });
     }
-    if (this.#current === node) {
-      this.#current = this.#nodes[(this.#nodes.indexOf(node) + 1) % this.#nodes.length] ?? node;
-    }
+    this.nodes.failOver(node);
     const text = `no answer from the broker at ${node.host} (${message || code}); start it, or set BLIPMQ_ADDR and tls`;
     return new Unavailable(text, { cause });
   }

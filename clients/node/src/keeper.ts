@@ -5,6 +5,7 @@ import { Worker as Thread } from 'node:worker_threads';
 import { path } from './client.js';
 import { keepLeases, type KeeperMessage } from './keeper-thread.js';
 import type { Source } from './leases.js';
+import type { Nodes } from './nodes.js';
 import { warn } from './options.js';
 
 /** Null once it has failed. */
@@ -31,16 +32,29 @@ function start(): Thread {
 /** Tells the keeper of one group's leases. */
 export class KeptGroup {
   readonly #name = randomUUID();
+  readonly #source: Source;
+  readonly #limit: number;
+  #described: Nodes | undefined;
   /** A parked job is started by a flag in shared memory, which is much cheaper than a message. */
   readonly #parked = new Map<string, [flags: Uint8Array, index: number]>();
 
   /** The keeper extends a lease for up to `limit` milliseconds. */
-  constructor({ client, pattern, group }: Source, limit: number) {
+  constructor(source: Source, limit: number) {
+    this.#source = source;
+    this.#limit = limit;
+    this.describe();
+  }
+
+  /** Tells the keeper how to connect, unless it knows the client's current address. */
+  describe(): void {
+    const { client, pattern, group } = this.#source;
+    if (this.#described === client.nodes) return;
+    this.#described = client.nodes;
     try {
       if (thread === undefined) thread = start();
       const paths = { topic: path(['topics', pattern]), group: path(['topics', pattern, 'groups', group]) };
       users.add(this);
-      this.#tell(['group', this.#name, { ...client.connection, paths, pattern, limit }]);
+      this.#tell(['group', this.#name, { ...client.connection, paths, pattern, limit: this.#limit }]);
     } catch (error) {
       warnOfFailure(error);
     }

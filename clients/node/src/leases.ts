@@ -69,6 +69,7 @@ export class Leases {
     const answer = await client.direct<{ messages: Fields[]; limited?: boolean }>('POST', target);
     const messages = member(answer, 'messages');
     this.limited = answer.limited ?? false;
+    this.keeper.describe();
     const receipts = messages.flatMap(({ receipt }) => receipt ?? []);
     if (receipts.length > 0 && performance.now() - began > waitMillis + OVERDUE_MILLIS) {
       const { unknown, late = [] } = await this.#extend(receipts);

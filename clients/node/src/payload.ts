@@ -49,6 +49,15 @@ const BYTES_TYPE = 'application/octet-stream';
 /** Marks the deduplication ids that the packages generate. Each is valid for one message only. */
 export const GENERATED_ID_PREFIX = 'blip-auto-';
 
+/** The headers that ask something of the broker. It knows them only in lowercase. */
+const BROKER_HEADERS = new Set(['blip-retain', 'blip-dedup-id', 'blip-deliver-at', 'blip-keep-result']);
+
+/** Lowercases the names that the broker acts on, and keeps the application's own as they are. */
+function spelled(headers: Record<string, string>): Record<string, string> {
+  const spell = (name: string) => (BROKER_HEADERS.has(name.toLowerCase()) ? name.toLowerCase() : name);
+  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [spell(name), value]));
+}
+
 function asBytes(data: unknown): Buffer | undefined {
   if (types.isAnyArrayBuffer(data)) return Buffer.from(data);
   if (data instanceof Uint8Array || data instanceof DataView) return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
@@ -78,7 +87,7 @@ export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: Pub
   const line: Line = {
     payload: bytes ? bytes.toString('base64') : (JSON.stringify(data) ?? 'null'),
     key,
-    headers: { 'content-type': bytes ? BYTES_TYPE : JSON_TYPE, ...withoutGenerated(headers, bytes) },
+    headers: { 'content-type': bytes ? BYTES_TYPE : JSON_TYPE, ...(headers && withoutGenerated(spelled(headers), bytes)) },
   };
   if (bytes) line.encoding = 'base64';
   if (delay instanceof Date) line.headers['blip-deliver-at'] = delay.toISOString();

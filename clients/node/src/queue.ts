@@ -6,6 +6,7 @@ import { JobHandle } from './handle.js';
 import type { Handler } from './job.js';
 import type { Source } from './leases.js';
 import { type JobPage, listJobs, type ListOptions } from './listing.js';
+import type { Nodes } from './nodes.js';
 import { warnOfUnknown } from './options.js';
 import { encode, Message, type PublishOptions } from './payload.js';
 import { Worker, type WorkOptions } from './worker.js';
@@ -48,6 +49,8 @@ export class Queue<Data = unknown, Result = unknown> {
   readonly name: string;
   readonly #source: Source;
   #group: Promise<void> | undefined;
+  /** Where the group was created. */
+  #nodes: Nodes | undefined;
 
   constructor(name: string, options: QueueOptions = {}) {
     warnOfUnknown('Queue', options, [...TOPIC_OPTIONS, 'group', 'priorities']);
@@ -116,6 +119,8 @@ export class Queue<Data = unknown, Result = unknown> {
   }
 
   #ensureGroup(): Promise<void> {
+    const { nodes } = this.#source.client;
+    if (this.#nodes !== nodes) [this.#nodes, this.#group] = [nodes, undefined];
     return (this.#group ??= this.#createGroup().catch((error: unknown) => {
       // An API key that may only publish leaves this to the workers.
       if (error instanceof Refused && error.code === 403) return;

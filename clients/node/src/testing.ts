@@ -4,12 +4,15 @@ import { createRequire } from 'node:module';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { setTestAddress, testAddress } from './nodes.js';
 
 export interface TestBrokerOptions {
   /** The broker's environment variables. */
   settings?: Record<string, string>;
   /** How long to wait for the start, in milliseconds; a minute by default. */
   timeout?: number;
+  /** Until it stops, all clients of this process without an address use it, including those that exist already. */
+  asDefault?: boolean;
 }
 
 export interface TestBroker {
@@ -33,7 +36,8 @@ rm -rf "$0"
 `;
 
 /** Starts an empty broker for tests on a free port. Requires the package blipmq-server, or the blipmq command. */
-export async function startBroker({ settings, timeout = 60_000 }: TestBrokerOptions = {}): Promise<TestBroker> {
+export async function startBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
+  const { settings, timeout = 60_000, asDefault = false } = options;
   const folder = mkdtempSync(join(resolve(tmpdir()), 'blipmq-'));
   const supervisor = spawn('/bin/sh', ['-c', SUPERVISOR, folder, launcher()], {
     cwd: folder,
@@ -48,14 +52,17 @@ export async function startBroker({ settings, timeout = 60_000 }: TestBrokerOpti
     },
   });
   const exited = new Promise((done) => supervisor.once('exit', done).once('error', done));
+  let address: string | undefined;
   const stop = async (): Promise<void> => {
+    if (testAddress() === address) setTestAddress(undefined);
     supervisor.ref();
     supervisor.stdin.destroy();
     await exited;
   };
   const output = supervisor.stdout as Socket;
   try {
-    const address = await readAddress(output, timeout);
+    address = await readAddress(output, timeout);
+    if (asDefault) setTestAddress(address);
     supervisor.unref();
     output.unref();
     return { address, stop };

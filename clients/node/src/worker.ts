@@ -93,6 +93,8 @@ export class Worker {
   readonly #repeats: Held[] = [];
   #jobMillis: number;
   #lastFinished = 0;
+  /** Whether the last answer was one job, which has taken the last slot and whose producer wants a reply. */
+  #isLoneCall = false;
   /** When the first handler of this turn of the event loop started. */
   #turnBegan: number | undefined;
   #stopping = false;
@@ -192,6 +194,7 @@ export class Worker {
 
   /** Returns how many jobs to fetch now. */
   #room(): number {
+    if (this.#isLoneCall && this.#freeSlots() <= 0) return 0;
     const ahead = this.#ahead();
     const room = this.#freeSlots() + ahead - this.#waiting.length;
     return room <= ahead / 2 || this.#mustSettleFirst() || this.#leases.unsettled >= MAX_UNSETTLED ? 0 : room;
@@ -207,15 +210,21 @@ export class Worker {
     return this.#concurrency + replaced - this.#running.size;
   }
 
-  /** A slow job's outcome goes out first, because the next job may block or end the process. */
+  /**
+   * A slow job's outcome goes out first, because the next job may block or end the process. So does
+   * that of a lone call, because its producer is waiting.
+   */
   #mustSettleFirst(): boolean {
-    return this.#leases.unsettled > 0 && this.#ahead() === 0 && performance.now() - this.#lastFinished < TICK_MILLIS;
+    if (this.#leases.unsettled === 0 || (this.#ahead() > 0 && !this.#isLoneCall)) return false;
+    return performance.now() - this.#lastFinished < TICK_MILLIS;
   }
 
   #accept(messages: Fields[]): void {
     const firstOfKey = new Map<string, Held>();
     const since = performance.now();
     const parked: string[] = [];
+    const free = this.#freeSlots() - this.#waiting.length;
+    this.#isLoneCall = messages.length === 1 && free === 1 && messages[0]?.headers?.['response-topic'] !== undefined;
     for (const fields of messages) {
       const { receipt = '', topic, partition, offset, created = '', ttl_ms: ttl } = fields;
       const key = fields.key === undefined ? '' : `${topic}\0${fields.key}`;
@@ -343,8 +352,13 @@ export class Worker {
     for (const held of this.#repeats.splice(0)) {
       if (this.#stopping || !inHandlers.has(held.identity)) this.#release([held]);
       else if (performance.now() - held.since <= STUCK_MILLIS) this.#repeats.push(held);
-      else this.#leases.fail(held.receipt, 'an earlier attempt is still running in this worker', false);
+      else this.#leases.fail(held.receipt, this.#describeRepeat(held), false);
     }
+  }
+
+  #describeRepeat({ identity }: Held): string {
+    const isLate = [...this.#running].some((each) => each.identity === identity && each.timedOutAt !== undefined);
+    return `an earlier attempt is still running in this worker${isLate ? `, past its timeout of ${this.#timeout} ms` : ''}`;
   }
 
   #checkTimeout(held: Held): void {

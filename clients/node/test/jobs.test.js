@@ -7,7 +7,8 @@ import http from 'node:http';
 import { createServer } from 'node:net';
 import { hostname } from 'node:os';
 import { after, before, test } from 'node:test';
-import { Client, Job, Queue, Reject, RetryLater, Topic } from 'blipmq';
+import { fileURLToPath } from 'node:url';
+import { Client, Job, Queue, Reject, RetryLater, startBroker, Topic } from 'blipmq';
 import { Broker, Program } from './support.js';
 
 const broker = new Broker();
@@ -384,4 +385,37 @@ queueTest('jobs are listed with their worker', async ({ queue }) => {
   assert.deepEqual(page.workers, [{ name, jobs: 1 }]);
   const { jobs } = await queue.jobs({ after: page.next });
   assert.deepEqual(jobs.map(({ id, status, due }) => [id, status, due > new Date()]), [[later.id, 'scheduled', true]]);
+});
+
+queueTest("the broker's headers count in any case", async ({ queue, work }) => {
+  const topic = new Topic('flag', { client });
+  await Promise.all([topic.publish('on', { headers: { 'Blip-Retain': 'true' } }), topic.publish('not retained')]);
+  assert.match(JSON.stringify(await client.request('GET', '/retained')), /"flag"/);
+  const options = { keepResult: true, headers: { 'BLIP-DEDUP-ID': 'once', 'Blip-Own': 'x' } };
+  const jobs = [await queue.enqueue(0, options), await queue.enqueue(1, options)];
+  work((job) => [job.data, job.headers['Blip-Own']]);
+  assert.deepEqual(await Promise.all(jobs.map((job) => job.result())), [[0, 'x'], [0, 'x']]);
+});
+
+queueTest('a default test broker serves the queues that exist already', async ({ queue }) => {
+  const { name } = queue;
+  const { env } = process;
+  const launcher = env.BLIPMQ_LAUNCHER ?? fileURLToPath(new URL('../../../blipmq', import.meta.url));
+  process.env = { ...env, BLIPMQ_ADDR: broker.address, BLIPMQ_API_KEY: 'secret', BLIPMQ_LAUNCHER: launcher };
+  const [early, addressed] = [new Queue(name), new Queue(name, { address: broker.address })];
+  const starting = early.enqueue('before').then(() => startBroker({ asDefault: true }));
+  const { address, stop } = await starting.finally(() => (process.env = env));
+  let worker;
+  try {
+    await addressed.enqueue('with an address');
+    const job = await early.enqueue('during', { keepResult: true });
+    assert((await new Client({ address }).request('GET', `/topics/${name}/groups/workers`)).keep_leases);
+    worker = new Queue(name, { address }).work(({ data }) => data, { signals: false });
+    assert.equal(await job.result(), 'during');
+  } finally {
+    await worker?.close();
+    await stop();
+  }
+  await early.enqueue('after');
+  assert.equal((await client.request('GET', `/topics/${name}`)).published, 3);
 });
