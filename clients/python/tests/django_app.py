@@ -34,3 +34,13 @@ def odd(kind):
 def hang():
     print("hanging", flush=True)
     threading.Event().wait()
+
+
+@task(takes_context=True)
+def late(context):
+    """The first attempt returns once the test has written a line. The second raises."""
+    if context.attempt == 1:
+        input()
+    if context.attempt == 2:
+        raise OSError("not yet")
+    return context.attempt

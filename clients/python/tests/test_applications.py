@@ -3,6 +3,7 @@
 import asyncio
 import json
 import logging
+import os
 import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -10,7 +11,8 @@ from unittest import mock
 from urllib.request import ProxyHandler, Request, build_opener
 
 from blipmq import Client, Job, JobFailed, Queue, Refused, Topic, Unavailable
-from support import PATIENCE, BrokerTest, until
+from blipmq.testing import start_broker
+from support import LAUNCHER, PATIENCE, BrokerTest, until
 
 logging.getLogger("blipmq").setLevel(logging.CRITICAL)
 
@@ -132,3 +134,27 @@ class ApplicationsTest(BrokerTest):
         with build_opener(ProxyHandler({})).open(Request(url, headers={"Accept": "text/event-stream"})) as stream:
             event = next(line for line in stream if line.startswith(b"data: "))
         self.assertEqual(json.loads(event[6:])["payload"], "7")
+
+    def test_the_brokers_headers_count_in_any_case(self):
+        Topic(self.name, self.client).publish("on", headers={"Blip-Retain": "true"})
+        self.assertIn(self.name, str(self.client.request("GET", "/retained")))
+        self.queue = Queue(f"{self.name}-jobs", self.client)
+        headers = {"BLIP-DEDUP-ID": "once", "Blip-Own": "x"}
+        jobs = [self.queue.enqueue(n, headers=headers, keep_result=True) for n in range(2)]
+        self.work(lambda job: [job.data, job.headers["Blip-Own"]])
+        self.assertEqual([job.result(PATIENCE) for job in jobs], 2 * [[0, "x"]])
+
+    def test_a_default_test_broker_serves_the_queues_that_exist_already(self):
+        variables = {"BLIPMQ_ADDR": self.broker.address, "BLIPMQ_API_KEY": "secret", "BLIPMQ_LAUNCHER": LAUNCHER}
+        with mock.patch.dict(os.environ, variables):
+            early = Queue(self.name)
+            early.enqueue("before")
+            with start_broker(as_default=True) as address:
+                self.queue.enqueue("with an address")
+                job = early.enqueue("during", keep_result=True)
+                other = Client(address)
+                self.assertTrue(other.request("GET", f"/topics/{self.name}/groups/workers")["keep_leases"])
+                with Queue(self.name, other).work(lambda job: job.data):
+                    self.assertEqual(job.result(PATIENCE), "during")
+            early.enqueue("after")
+        self.assertEqual(self.client.request("GET", f"/topics/{self.name}")["published"], 3)

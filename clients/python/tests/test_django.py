@@ -4,10 +4,13 @@ import asyncio
 import contextlib
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
+import tempfile
 from datetime import timedelta
+from pathlib import Path
 from unittest import mock
 from urllib.error import URLError
 from urllib.request import ProxyHandler, build_opener
@@ -20,7 +23,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
 from django.tasks.exceptions import TaskResultDoesNotExist
 from django.utils import timezone
-from support import HERE, PATIENCE, BrokerTest, until
+from support import HERE, LAUNCHER, PATIENCE, BrokerTest, until
 
 
 def finished(result):
@@ -76,6 +79,55 @@ class DjangoTest(BrokerTest):
         (error,) = finished(self.task("hang").enqueue()).errors
         self.assertEqual(error.exception_class, JobFailed)
         self.assertIn("timeout", error.traceback)
+
+    def test_a_hung_task_shows_its_timeout_and_a_late_outcome_is_discarded(self):
+        worker = self.worker("--timeout", "1")
+        result = self.task("late").enqueue()
+        until(lambda: result.refresh() or result.errors)
+        self.assertEqual((result.status, result.attempts), ("READY", 1))
+        self.assertIn("timeout of 1.0 s", result.errors[0].traceback)
+        queue = self.tasks.late.get_backend()._queue(self.name)
+        until(lambda: "still running in this worker, past its timeout of 1.0 s" in str(queue.jobs()))
+        print(file=worker.process.stdin, flush=True)
+        worker.expect("its outcome is discarded")
+        self.assertNotIn("SUCCESSFUL", "".join(worker.seen))
+        # The timeout has not used up one of the two attempts that may raise.
+        self.assertEqual(finished(result).return_value, 3)
+        self.assertEqual([each.exception_class for each in result.errors], [JobFailed, OSError])
+
+    def test_a_failed_attempt_logs_one_traceback_and_the_broker_no_refusal(self):
+        worker = self.worker()
+        finished(self.task("flaky").enqueue(2))
+        finished(self.task("add").enqueue(1, 2))
+        worker.expect("state=SUCCESSFUL")
+        self.assertEqual("".join(worker.seen).count("Traceback"), 2, "\n".join(worker.seen))
+        self.tasks.add.using(queue_name=f"{self.name}-new").enqueue(1, 2)
+        self.assertNotIn("event=refused", Path(self.broker.folder.name, "log").read_text())
+
+    def test_the_command_line_lists_and_cancels_a_task_by_its_id(self):
+        def command(*arguments):
+            return subprocess.check_output([LAUNCHER, *arguments], text=True)
+
+        waiting = self.task("add").enqueue(1, 2)
+        later = self.task("add", run_after=timezone.now() + timedelta(hours=1)).enqueue(1, 2)
+        self.assertIn(later.id, command("jobs", f"django/default/{self.name}/+"))
+        for result in (waiting, later):
+            self.assertIn("had not started", command("job", f"django/default/{self.name}/0", result.id, "--cancel"))
+            self.assertEqual(finished(result).status, "FAILED")
+            self.assertIn("it was canceled", result.errors[0].traceback)
+
+    def test_the_manuals_task_and_test_use_the_pytest_fixture(self):
+        blocks = re.findall(r"```python\n(.*?)```", (HERE.parents[2] / "docs/django.md").read_text(), re.DOTALL)
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "shop").mkdir()
+        (folder / "settings.py").write_text("INSTALLED_APPS = []\n" + blocks[0].replace("shop", self.name))
+        (folder / "shop/tasks.py").write_text(blocks[1])
+        (folder / "test_shop.py").write_text(blocks[-1])
+        variables = {"DJANGO_SETTINGS_MODULE": "settings", "BLIPMQ_LAUNCHER": LAUNCHER}
+        variables.update(PYTHONPATH=str(HERE.parent / "src"), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
+        command = [sys.executable, "-m", "pytest", "--quiet", "-p", "blipmq._pytest_plugin"]
+        self.assertIn(b"1 passed", subprocess.check_output(command, cwd=folder, env={**os.environ, **variables}))
+        self.assertEqual(self.client.request("GET", path("topics", prefix=f"django/{self.name}/"))["topics"], [])
 
     def test_a_message_cannot_name_a_function_that_is_not_a_task(self):
         self.worker(max_retries=0)

@@ -11,13 +11,14 @@ import socket
 import ssl
 import threading
 import time
-import uuid
+import weakref
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple, TypeVar
-from urllib.parse import quote, urlencode, urlsplit
+from urllib.parse import quote, urlsplit
 
 from ._background import PerProcess
 from ._errors import BlipError, Refused, Unavailable, WrongAnswer
+from ._http import Connection, TlsConnection
 from ._link import Link, link_for
 from ._payload import GENERATED_ID_PREFIX, Duration, Json, millis
 
@@ -38,6 +39,9 @@ TEMPORARY_CODES = frozenset({408, 429, 502, 503, 504})
 NO_GROUP = 410
 
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
+
+_UNRESERVED = re.compile(r"[A-Za-z0-9_.~-]*")
+_to_json = json.JSONEncoder(separators=(",", ":")).encode
 
 
 class Node(NamedTuple):
@@ -71,9 +75,13 @@ class Node(NamedTuple):
 
 def path(*parts: str, **query: object) -> str:
     """Builds a path below /api/v1 from names, and leaves out parameters that are None."""
-    names = ("+" + part if part in (".", "..") else quote(part, safe="") for part in parts)
-    parameters = urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
-    return "/" + "/".join(names) + ("?" + parameters if parameters else "")
+    names = ["+" + part if part in (".", "..") else _quoted(part) for part in parts]
+    parameters = [f"{name}={_quoted(str(value))}" for name, value in query.items() if value is not None]
+    return "/" + "/".join(names) + ("?" + "&".join(parameters) if parameters else "")
+
+
+def _quoted(text: str) -> str:
+    return text if _UNRESERVED.fullmatch(text) else quote(text, safe="")
 
 
 def worker_name() -> str:
@@ -100,6 +108,16 @@ class Sent(NamedTuple):
     connection: http.client.HTTPConnection
 
 
+# The clients that were given no address.
+_default_clients: weakref.WeakSet[Client] = weakref.WeakSet()
+
+
+def reread_default_address() -> None:
+    """Points the clients that were given no address at what BLIPMQ_ADDR names now."""
+    for client in list(_default_clients):
+        client._set_address(None)
+
+
 class Client:
     """The connections to a broker. It is safe to share between threads, and across a fork.
 
@@ -122,10 +140,7 @@ class Client:
         cert: tuple[str, str | None] | None = None,
         keeper: bool = True,
     ) -> None:
-        address = address or os.environ.get("BLIPMQ_ADDR") or f"127.0.0.1:{DEFAULT_PORT}"
-        addresses = address.split(",") if isinstance(address, str) else address
-        secure = bool(tls or cert) or addresses[0].strip().startswith("blips://")
-        self._nodes = [Node.parse(each.strip(), secure) for each in addresses]
+        self._secure = bool(tls or cert)
         self._context = tls if isinstance(tls, ssl.SSLContext) else None
         key = (api_key or os.environ.get("BLIPMQ_API_KEY", "")).strip()
         self._headers = {"Authorization": f"Bearer {key}".encode()} if key else {}
@@ -134,10 +149,20 @@ class Client:
             self._tls_context().load_cert_chain(*cert)
         self._own_context = isinstance(tls, ssl.SSLContext)
         self._keeper = keeper
-        self._identity = (tuple(self._nodes), key, self._context)
-        self._links = PerProcess(functools.partial(link_for, self._identity))
+        self._credentials = key, self._context
         self._answer_seconds = ANSWER_SECONDS
         self.timeout = timeout
+        self._set_address(address)
+        if not address:
+            _default_clients.add(self)
+
+    def _set_address(self, address: str | Sequence[str] | None) -> None:
+        address = address or os.environ.get("BLIPMQ_ADDR") or f"127.0.0.1:{DEFAULT_PORT}"
+        addresses = address.split(",") if isinstance(address, str) else address
+        secure = self._secure or addresses[0].strip().startswith("blips://")
+        self._nodes = [Node.parse(each.strip(), secure) for each in addresses]
+        self._identity = (tuple(self._nodes), *self._credentials)
+        self._links = PerProcess(functools.partial(link_for, self._identity))
 
     @property
     def _current(self) -> Node:
@@ -180,8 +205,8 @@ class Client:
         """Publishes batch lines and returns their ids. A repeated request stores no duplicates."""
         texts = []
         for line in lines:
-            line["headers"].setdefault("blip-dedup-id", GENERATED_ID_PREFIX + uuid.uuid4().hex)
-            texts.append(json.dumps(line, separators=(",", ":")).encode())
+            line["headers"].setdefault("blip-dedup-id", GENERATED_ID_PREFIX + os.urandom(16).hex())
+            texts.append(_to_json(line).encode())
         ids: list[str | None] = [None] * len(texts)
         try:
             for batch in _batches(texts):
@@ -357,8 +382,8 @@ class Client:
 
     def _connect(self, node: Node, timeout: float) -> http.client.HTTPConnection:
         if not node.tls:
-            return http.client.HTTPConnection(node.host, node.port, timeout=timeout)
-        return http.client.HTTPSConnection(node.host, node.port, timeout=timeout, context=self._tls_context())
+            return Connection(node.host, node.port, timeout=timeout)
+        return TlsConnection(node.host, node.port, timeout=timeout, context=self._tls_context())
 
     def _tls_context(self) -> ssl.SSLContext:
         self._context = self._context or ssl.create_default_context()

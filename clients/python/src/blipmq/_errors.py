@@ -51,6 +51,9 @@ class JobFailed(BlipError):
 class Reject(Exception):
     """Raise this in a handler to make the job a dead letter without further attempts."""
 
+    # True if a framework has logged the cause, so that the worker need not.
+    _is_logged = False
+
 
 class RetryLater(Exception):
     """Raise this in a handler to put the job back for `delay` seconds, without using up a retry."""

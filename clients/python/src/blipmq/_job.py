@@ -9,6 +9,7 @@ import traceback
 from collections.abc import Callable, Mapping
 from datetime import datetime, timezone
 
+from ._errors import Reject, RetryLater
 from ._payload import Json, Message, encode
 from ._settlements import MAX_REASON_LENGTH, RESULT_TTL_MILLIS, Reply
 
@@ -59,6 +60,10 @@ def never_ran(handler: Handler, result: object) -> bool:
     if inspect.isgenerator(result):
         return inspect.isgeneratorfunction(inspect.unwrap(handler))
     return inspect.isasyncgen(result) and inspect.isasyncgenfunction(inspect.unwrap(handler))
+
+
+def needs_logging(error: BaseException) -> bool:
+    return not (isinstance(error, RetryLater) or (isinstance(error, Reject) and error._is_logged))
 
 
 def text_of(error: BaseException) -> str:

@@ -1,7 +1,7 @@
 """Starts the keeper, a process that extends this one's leases while no thread here can run.
 
 A handler that holds the GIL, or blocks gevent, stops every thread. So the keeper hears of each lease
-before its handler starts, as a line on a pipe. `_keeper_process` has the other side.
+before its handler starts, on a pipe and through `_starts`. `_keeper_process` has the other side.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import time
 import uuid
 from contextlib import suppress
 
+from . import _starts
 from ._background import PerProcess, log
 from ._client import Client
 from ._payload import Json
@@ -36,7 +37,7 @@ if hasattr(os, "fork") and os.fork():
 package = sys.modules["blipmq"] = type(sys)("blipmq")
 package.__path__ = [sys.argv[1]]
 from blipmq._keeper_process import main
-main(int(sys.argv[2]))
+main(int(sys.argv[2]), sys.argv[3] == "shared")
 """
 
 
@@ -47,6 +48,9 @@ class _Pipe:
         self.lock = threading.Lock()
         #: Counts the keepers that were started.
         self.generation = 0
+        #: The slots that the current keeper reads, the first ticket that it was given, and the next one.
+        self.slots: memoryview | None = None
+        self.first_ticket = self.next_ticket = 1
         self._descriptor: int | None = None
         self._next_start = 0.0
         if hasattr(os, "register_at_fork"):
@@ -65,10 +69,7 @@ class _Pipe:
         return self._descriptor is not None
 
     def write(self, *message: object) -> bool:
-        return self.write_line(json.dumps(message))
-
-    def write_line(self, line: str) -> bool:
-        data = line.encode() + b"\n"
+        data = json.dumps(message).encode() + b"\n"
         try:
             while data and self._descriptor is not None:
                 data = data[os.write(self._descriptor, data) :]
@@ -84,15 +85,23 @@ class _Pipe:
             python = os.path.join(sys.base_prefix, "bin", f"python3.{sys.version_info.minor}")
         command = [python, "-S", "-B", "-c", _BOOTSTRAP, os.path.dirname(os.path.abspath(__file__)), str(os.getpid())]
         source, self._descriptor = os.pipe()
+        shared = _starts.create()
         try:
-            self._process = subprocess.Popen(command, stdin=source, stdout=subprocess.DEVNULL)
+            self.first_ticket = self.next_ticket
+            if shared is None:
+                self._process = subprocess.Popen([*command, "unshared"], stdin=source, stdout=subprocess.DEVNULL)
+            else:
+                self.slots = _starts.slots(shared)
+                self._process = subprocess.Popen([*command, "shared"], stdin=source, stdout=shared)
         finally:
             os.close(source)
+            if shared is not None:
+                os.close(shared)
         if hasattr(os, "fork"):
             self._process.wait()
 
     def _close(self) -> None:
-        descriptor, self._descriptor = self._descriptor, None
+        descriptor, self._descriptor, self.slots = self._descriptor, None, None
         if descriptor is not None:
             with suppress(OSError):
                 os.close(descriptor)
@@ -108,7 +117,8 @@ class KeptGroup:
         self._client = client
         self._settings = {"pattern": pattern, "group": group, "limit": limit}
         self._name = uuid.uuid4().hex[:12]
-        self._described: tuple[int, int] | None = None
+        self._described: tuple[object, ...] | None = None
+        self._pipe = _pipe.get()
 
     def keep(self, receipts: list[str]) -> None:
         """Has the leases extended, for up to the limit from now."""
@@ -117,25 +127,37 @@ class KeptGroup:
         pipe = _pipe.get()
         with pipe.lock:
             while pipe.open():
-                state = pipe.generation, len(self._client._link.certificates)
+                state = pipe.generation, self._client._identity, len(self._client._link.certificates)
                 if self._described != state:
                     self._described = state
                     pipe.write("group", self._name, {**self._settings, "client": _describe(self._client)})
                 if pipe.write("keep", self._name, receipts):
                     return
 
-    def start(self, receipt: str) -> None:
-        """Like `keep`, for one parked lease. It runs for most jobs of a backlog, so it avoids JSON."""
+    def park(self, receipts: list[str]) -> int:
+        """Has the leases returned to the broker, unless `start`, `keep` or `drop` follows within two seconds.
+
+        Returns the ticket of the first lease. The others have the next numbers.
+        """
         pipe = _pipe.get()
         with pipe.lock:
-            if self._described and self._described[0] == pipe.generation and pipe.write_line(f"{self._name} {receipt}"):
-                return
-        self.keep([receipt])
+            ticket = pipe.next_ticket
+            pipe.next_ticket += len(receipts)
+            if self._described and self._described[0] == pipe.generation:
+                pipe.write("park", self._name, [ticket, receipts])
+                return ticket
+        # No keeper knows these leases, so their tickets must come before every valid one.
+        return -len(receipts)
 
-    def park(self, receipts: list[str]) -> None:
-        """Has the leases returned to the broker, unless `keep` or `drop` follows within two seconds."""
-        if receipts:
-            self._tell("park", receipts)
+    def start(self, receipt: str, ticket: int) -> None:
+        """Like `keep`, for one parked lease."""
+        pipe = self._pipe
+        slots = pipe.slots
+        # An old ticket must not replace a later one in its slot.
+        if slots is not None and ticket >= pipe.first_ticket and pipe.next_ticket - ticket < _starts.SLOTS // 2:
+            slots[ticket % _starts.SLOTS] = ticket
+        else:
+            self.keep([receipt])
 
     def drop(self, receipts: list[str]) -> None:
         if receipts:

@@ -12,6 +12,7 @@ import threading
 import time
 from contextlib import suppress
 
+from . import _starts
 from ._client import Client, Node, path
 from ._errors import BlipError
 from ._extender import Extender
@@ -22,7 +23,7 @@ TICK_SECONDS = 0.1
 # Half of the usual time, so that one lost request leaves time for another within the deadline.
 ANSWER_SECONDS = 5.0
 
-# Reading in batches spares a busy worker a context switch for each job.
+# Reading in batches spares a busy worker a context switch for each line.
 READ_PAUSE_SECONDS = 0.01
 
 # A worker starts a parked job within a second, or never. Counting ticks, and not time, ensures that
@@ -39,7 +40,9 @@ class _Group:
     def __init__(self, settings: Json) -> None:
         self.configure(settings)
         self.kept: dict[str, float] = {}
-        self.parked: dict[str, int] = {}
+        #: For each parked lease, its ticket and the tick at which it was parked.
+        self.parked: dict[str, tuple[int, int]] = {}
+        self._ticks = 0
         self._extended = -math.inf
         self._next_attempt = 0.0
         self._has_reported = False
@@ -48,9 +51,18 @@ class _Group:
         self._extender = Extender(_client(json.dumps(settings["client"])), settings["pattern"], settings["group"])
         self._limit = math.inf if settings["limit"] is None else settings["limit"]
 
-    def tick(self) -> None:
+    def park(self, first_ticket: int, receipts: list[str]) -> None:
+        for ticket, receipt in enumerate(receipts, first_ticket):
+            if receipt in self.kept:
+                self.parked[receipt] = ticket, self._ticks
+
+    def tick(self, slots: memoryview | None) -> None:
         now = time.monotonic()
-        self.parked = {receipt: ticks + 1 for receipt, ticks in self.parked.items()}
+        self._ticks += 1
+        for receipt, (ticket, _) in list(self.parked.items()):
+            if slots is not None and slots[ticket % _starts.SLOTS] >= ticket:
+                del self.parked[receipt]
+                self.kept[receipt] = now
         for receipt, since in list(self.kept.items()):
             if now - since > self._limit + TIMEOUT_GRACE_SECONDS and receipt not in self.parked:
                 del self.kept[receipt]
@@ -58,7 +70,7 @@ class _Group:
         oldest = min(self.kept.values(), default=now)
         if now - oldest < TICK_SECONDS or now < self._next_attempt:
             return
-        unstarted = [receipt for receipt, ticks in self.parked.items() if ticks > PARKED_TICKS]
+        unstarted = [receipt for receipt, (_, tick) in self.parked.items() if self._ticks - tick > PARKED_TICKS]
         self.drop(unstarted)
         self._next_attempt = math.inf
         self._extender.client._link.extending.submit(functools.partial(self._send, list(self.kept), oldest, unstarted))
@@ -127,12 +139,6 @@ def _is_running(pid: int) -> bool:
 
 
 def _apply(groups: dict[str, _Group], line: bytes) -> None:
-    if not line.startswith(b"["):
-        name, _, started = line.decode().partition(" ")
-        if group := groups.get(name):
-            group.parked.pop(started, None)
-            group.kept[started] = time.monotonic()
-        return
     verb, name, argument = json.loads(line)
     group = groups.get(name)
     if group is None:
@@ -143,14 +149,16 @@ def _apply(groups: dict[str, _Group], line: bytes) -> None:
     elif verb == "close":
         del groups[name]
     elif verb == "park":
-        group.parked.update((receipt, 0) for receipt in argument if receipt in group.kept)
+        group.park(*argument)
     else:
         group.drop(argument)
         if verb == "keep":
             group.kept.update(dict.fromkeys(argument, time.monotonic()))
 
 
-def main(worker: int) -> None:
+def main(worker: int, is_shared: bool) -> None:
+    """If `is_shared`, standard output is the file with the worker's slots."""
+    slots = _starts.slots(1) if is_shared else None
     groups: dict[str, _Group] = {}
     lock = threading.Lock()
 
@@ -160,7 +168,7 @@ def main(worker: int) -> None:
             with lock:
                 if (busy := [group for group in groups.values() if group.kept]) and _is_running(worker):
                     for group in busy:
-                        group.tick()
+                        group.tick(slots)
 
     threading.Thread(target=tick, daemon=True).start()
     rest = b""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import threading
 import time
@@ -70,21 +71,33 @@ class Leases:
         """Leases up to `count` messages. Tries each node once, and then raises Unavailable."""
         return self._receive(count, wait_seconds, time.monotonic(), None)
 
-    def receive_later(self, count: int, wait_seconds: float, then: Callable[[list[Json] | Exception], None]) -> None:
-        """Like `receive`, but takes no thread while the broker holds the request."""
-        pool = self._client._link.fetching
+    def receive_later(
+        self, room: Callable[[], int], wait_seconds: float, then: Callable[[list[Json] | Exception], None]
+    ) -> None:
+        """Like `receive`, in the background. Asks `room` for the count when the request goes out.
+
+        A few threads wait for their answers themselves, which is quickest. Other requests take no thread
+        while the broker holds them.
+        """
+        link = self._client._link
 
         def send() -> None:
-            began = time.monotonic()
+            count, began = room(), time.monotonic()
             try:
                 sent = self._client._send("POST", self._receiving(count, wait_seconds))
             except Exception:  # noqa: BLE001 - the next attempt reports it
-                finish(began, None)
+                finish(count, began, None)
+                return
+            if link.direct_fetches.acquire(blocking=False):
+                try:
+                    finish(count, began, sent)
+                finally:
+                    link.direct_fetches.release()
             else:
-                sock = sent.connection.sock
-                reactor.get().when_readable(sock, ANSWER_SECONDS, lambda: pool.submit(lambda: finish(began, sent)))
+                read = functools.partial(finish, count, began, sent)
+                reactor.get().when_readable(sent.connection.sock, ANSWER_SECONDS, lambda: link.fetching.submit(read))
 
-        def finish(began: float, sent: Sent | None) -> None:
+        def finish(count: int, began: float, sent: Sent | None) -> None:
             try:
                 messages = self._receive(count, 0, began + wait_seconds, sent)
             except Exception as error:  # noqa: BLE001 - the caller decides
@@ -92,7 +105,7 @@ class Leases:
             else:
                 then(messages)
 
-        pool.submit(send)
+        link.fetching.submit(send)
 
     def ack(self, receipt: str, reply: Reply | None = None, key: tuple[str, str] | None = None) -> None:
         self._add(Outcome(receipt, None, reply, key=key))

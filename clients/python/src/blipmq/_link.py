@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 MAX_IDLE_CONNECTIONS = 256
 MAX_DIRECT_WAITS = 8
+MAX_DIRECT_FETCHES = 4
 
 Idle = deque[tuple[Hashable, http.client.HTTPConnection]]
 
@@ -36,6 +37,8 @@ class Link:
         self.calling = Pool("blipmq-call", 16)
         #: Limits the threads that wait for a result on a connection of their own.
         self.direct_waits = threading.Semaphore(MAX_DIRECT_WAITS)
+        #: Limits the fetching threads that wait for the broker's answer themselves.
+        self.direct_fetches = threading.Semaphore(MAX_DIRECT_FETCHES)
         #: Until this time, the broker is taken to be too old to wait for results.
         self.poll_until = 0.0
         self.lock = threading.Lock()

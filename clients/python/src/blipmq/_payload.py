@@ -22,6 +22,11 @@ BYTES_TYPE = "application/octet-stream"
 # Marks the deduplication ids that the packages generate. Each is valid for one message only.
 GENERATED_ID_PREFIX = "blip-auto-"
 
+# The headers that ask something of the broker. It knows them only in lowercase.
+_BROKER_HEADERS = frozenset({"blip-retain", "blip-dedup-id", "blip-deliver-at", "blip-keep-result"})
+
+_to_json = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode
+
 
 def millis(duration: Duration) -> int:
     """Converts seconds or a timedelta, and rounds up so that a short time never means none."""
@@ -37,16 +42,24 @@ def encode(data: object, headers: Mapping[str, str] | None = None, key: str | No
         content_type = BYTES_TYPE
     else:
         try:
-            line = {"payload": json.dumps(data, separators=(",", ":"), ensure_ascii=False, allow_nan=False)}
+            line = {"payload": _to_json(data)}
             # An unpaired surrogate has no UTF-8 form, so it stays an escape.
             line["payload"] = line["payload"].encode(errors="backslashreplace").decode()
         except (TypeError, ValueError) as error:
             raise TypeError(f"{error}; use bytes, or values that json.dumps accepts") from None
         content_type = JSON_TYPE
-    line["headers"] = {"content-type": content_type, **_without_generated(headers or {}, data)}
+    line["headers"] = {"content-type": content_type, **(_without_generated(_spelled(headers), data) if headers else {})}
     if key is not None:
         line["key"] = key
     return line
+
+
+def _spelled(headers: Mapping[str, str]) -> dict[str, str]:
+    """Lowercases the names that the broker acts on, and keeps the application's own as they are."""
+    return {
+        lower if (lower := str(name).lower()) in _BROKER_HEADERS else name: value
+        for name, value in dict(headers).items()
+    }
 
 
 def _without_generated(headers: Mapping[str, str], data: object) -> Mapping[str, str]:

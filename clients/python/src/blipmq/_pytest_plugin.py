@@ -9,7 +9,6 @@ from .testing import start_broker
 
 @pytest.fixture(scope="session")
 def blipmq_broker() -> Iterator[str]:
-    """The address of a real broker, which is also in BLIPMQ_ADDR until the session ends."""
-    with start_broker() as address, pytest.MonkeyPatch.context() as patch:
-        patch.setenv("BLIPMQ_ADDR", address)
+    """The address of a real broker. Until the session ends, all clients without an address use it."""
+    with start_broker(as_default=True) as address:
         yield address

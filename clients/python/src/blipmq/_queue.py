@@ -75,7 +75,8 @@ class Queue:
         self.client = client or Client()
         self._topics = {priority: f"{name}/{priority}" for priority in priorities}
         self._pattern = f"{name}/+" if priorities else name
-        self._has_group = False
+        # The client's identity when the group was last known to exist.
+        self._has_group_at: object = None
 
     def enqueue(
         self,
@@ -247,9 +248,9 @@ class Queue:
             raise
 
     def _create_group(self) -> None:
-        if not self._has_group:
+        if self._has_group_at is not (identity := self.client._identity):
             create_group(self.client, self._pattern, self.group)
-            self._has_group = True
+            self._has_group_at = identity
 
 
 def create_group(client: Client, pattern: str, group: str) -> None:

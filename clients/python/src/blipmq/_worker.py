@@ -23,7 +23,8 @@ from typing import Literal, NoReturn, get_args
 from ._background import PerProcess, Pool, log, reactor
 from ._client import Client, member, path
 from ._errors import BlipError, Refused, Reject, RetryLater, Unavailable
-from ._job import Handler, Job, describe, has_expired, never_ran, reply_to, text_of
+from ._held import Held
+from ._job import Handler, describe, has_expired, needs_logging, never_ran, reply_to, text_of
 from ._leases import TICK_SECONDS, Leases
 from ._payload import Json
 
@@ -45,29 +46,8 @@ STUCK_SECONDS = 2.0
 MAX_REPLACED = 32
 
 _workers: PerProcess[set[Worker]] = PerProcess(set)
-_in_handlers: PerProcess[dict[Hashable, _Held]] = PerProcess(dict)
+_in_handlers: PerProcess[dict[Hashable, Held]] = PerProcess(dict)
 _exiting = PerProcess(threading.Event)
-
-
-class _Held:
-    """One delivery of a job."""
-
-    def __init__(self, fields: Json, group: Hashable) -> None:
-        self.job = Job(fields)
-        self.receipt: str = fields.get("receipt", "")
-        self._group = group
-        #: When it arrived, and later when it started.
-        self.since = time.monotonic()
-        #: Whether it found no free slot when it arrived.
-        self.parked = False
-        self.timed_out_at: float | None = None
-        self.task: asyncio.Task[object] | None = None
-        #: Jobs with the same key that were delivered with this one, and must run after it.
-        self.successors: deque[_Held] = deque()
-
-    @property
-    def identity(self) -> Hashable:
-        return (self._group, *map(self.job._fields.get, ("topic", "partition", "offset", "created")))
 
 
 class Worker:
@@ -102,16 +82,18 @@ class Worker:
         self._on_stuck = on_stuck or "wait"
         self._one_slot_per_job = on_stuck is not None
         self._lock = threading.RLock()
-        self._waiting: deque[_Held] = deque()
-        self._running: set[_Held] = set()
+        self._waiting: deque[Held] = deque()
+        self._running: set[Held] = set()
         # The running jobs whose handlers ignore their timeout.
-        self._stuck: set[_Held] = set()
+        self._stuck: set[Held] = set()
         # Deliveries of jobs whose earlier attempt is still in a handler of this process.
-        self._repeats: list[_Held] = []
+        self._repeats: list[Held] = []
         self._job_seconds = PREFETCH_SECONDS * concurrency * 2
         self._last_finished = 0.0
         self._next_fetch = 0.0
         self._fetching = False
+        # Whether the last answer was one job, which has taken the last slot and whose producer wants a reply.
+        self._is_lone_call = False
         self._failing = False
         self._has_received = False
         self._stopping = False
@@ -187,6 +169,11 @@ class Worker:
                     self._stopping = True
                 self._advance()
 
+    def _room_by_now(self, earlier: int) -> int:
+        """Fast handlers hold the GIL, so many more jobs may have finished before a request goes out."""
+        with self._lock:
+            return max(earlier, self._room())
+
     def _received(self, answer: list[Json] | Exception) -> None:
         with self._lock:
             self._fetching = False
@@ -236,7 +223,7 @@ class Worker:
     def _fetch(self) -> None:
         if count := self._room():
             self._fetching = True
-            self._leases.receive_later(count, POLL_SECONDS, self._received)
+            self._leases.receive_later(functools.partial(self._room_by_now, count), POLL_SECONDS, self._received)
 
     def _stop_for(self, error: Exception) -> None:
         log.error("the worker for %s has stopped: %s", self.pattern, error)
@@ -248,20 +235,24 @@ class Worker:
 
     def _room(self) -> int:
         """Returns how many jobs to fetch now."""
-        now, unsettled = time.monotonic(), self._leases.unsettled
         ahead = min(MAX_PREFETCH, int(PREFETCH_SECONDS * self._concurrency / self._job_seconds))
         ahead = 0 if self._leases.limited else ahead
-        # A slow job's outcome goes out first, because the next job may block or end the process.
-        settling = unsettled and not ahead and now - self._last_finished < TICK_SECONDS
-        if settling or unsettled >= MAX_UNSETTLED or now < self._next_fetch:
+        free = self._free_slots()
+        room = free + ahead - len(self._waiting)
+        if room <= ahead // 2 or (self._is_lone_call and free <= 0):
             return 0
-        room = self._free_slots() + ahead - len(self._waiting)
-        return room if room > ahead // 2 else 0
+        # A slow job's outcome goes out first, because the next job may block or end the process.
+        # So does that of a lone call, because its producer is waiting.
+        now, unsettled = time.monotonic(), self._leases.unsettled
+        settling = unsettled and (self._is_lone_call or not ahead) and now - self._last_finished < TICK_SECONDS
+        return 0 if settling or unsettled >= MAX_UNSETTLED or now < self._next_fetch else room
 
     def _accept(self, messages: list[Json]) -> None:
-        arrived = [_Held(fields, (self._client._identity[0], self.pattern, self._group)) for fields in messages]
-        first_of_key: dict[tuple[str, str], _Held] = {}
+        group = self._client._identity[0], self.pattern, self._group
+        arrived = [Held(fields, group) for fields in messages]
+        first_of_key: dict[tuple[str, str], Held] = {}
         free = self._free_slots() - len(self._waiting)
+        self._is_lone_call = len(arrived) == free == 1 and "response-topic" in arrived[0].job.headers
         for held in arrived:
             job = held.job
             first = held if job.key is None else first_of_key.setdefault((job.topic, job.key), held)
@@ -269,16 +260,18 @@ class Worker:
             free -= first is held
             # A message at QoS 0 cannot be returned, so it waits for as long as it takes.
             held.parked = bool(held.receipt) and (first is not held or free < 0)
-        self._leases.keeper.park([held.receipt for held in arrived if held.parked])
+        if parked := [held for held in arrived if held.parked]:
+            for ticket, held in enumerate(parked, self._leases.keeper.park([held.receipt for held in parked])):
+                held.ticket = ticket
 
-    def _start_jobs(self, *, take_one: bool = False) -> _Held | None:
+    def _start_jobs(self, *, take_one: bool = False) -> Held | None:
         """Fills the free slots. With `take_one`, returns the first job for the calling thread to run."""
         taken = None
         while self._waiting and self._free_slots() > 0 and not self._stopping:
             held = self._waiting.popleft()
             if held.parked:
                 # This comes before the check, so the keeper never returns a job that passes it.
-                self._leases.keeper.start(held.receipt)
+                self._leases.keeper.start(held.receipt, held.ticket)
             if held.job.lost or held.job.canceled or self._is_overdue(held) or (held.parked and has_expired(held.job)):
                 self._release(held)
             elif self._one_slot_per_job and _in_handlers.get().setdefault(held.identity, held) is not held:
@@ -292,7 +285,7 @@ class Worker:
                 self._launch(held)
         return taken
 
-    def _launch(self, held: _Held) -> None:
+    def _launch(self, held: Held) -> None:
         held.since = time.monotonic()
         try:
             if self._is_async:
@@ -312,7 +305,7 @@ class Worker:
         self._own_loop = self._own_loop or start_loop()
         return self._own_loop
 
-    def _is_overdue(self, held: _Held) -> bool:
+    def _is_overdue(self, held: Held) -> bool:
         limit = min(MAX_WAIT_SECONDS, self._leases.extender.interval)
         return self._stopping or (held.parked and time.monotonic() - held.since > limit)
 
@@ -330,10 +323,12 @@ class Worker:
                 self._release_successors(held)
         repeats, self._repeats = self._repeats, []
         for held in repeats:
-            if self._stopping or held.identity not in _in_handlers.get():
+            earlier = _in_handlers.get().get(held.identity)
+            if self._stopping or earlier is None:
                 self._release(held)
             elif time.monotonic() - held.since > STUCK_SECONDS:
-                self._leases.fail(held.receipt, "an earlier attempt is still running in this worker")
+                late = "" if earlier.timed_out_at is None else f", past its timeout of {self._timeout} s"
+                self._leases.fail(held.receipt, f"an earlier attempt is still running in this worker{late}")
             else:
                 self._repeats.append(held)
 
@@ -365,13 +360,13 @@ class Worker:
             return f"{MAX_REPLACED} slots were replaced already; restart the worker, or set on_stuck to 'exit'"
         return "another slot replaces it"
 
-    def _release(self, held: _Held) -> None:
+    def _release(self, held: Held) -> None:
         self._leases.release(held.receipt)
         self._release_successors(held)
 
-    def _release_successors(self, held: _Held) -> None:
+    def _release_successors(self, held: Held) -> None:
         while held.successors:
-            self._leases.release(held.successors.popleft().receipt)
+            self._leases.release(held.successors.pop(0).receipt)
 
     def _end_if_drained(self, ended: Future[None]) -> None:
         exiting = _exiting.get().is_set()
@@ -392,13 +387,13 @@ class Worker:
             _exit(1)
         ended.set_result(None)
 
-    def _serve(self, held: _Held | None) -> None:
+    def _serve(self, held: Held | None) -> None:
         """Runs a job, and for a moment the next ones. Only the pool notices that Python is exiting."""
         until = time.monotonic() + PREFETCH_SECONDS
         while held is not None:
             held = self._call(held, until)
 
-    def _call(self, held: _Held, until: float) -> _Held | None:
+    def _call(self, held: Held, until: float) -> Held | None:
         try:
             result = self._handler(held.job)
             if result is not None and inspect.iscoroutine(result):
@@ -409,14 +404,14 @@ class Worker:
             return self._finished(held, None, error)
         return self._finished(held, result, None, until)
 
-    def _create_task(self, held: _Held) -> None:
+    def _create_task(self, held: Held) -> None:
         held.task = asyncio.create_task(self._call_async(held))
         # A task that is cancelled before its first step runs none of its code.
         held.task.add_done_callback(
             lambda _: self._finished(held, None, asyncio.CancelledError()) if held in self._running else None
         )
 
-    async def _call_async(self, held: _Held) -> None:
+    async def _call_async(self, held: Held) -> None:
         try:
             # The loop may have been blocked since the job was launched.
             result = None if held.job.lost else self._handler(held.job)
@@ -426,7 +421,7 @@ class Worker:
         else:
             self._finished(held, result, None)
 
-    def _finished(self, held: _Held, result: object, error: BaseException | None, until: float = 0) -> _Held | None:
+    def _finished(self, held: Held, result: object, error: BaseException | None, until: float = 0) -> Held | None:
         """Settles a job. Before `until`, may return the next one, which the caller must run."""
         if os.getpid() != self._pid:
             # A child that the handler has forked must not go on as a worker.
@@ -441,7 +436,7 @@ class Worker:
                     reply = None if job.canceled else reply_to(job, result)
             except BaseException as unfit:  # noqa: BLE001 - encoding can run the result's own code
                 error = Reject(f"the job ran, but its result cannot be sent: {text_of(unfit)}")
-        if error is not None and held.timed_out_at is None and not isinstance(error, RetryLater):
+        if error is not None and held.timed_out_at is None and needs_logging(error):
             with suppress(Exception):
                 log.error("attempt %d of job %s in %s failed", job.attempt, job.id, job.topic, exc_info=error)
         with self._lock:
@@ -449,8 +444,8 @@ class Worker:
             if error is None and not job.lost:
                 self._leases.ack(held.receipt, reply, None if job.key is None else (job.topic, job.key))
                 if held.successors:
-                    following = held.successors.popleft()
-                    following.successors, held.successors = held.successors, deque()
+                    following = held.successors.pop(0)
+                    following.successors, held.successors = held.successors, []
                     self._waiting.appendleft(following)
             elif isinstance(error, RetryLater) and not job.lost:
                 self._leases.postpone(held.receipt, error.seconds)

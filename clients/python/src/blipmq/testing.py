@@ -8,9 +8,11 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from importlib.util import find_spec
 from pathlib import Path
+
+from ._client import reread_default_address
 
 __all__ = ["start_broker"]
 
@@ -29,11 +31,14 @@ rm -rf "$0"
 
 
 @contextmanager
-def start_broker(settings: Mapping[str, str] | None = None, *, timeout: float = 60) -> Iterator[str]:
+def start_broker(
+    settings: Mapping[str, str] | None = None, *, timeout: float = 60, as_default: bool = False
+) -> Iterator[str]:
     """Runs an empty broker on a free port, and yields its address.
 
-    `settings` are the broker's environment variables. Raises RuntimeError with the broker's output
-    if it exits, or does not listen within `timeout` seconds.
+    `settings` are the broker's environment variables. With `as_default`, the address is in BLIPMQ_ADDR
+    meanwhile, and all clients without an address use it, including those that exist already. Raises
+    RuntimeError with the broker's output if it exits, or does not listen within `timeout` seconds.
     """
     command = _command()
     env = {name: os.environ[name] for name in _INHERITED if name in os.environ}
@@ -51,9 +56,25 @@ def start_broker(settings: Mapping[str, str] | None = None, *, timeout: float = 
         start_new_session=True,
     )
     try:
-        yield _await_address(supervisor, log, timeout)
+        address = _await_address(supervisor, log, timeout)
+        with _default_address(address) if as_default else nullcontext():
+            yield address
     finally:
         supervisor.communicate(b"\n")
+
+
+@contextmanager
+def _default_address(address: str) -> Iterator[None]:
+    previous = os.environ.get("BLIPMQ_ADDR")
+    os.environ["BLIPMQ_ADDR"] = address
+    try:
+        reread_default_address()
+        yield
+    finally:
+        os.environ.pop("BLIPMQ_ADDR", None)
+        if previous is not None:
+            os.environ["BLIPMQ_ADDR"] = previous
+        reread_default_address()
 
 
 def _command() -> list[str]:

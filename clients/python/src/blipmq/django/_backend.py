@@ -2,11 +2,13 @@
 
 A queue is the pattern `django/NAMESPACE/QUEUE/+`, with a topic for each priority. Every state of a
 task is a message in `results/django/NAMESPACE` whose key is the task's id, and the newest one counts.
+The task's id is also its job's key, and a message with the key `ID-job` names the job.
 """
 
 from __future__ import annotations
 
 import functools
+import math
 import ssl
 from urllib.parse import quote
 
@@ -16,12 +18,13 @@ from django.tasks.base import Task, TaskResult, TaskResultStatus
 from django.tasks.exceptions import TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 
+from .._background import log
 from .._client import NO_GROUP, Client, path
-from .._errors import JobFailed
+from .._errors import BlipError, JobFailed
 from .._keyed import KeyedReader, Query, optional
 from .._payload import Json, Message, encode
 from .._queue import Queue
-from ._records import ID_LENGTH, add_error, new_record, result_of, task_of
+from ._records import ID_LENGTH, INTERRUPTED, add_error, add_interruption, new_record, result_of, task_of
 
 DEFAULTS: Json = {
     "ADDRESS": None,
@@ -75,7 +78,13 @@ class Backend(BaseTaskBackend):
         priority = int(task.priority) if abs(task.priority) < 10 else int(task.priority / 10) * 10
         # The record goes first, so that it cannot replace a state that a worker has stored.
         self._store(record)
-        self._queue(task.queue_name).enqueue(record, delay=task.run_after, priority=str(priority))
+        queue = self._queue(task.queue_name)
+        job = queue.enqueue(record, key=record["id"], delay=task.run_after, priority=str(priority))
+        try:
+            self._publish(f"{record['id']}-job", [job.topic, job.id], timeout=0)
+        except BlipError as error:
+            # The task will run, so raising would invite a duplicate.
+            log.warning("task %s will stay READY if it is canceled before it starts: %s", record["id"], error)
         result = result_of(record, task)
         task_enqueued.send(type(self), task_result=result)
         return result
@@ -84,27 +93,50 @@ class Backend(BaseTaskBackend):
         record = self._load(result_id)
         if record is None:
             raise TaskResultDoesNotExist(result_id)
-        if "job" in record and not record.get("finished_at"):
-            # A worker that died has stored no outcome, but the broker knows if it has given up.
-            topic, job_id = record["job"]
-            target = path("topics", topic, "messages", job_id, group="workers")
-            job = optional(self._client, "GET", target, 403, 404, NO_GROUP)
-            if job.get("status") in ("dead", "dropped"):
-                record = self._load(result_id) or record
-                if not record.get("finished_at"):
-                    record["status"] = TaskResultStatus.FAILED
-                    add_error(record, JobFailed(job.get("detail", job["status"])))
+        if not record.get("finished_at"):
+            record = self._reconciled(record)
         return result_of(record, task_of(record, self.alias))
+
+    def _reconciled(self, record: Json) -> Json:
+        """Adds what only the broker knows: a worker that hangs or dies stores nothing, and neither does a cancel."""
+        job = self._report(*record["job"]) if "job" in record else {}
+        has_ended = job.get("status") in ("dead", "dropped")
+        is_interrupted = record["status"] == TaskResultStatus.RUNNING and (
+            job.get("status") in ("waiting", "retrying") or job.get("attempts", 0) > record.get("delivery", math.inf)
+        )
+        if not (has_ended or is_interrupted):
+            return record
+        # A worker stores its outcome before it settles the job, so it may have done both meanwhile.
+        if (newer := self._load(record["id"]) or record) != record:
+            return newer if newer.get("finished_at") else self._reconciled(newer)
+        if has_ended:
+            record["status"] = TaskResultStatus.FAILED
+            add_error(record, JobFailed(job.get("detail", job["status"])))
+        else:
+            record["status"] = TaskResultStatus.READY
+            add_interruption(record, job.get("last_error") or INTERRUPTED)
+        return record
+
+    def _report(self, topic: str, job_id: str) -> Json:
+        """Returns the broker's status of a job, or nothing if the API key may not see it."""
+        target = path("topics", topic, "messages", job_id, group="workers")
+        return optional(self._client, "GET", target, 403, 404, NO_GROUP)
 
     def _queue(self, name: str) -> Queue:
         return _queue(self._client, f"{self._root}/{quote(name, safe='')}")
 
     def _store(self, record: Json) -> None:
+        self._publish(record["id"], record)
+
+    def _publish(self, key: str, value: object, timeout: float | None = None) -> None:
         # Records have no TTL: once the last state expired, an earlier one could count again.
-        self._client.publish(f"results/{self._root}", [encode(record, None, record["id"])])
+        self._client.publish(f"results/{self._root}", [encode(value, None, key)], timeout=timeout)
 
     def _load(self, result_id: str) -> Json | None:
         if len(result_id) != ID_LENGTH or not result_id.isalnum():
             return None
-        (fields,) = self._reader.newest([Query(f"results/{self._root}", result_id)])
-        return dict(Message(fields).data) if fields else None
+        keys = result_id, f"{result_id}-job"
+        state, job = self._reader.newest([Query(f"results/{self._root}", key) for key in keys])
+        if state is None:
+            return None
+        return {**({"job": Message(job).data} if job else {}), **Message(state).data}

@@ -13,10 +13,12 @@ from django.utils.crypto import get_random_string
 from django.utils.json import normalize_json
 from django.utils.module_loading import import_string
 
+from .._errors import JobFailed
 from .._payload import Json
 
 ID_LENGTH = 32
 MAX_TRACEBACK_LENGTH = 16_000
+INTERRUPTED = "the attempt has timed out, or lost its worker"
 TIMES = ("enqueued_at", "started_at", "last_attempted_at", "finished_at")
 
 
@@ -44,6 +46,17 @@ def add_error(record: Json, error: BaseException) -> None:
     name = f"{type(error).__module__}.{type(error).__qualname__}"
     text = "".join(traceback.format_exception(error))[-MAX_TRACEBACK_LENGTH:]
     record["errors"].append({"exception_class_path": name, "traceback": text})
+
+
+def add_interruption(record: Json, why: str) -> None:
+    """Notes that the running attempt has ended without an outcome. That does not count toward MAX_ATTEMPTS."""
+    add_error(record, JobFailed(why))
+    record["interruptions"] = record.get("interruptions", 0) + 1
+
+
+def failures(record: Json) -> int:
+    """Returns how often the task has raised."""
+    return len(record["errors"]) - int(record.get("interruptions", 0))
 
 
 def task_of(record: Json, alias: str) -> Task:

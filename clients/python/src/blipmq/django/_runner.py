@@ -9,11 +9,11 @@ from django.utils.crypto import get_random_string
 from django.utils.json import normalize_json
 
 from .._errors import Refused, Reject, Unavailable
-from .._job import Job
+from .._job import Job, text_of
 from .._leases import log
 from .._payload import Json
 from ._backend import Backend
-from ._records import ID_LENGTH, add_error, now, result_of, task_of
+from ._records import ID_LENGTH, INTERRUPTED, add_error, add_interruption, failures, now, result_of, task_of
 
 
 class Runner:
@@ -31,6 +31,8 @@ class Runner:
         record = (repeated and self._backend._load(job.data["id"])) or job.data
         if record["status"] == TaskResultStatus.SUCCESSFUL:
             return
+        if record["status"] == TaskResultStatus.RUNNING:
+            add_interruption(record, self._backend._report(job.topic, job.id).get("last_error") or INTERRUPTED)
         # The broker retries a task that cannot be imported: during a deployment, another worker may have it.
         task = task_of(record, self._backend.alias)
         # Like a request, a task gets no connection that is broken or older than CONN_MAX_AGE.
@@ -42,36 +44,44 @@ class Runner:
             close_old_connections()
 
     def _attempt(self, job: Job, task: Task, record: Json) -> None:
-        sender = type(self._backend)
         record.update(status=TaskResultStatus.RUNNING, last_attempted_at=now(), finished_at=None)
         record.setdefault("started_at", record["last_attempted_at"])
-        record["job"] = [job.topic, job.id]
+        record.update(job=[job.topic, job.id], delivery=job.attempt)
         record["worker_ids"].append(self._worker_id)
         try:
-            self._store(job, record)
+            if not self._store(job, record):
+                return
             result = result_of(record, task)
-            task_started.send_robust(sender, task_result=result)
+            task_started.send_robust(type(self._backend), task_result=result)
             context = [TaskContext(task_result=result)] if task.takes_context else []
             value = normalize_json(task.call(*context, *result.args, **result.kwargs))
             done = {**record, "status": TaskResultStatus.SUCCESSFUL, "finished_at": now(), "return_value": value}
-            self._store(job, done)
+            self._finish(job, task, done)
         except BaseException as error:
             add_error(record, error)
-            if len(record["errors"]) < self._backend._max_attempts and not isinstance(error, Reject):
+            if failures(record) < self._backend._max_attempts and not isinstance(error, Reject):
                 self._store(job, {**record, "status": TaskResultStatus.READY})
                 raise
             record.update(status=TaskResultStatus.FAILED, finished_at=now())
-            self._store(job, record)
-            task_finished.send_robust(sender, task_result=result_of(record, task))
-            raise Reject(f"{type(error).__name__}: {error}") from error
-        task_finished.send_robust(sender, task_result=result_of(done, task))
+            rejection = Reject(f"{type(error).__name__}: {text_of(error)}")
+            # Django logs the traceback when it gets the signal.
+            rejection._is_logged = self._finish(job, task, record)
+            raise rejection from error
 
-    def _store(self, job: Job, record: Json) -> None:
-        """Waits for a broker that is down. Stores nothing once another worker may have the task."""
+    def _finish(self, job: Job, task: Task, record: Json) -> bool:
+        """Stores and signals an outcome. Returns False if it is too late to count."""
+        if not self._store(job, record):
+            log.warning("task %s has ended after its timeout or its lease, so its outcome is discarded", record["id"])
+            return False
+        task_finished.send_robust(type(self._backend), task_result=result_of(record, task))
+        return True
+
+    def _store(self, job: Job, record: Json) -> bool:
+        """Waits for a broker that is down. Stores nothing, and returns False, once another worker may have the task."""
         while not job.lost:
             try:
                 self._backend._store(record)
-                return
+                return True
             except Unavailable as error:
                 log.warning("cannot store the state of task %s yet: %s", record["id"], error)
             except Refused as refusal:
@@ -79,4 +89,5 @@ class Runner:
                     raise Reject(f"the task's arguments and result are too large to store: {refusal}") from refusal
                 # Workers must go on, because only they can drain a full broker.
                 log.error("cannot store the state of task %s: %s", record["id"], refusal)
-                return
+                return True
+        return False

@@ -16,6 +16,14 @@ from ..._backend import Backend
 from ..._runner import Runner
 
 
+def _is_printed_by_django(record: logging.LogRecord) -> bool:
+    """With DEBUG, Django's logger has a console handler of its own."""
+    return record.name.partition(".")[0] == "django" and any(
+        type(handler) is logging.StreamHandler and record.levelno >= handler.level and handler.filter(record)
+        for handler in logging.getLogger("django").handlers
+    )
+
+
 class Command(BaseCommand):
     help = "Runs the tasks of a BlipMQ backend. After SIGTERM or Ctrl+C, it finishes the running ones."
 
@@ -47,7 +55,9 @@ class Command(BaseCommand):
         runner = Runner(tasks)
         for name in names:
             tasks._queue(name).worker(concurrency=concurrency, timeout=timeout, on_stuck=on_stuck)(runner.handle)
-        logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
+        console = logging.StreamHandler()
+        console.addFilter(lambda record: not _is_printed_by_django(record))
+        logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s", handlers=[console])
         self.stdout.write(f"working on {', '.join(names)}")
         try:
             run()

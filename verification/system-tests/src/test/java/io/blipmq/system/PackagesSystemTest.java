@@ -81,6 +81,8 @@ final class PackagesSystemTest {
             "-m",
             "unittest",
             "test_applications",
+            "test_http",
+            "test_keeper",
             "test_settlements"));
   }
 
