@@ -251,6 +251,31 @@ final class JobsAfterRestartTest extends BacklogFixture {
   }
 
   @Test
+  void aJobThatAnotherGroupHasFinishedHasStarted() {
+    keepLeases(true);
+    Engine.Reader other = engine.reader("t", SubscribeOptions.group("other"));
+    enqueue("job");
+    other.ack(other.poll().getFirst());
+
+    assertThat(await(() -> admin().cancelJob("t", "0:0", "")))
+        .isEqualTo(Cancellation.MAY_HAVE_STARTED);
+  }
+
+  @Test
+  void aLostJobDoesNotReadTheOutcomeOfASuccessorThatWasNeverJournaled() {
+    Message lost = Message.builder("lost").createdMillis(engine.time.wall().toEpochMilli()).build();
+    engine.advance(Duration.ofSeconds(20));
+    restart();
+    Engine.Reader worker = engine.reader("t", GROUP);
+    engine.publish("t", Engine.qos0("successor"));
+    assertThat(worker.poll()).hasSize(1);
+    restart();
+
+    assertThat(state("0:0")).isEqualTo(State.DONE);
+    assertThat(state(JobId.of(lost, 0, 0).text())).isEqualTo(State.UNKNOWN);
+  }
+
+  @Test
   void aResentJobHasStartedBefore() {
     keepLeases(true);
     enqueue("job");

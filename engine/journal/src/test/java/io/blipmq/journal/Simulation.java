@@ -502,6 +502,7 @@ final class Simulation implements SimulationWorld {
       noteTrouble();
       passSeconds();
       action.run();
+
       return hasRoom();
     } finally {
       troubled |= before;

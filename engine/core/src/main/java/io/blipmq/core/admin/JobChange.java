@@ -46,12 +46,25 @@ record JobChange(
           }
           return canceled;
         };
-    return change(
-        "job.canceled",
-        remembering,
-        Cancellation.NOT_STARTED,
-        JobChange::cancel,
-        Cancellation.ENDED);
+    Cancellation found =
+        change(
+            "job.canceled",
+            remembering,
+            Cancellation.NOT_STARTED,
+            JobChange::cancel,
+            Cancellation.ENDED);
+    return found == Cancellation.NOT_STARTED && hasRunInAnotherGroup()
+        ? Cancellation.MAY_HAVE_STARTED
+        : found;
+  }
+
+  private boolean hasRunInAnotherGroup() {
+    List<Subscription> groups = new JobSearch(registry, finder, id).groups(topic, group);
+    var lookup = new JobLookup(registry, finder, caller, topic, id, (partition, offset) -> {});
+    return groups.size() > 1
+        && groups.stream()
+            .map(one -> lookup.status(one.name()).state())
+            .anyMatch(state -> state == JobStatus.State.DONE || state == JobStatus.State.DEAD);
   }
 
   /** A resent job has been delivered before, at another offset. */

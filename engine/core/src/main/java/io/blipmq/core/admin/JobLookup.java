@@ -92,6 +92,13 @@ record JobLookup(
       return missing(jobs, group, "another message has taken this position");
     }
     JobStatus status = stored(partition, id.offset(), message, group);
+    // A dead letter has the message, but an outcome has only the offset.
+    if (message == null
+        && id.createdMillis() != 0
+        && (status.state() == State.DONE || status.state() == State.DROPPED)
+        && !partition.recovery().isBounded(id.offset())) {
+      return missing(jobs, group, "it is no longer stored");
+    }
     // After the clock was set back, the times no longer show that.
     EngineClock clock = registry.services().clock();
     boolean unproven =

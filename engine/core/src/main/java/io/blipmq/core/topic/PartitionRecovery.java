@@ -52,6 +52,11 @@ public final class PartitionRecovery {
     return partition.locked(() -> times().excludes(offset, createdMillis));
   }
 
+  /** Returns whether {@link #excludes} knows anything about an offset. */
+  public boolean isBounded(long offset) {
+    return partition.locked(() -> times().excludes(offset, Long.MIN_VALUE));
+  }
+
   /** Appends the partition's state. */
   public void checkpoint(Consumer<LogRecord> log) {
     partition.runLocked(() -> {

@@ -100,10 +100,11 @@ public final class JobWorkload implements SimulationWorkload {
     operator.pause(false);
     operator.limit(0, 0);
     finishJobs();
-    boolean hasRoom =
-        world.hasRoom()
-            || (!queue.jobs.stream().allMatch(this::hasEnded)
-                && world.afterShortage(this::finishJobs));
+    if (!world.hasRoom() && !queue.jobs.stream().allMatch(this::hasEnded)) {
+      world.afterShortage(this::finishJobs);
+    }
+    // Workers must be able to drain a broker that stays short of memory.
+    boolean hasRoom = world.broker().logHealth().healthy();
     for (ModelJob job : queue.jobs) {
       checks.status(job);
       world.check(hasEnded(job) || !hasRoom, "%s never ends", job);
