@@ -56,6 +56,7 @@
     <module>verification/compatibility</module>
     <module>verification/system-tests</module>
     <module>verification/stress</module>
+    <module>verification/fuzz</module>
     <module>verification/benchmarks</module>
   </modules>
 
