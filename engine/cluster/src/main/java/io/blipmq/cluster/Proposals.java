@@ -16,7 +16,8 @@ import java.util.Optional;
  *
  * <p>Any thread appends. The thread {@code blipmq-proposals} proposes, and the applying thread
  * completes the batches. The next batch grows while earlier ones are in flight, so a lone record
- * goes at once and batches get larger under load.
+ * goes at once and batches get larger under load. A batch without messages, such as a lease or an
+ * acknowledgement, may wait for the next publish; see {@link PublishPace}.
  *
  * <p>Once leadership is lost, no append is answered before {@link #close}. The next leader may or
  * may not have a record, so a running engine must hear neither success nor failure.
@@ -24,6 +25,9 @@ import java.util.Optional;
 final class Proposals {
   /** Each entry has a fixed cost on every node, so fewer and larger ones are faster. */
   private static final int MAX_IN_FLIGHT = 2;
+
+  /** This many records are worth an entry of their own. */
+  private static final int MAX_LINGERING_RECORDS = 32;
 
   private static final int BATCH_BYTES = 1 << 20;
   private static final long MAX_BYTES = 128L << 20;
@@ -37,6 +41,11 @@ final class Proposals {
 
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private final ArrayDeque<Proposed> inFlight = new ArrayDeque<>();
+  private final PublishPace pace = new PublishPace();
+
+  /** Whether the waiting records must not wait for a publish. */
+  private boolean urgent;
+
   private long bytes;
   private long lastNumber;
   private boolean ended;
@@ -112,7 +121,12 @@ final class Proposals {
     }
     bytes += next.bytes;
     waiting.add(next);
-    if (waiting.size() == 1 && inFlight.size() < MAX_IN_FLIGHT) {
+    boolean wasUrgent = urgent;
+    urgent |= carriesMessages(next.record) || waiting.size() >= MAX_LINGERING_RECORDS;
+    if (!wasUrgent && carriesMessages(next.record) && !next.listener.holdsResults()) {
+      pace.published(threads.nanos());
+    }
+    if ((waiting.size() == 1 || urgent != wasUrgent) && inFlight.size() < MAX_IN_FLIGHT) {
       monitor.wake();
     }
     return Optional.empty();
@@ -139,9 +153,9 @@ final class Proposals {
 
   private void propose(long term, Replicator replicator, Runnable lost) {
     try {
-      Optional<Proposed> next = monitor.await(() -> next(term));
+      Optional<Proposed> next = awaitNext(term);
       while (next.isPresent() && propose(next.get(), replicator)) {
-        next = monitor.await(() -> next(term));
+        next = awaitNext(term);
       }
     } finally {
       lost.run();
@@ -152,14 +166,24 @@ final class Proposals {
     return replicator.propose(next.batch.term(), codec.encode(next.batch, next.bytes));
   }
 
-  /** Polls the next batch. Empty means keep waiting; an empty inner value, leadership lost. */
-  private Optional<Optional<Proposed>> next(long term) {
-    if (ended) {
-      return Optional.of(Optional.empty());
+  /** Waits for the next batch; empty if leadership is lost. */
+  private Optional<Proposed> awaitNext(long term) {
+    long lingerNanos =
+        monitor.await(() ->
+            ended || (!waiting.isEmpty() && inFlight.size() < MAX_IN_FLIGHT)
+                ? Optional.of(mustGo() ? 0 : pace.lingerNanos(threads.nanos()))
+                : Optional.empty());
+    if (lingerNanos > 0) {
+      monitor.until(this::mustGo, lingerNanos);
     }
-    if (waiting.isEmpty() || inFlight.size() >= MAX_IN_FLIGHT) {
-      return Optional.empty();
-    }
+    return monitor.locked(() -> ended ? Optional.empty() : Optional.of(takeBatch(term)));
+  }
+
+  private boolean mustGo() {
+    return urgent || closed || ended;
+  }
+
+  private Proposed takeBatch(long term) {
     List<LogRecord> records = new ArrayList<>();
     List<AppendListener> listeners = new ArrayList<>();
     int size = 0;
@@ -169,11 +193,12 @@ final class Proposals {
       listeners.add(one.listener);
       size += one.bytes;
     }
+    urgent = !waiting.isEmpty();
     lastNumber++;
     var proposed =
         new Proposed(new Batch(term, lastNumber, records), size, listeners, threads.nanos());
     inFlight.add(proposed);
-    return Optional.of(Optional.of(proposed));
+    return proposed;
   }
 
   /** Returns the oldest batch in flight; empty if there is none, or leadership is lost. */
@@ -183,7 +208,10 @@ final class Proposals {
 
   /** Removes a batch that has been stored and confirmed. */
   void done(Proposed batch) {
-    monitor.change(() -> bytes -= inFlight.remove(batch) ? batch.bytes : 0);
+    monitor.change(() -> {
+      bytes -= inFlight.remove(batch) ? batch.bytes : 0;
+      pace.committed(threads.nanos() - batch.nanos);
+    });
   }
 
   /** Stops proposing and confirming, because leadership is lost. Any thread. */
