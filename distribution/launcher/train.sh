@@ -29,11 +29,13 @@ trap 'exit 143' TERM
 
 port=$((20000 + $$ % 10000))
 cd "$work"
+# Most brokers start with a configuration file.
+printf '[log]\nlevel = "info"\n' >blipmq.toml
 # shellcheck disable=SC2086 # the flags are words
 env -i PATH="$PATH" HOME="$work" LC_ALL=C.UTF-8 BIND_ADDR=127.0.0.1 PORT=$port \
   METRICS_ADDR=127.0.0.1 METRICS_PORT=$((port + 1)) WAL_PATH="$work/wal" \
   "$java_home/bin/java" $daemon_flags $g1_flags -Xmx1g -XX:AOTCacheOutput="$work/daemon.aot" \
-  -jar "$home/blipmq.jar" start &
+  -jar "$home/blipmq.jar" start --config blipmq.toml &
 daemon=$!
 
 # once [JVM option] <command> ...: against the broker that is being trained

@@ -4,6 +4,7 @@ import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.LogFormat;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.log.LogSetup;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -106,6 +107,8 @@ public final class ServerMain {
   }
 
   private static int serve(ServerConfig config, PrintStream err) {
+    // The log has only warnings so far, so the warm-up's connection does not appear in it.
+    warmUp();
     LogSetup.daemon(config.log().level().name(), config.log().format() == LogFormat.JSON);
     config.warnings().forEach(each -> logger().warn("event=config_warning reason=\"{}\"", each));
     StopSignals signals = new StopSignals();
@@ -119,6 +122,15 @@ public final class ServerMain {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return FAILED;
+    }
+  }
+
+  private static void warmUp() {
+    try {
+      WarmUp.run();
+    } catch (IOException e) {
+      // A sandbox may forbid the loopback. The first messages are then slower, and nothing else.
+      logger().debug("event=warm_up_failed", e);
     }
   }
 
