@@ -1,6 +1,9 @@
 package io.blipmq.journal.segment;
 
+import io.blipmq.journal.format.MalformedRecordException;
 import io.blipmq.journal.format.RecordDescriptor;
+import io.blipmq.journal.format.StoredMessageDecoder;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
 /**
@@ -46,11 +49,29 @@ public final class RecordView {
     partition = record.getInt(start + PARTITION);
     first = record.getLong(start + OFFSET);
     count = published ? record.getInt(start + COUNT) : 1;
-    boolean numbered =
-        published
-            && RecordDescriptor.hasArrival(record.get(start + RecordDescriptor.TYPE_OFFSET + 1));
-    arrival = numbered ? record.getLong(record.limit() - Long.BYTES) : 0;
+    byte version = record.get(start + RecordDescriptor.TYPE_OFFSET + 1);
+    arrival = published && RecordDescriptor.hasArrival(version) ? arrival(record, version) : 0;
     return count > 0;
+  }
+
+  /** Finds the arrival number by skipping the messages, because options may follow it. */
+  private long arrival(ByteBuffer record, byte version) {
+    int start = record.position();
+    try {
+      record.position(start + PUBLISHED);
+      for (int i = 0; i < count; i++) {
+        StoredMessageDecoder.skip(record);
+      }
+      if (version == RecordDescriptor.publishVersion(true, true)) {
+        record.getLong();
+      }
+      return record.getLong();
+    } catch (MalformedRecordException | BufferUnderflowException incomplete) {
+      // Whoever reads the messages reports the damage.
+      return 0;
+    } finally {
+      record.position(start);
+    }
   }
 
   /** Returns whether the record is a publish. The other kinds have one message each. */
@@ -80,7 +101,7 @@ public final class RecordView {
     return first + count;
   }
 
-  /** Returns the messages' arrival number, or 0. Valid if the buffer ended with the record. */
+  /** Returns the messages' arrival number, or 0. Valid if the buffer held the whole record. */
   public long arrival() {
     return arrival;
   }
