@@ -290,6 +290,14 @@ class CeleryOptionsTest(BrokerTest):
         self.worker("--without-mingle", "-P", "threads", "-c", "1", worker_disable_prefetch=True).expect("hanging")
         self.assertEqual(self.names(app), ["next"])
 
+    def test_a_worker_of_a_limited_group_takes_only_the_tasks_that_it_can_start(self):
+        app = self.app()
+        self.configure(f"celery/apps/{self.name}/queues/{self.name}/+", max_running=3)
+        app.send_task("celery_app.hang_once")
+        app.send_task("celery_app.add", [1, 2])
+        self.worker("--without-mingle", "-P", "threads", "-c", "1").expect("hanging")
+        self.assertEqual(self.names(app), ["celery_app.add"])
+
     def test_a_producer_finds_the_bindings_of_other_processes(self):
         exchange = Exchange(self.name, "topic")
         for app in (self.app(), self.app(namespace=None)):

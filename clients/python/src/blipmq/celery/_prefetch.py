@@ -16,6 +16,7 @@ from .._leases import Leases, log
 from .._payload import Json
 
 POLL_SECONDS = 1.0
+FREE_SLOT_SECONDS = 0.02
 
 
 @dataclass(eq=False)
@@ -26,6 +27,7 @@ class Feed:
     leases: Leases
     cancelled: threading.Event
     empty: bool = False
+    answered: bool = False
 
 
 class Prefetch:
@@ -43,8 +45,27 @@ class Prefetch:
         self._room = room
         self._accept = accept
         self._feeds: list[Feed] = []
-        #: How often to check the room, if it can grow without a notification.
-        self.recheck_seconds: float | None = None
+        self._free_slots: Callable[[], int] | None = None
+        self._disabled = False
+
+    def serve(self, free_slots: Callable[[], int], *, disabled: bool) -> None:
+        """Sets how many tasks the worker can start at once, and whether it never fetches more than that."""
+        self._free_slots = free_slots
+        self._disabled = disabled
+
+    def _slots(self) -> int | None:
+        """Returns the worker's free slots, or None if it may fetch ahead.
+
+        Under a group's limit, prefetched tasks would hoard the group's slots and then start in a
+        burst. The other queues stop prefetching too, because they would never leave a slot free.
+        """
+        if self._free_slots and (self._disabled or any(feed.leases.limited for feed in self._feeds)):
+            return self._free_slots()
+        return None
+
+    def _wanted(self) -> int:
+        slots = self._slots()
+        return self._room() if slots is None else min(slots, self._room())
 
     def add(self, feed: Feed) -> None:
         with self._changed:
@@ -73,7 +94,8 @@ class Prefetch:
         """Returns how many messages to ask for and how long to wait, or None once cancelled."""
         with self._changed:
             while not feed.cancelled.is_set():
-                room = self._room()
+                # Only the first answer tells whether the group has a limit.
+                room = self._wanted() if feed.answered or not self._free_slots else min(1, self._wanted())
                 if room <= 0:
                     # Tasks can arrive unseen from now on.
                     feed.empty = False
@@ -83,18 +105,20 @@ class Prefetch:
                     return 1, POLL_SECONDS
                 elif feed is next(each for each in self._feeds if not each.empty):
                     return room, 0
-                self._changed.wait(self.recheck_seconds)
+                # Slots become free without a notification.
+                self._changed.wait(None if self._slots() is None else FREE_SLOT_SECONDS)
             return None
 
     def _received(self, feed: Feed, messages: list[Json]) -> None:
         with self._changed:
             for fields in messages:
                 # A message at QoS 0 has no receipt, and cannot go back.
-                if feed.cancelled.is_set() or ("receipt" in fields and self._room() <= 0):
+                if feed.cancelled.is_set() or ("receipt" in fields and self._wanted() <= 0):
                     feed.leases.release(fields.get("receipt", ""))
                 else:
                     self._accept(feed, fields)
             feed.empty = not messages
+            feed.answered = True
             if messages and self._order not in ("priority", "sorted"):
                 self._feeds.sort(key=lambda each: each.queue == feed.queue)
             self._changed.notify_all()

@@ -100,7 +100,7 @@ class OptionalMingle(bootsteps.Step):
 
 
 class DisablePrefetch(bootsteps.StartStopStep):
-    """Implements `worker_disable_prefetch`, which Celery itself applies only to Redis."""
+    """Stops prefetching under a limit, and with `worker_disable_prefetch`, which Celery applies only to Redis."""
 
     requires = ("celery.worker.consumer.tasks:Tasks",)
 
@@ -112,8 +112,9 @@ class DisablePrefetch(bootsteps.StartStopStep):
             size = consumer.pool.limit if consumer.pool.is_green else consumer.pool.num_processes
             return int(getattr(consumer.controller, "max_concurrency", None) or size) - len(reserved_requests)
 
-        if consumer.app.conf.worker_disable_prefetch and consumer.connection.transport.driver_type == "blipmq":
-            consumer.task_consumer.channel.limit_to(free_slots)
+        if consumer.connection.transport.driver_type == "blipmq":
+            always = bool(consumer.app.conf.get("worker_disable_prefetch"))
+            consumer.task_consumer.channel.limit_to(free_slots, always=always)
 
 
 def _is_accurate(record: logging.LogRecord) -> bool:

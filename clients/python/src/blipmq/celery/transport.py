@@ -46,7 +46,6 @@ MAX_FETCH = 100
 PERSISTENT = 2
 LATEST = "latest"
 ANNOUNCE_SECONDS = 60.0
-FREE_SLOT_SECONDS = 0.02
 
 # Holds the deduplication id of a failed publish. Kombu passes the same properties when it retries.
 FAILED_ID = "blipmq_failed_id"
@@ -100,7 +99,6 @@ class Channel(virtual.Channel):
         self._fetchers: list[threading.Thread] = []
         self._prefetch = Prefetch(connection.changed, self._options.queue_order, self._room, self._accept)
         self._undelivered: set[str] = set()
-        self._free_slots: Callable[[], int] | None = None
 
     @property
     def _client(self) -> Client:
@@ -265,10 +263,9 @@ class Channel(virtual.Channel):
         while self._leases:
             self._leases.popitem()[1].close()
 
-    def limit_to(self, free_slots: Callable[[], int]) -> None:
-        """Fetches only the tasks that the worker can start at once."""
-        self._free_slots = free_slots
-        self._prefetch.recheck_seconds = FREE_SLOT_SECONDS
+    def limit_to(self, free_slots: Callable[[], int], *, always: bool = True) -> None:
+        """Fetches only the tasks that the worker can start at once: always, or while a group has a limit."""
+        self._prefetch.serve(lambda: free_slots() - len(self._undelivered), disabled=always)
 
     def settle(self, tag: str, how: Callable[[Leases, str], None]) -> None:
         """Settles the lease of a delivery, if it has one."""
@@ -333,8 +330,7 @@ class Channel(virtual.Channel):
 
     def _room(self) -> int:
         limit: int = self.qos.prefetch_count or self._transport.waiting_room() + len(self._held)
-        slots = self._free_slots() - len(self._undelivered) if self._free_slots else MAX_FETCH
-        return min(MAX_FETCH, slots, limit - len(self._held))
+        return min(MAX_FETCH, limit - len(self._held))
 
     def _announce(self, queue: str, cancelled: threading.Event) -> None:
         state = self._transport.state
