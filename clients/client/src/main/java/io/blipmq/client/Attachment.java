@@ -5,6 +5,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
@@ -45,6 +46,7 @@ final class Attachment {
   private final Inbox inbox;
   private final UnackedDeliveries unacked;
   private final CarriedDeliveries carried;
+  private final CancelSignals cancelSignals;
   private final ConsumerRegistry consumers;
   private final ClientSession session;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -82,6 +84,7 @@ final class Attachment {
     this.inbox = inbox;
     this.unacked = unacked;
     this.carried = new CarriedDeliveries(unacked);
+    this.cancelSignals = new CancelSignals(carried::isInFlight);
     this.session = session;
     this.consumers = session.subscriptions();
   }
@@ -93,6 +96,10 @@ final class Attachment {
 
   CarriedDeliveries carried() {
     return carried;
+  }
+
+  CancelSignals cancelSignals() {
+    return cancelSignals;
   }
 
   /** Subscribes on a connection; the caller flushes. */
@@ -118,7 +125,8 @@ final class Attachment {
             to.isTagged(),
             resumes,
             carries ? Optional.of(running) : Optional.empty(),
-            carries ? WorkerName.VALUE : ""),
+            carries ? WorkerName.VALUE : "",
+            carries),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {
@@ -200,6 +208,9 @@ final class Attachment {
       return false;
     }
     unacked.delivered(cursorState, deliveries);
+    for (Delivery one : deliveries) {
+      cancelSignals.delivered(one.topic(), one.partition(), one.offset(), one.attempt());
+    }
     if (!reportDue && connection != null && connection.isTagged() && unacked.count() > 0) {
       setTimer(REPORT_NANOS);
     }
@@ -332,6 +343,11 @@ final class Attachment {
     ranges.forEach(range -> unacked.revoked(range.cursor(), range.from(), range.to()));
     flush();
     return true;
+  }
+
+  /** Handles a CANCELED frame, unless the delivery has been settled meanwhile. */
+  void canceled(ServerFrame.Canceled canceled) {
+    unacked.inFlight(canceled.cursor(), canceled.offset()).ifPresent(cancelSignals::cancel);
   }
 
   /** Sends the queued settlements and requests, and grants credit. */

@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.wire.ClientFrame.Running;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -86,8 +87,16 @@ final class CarriedDeliveries {
   }
 
   /** Returns whether a delivery is in flight, or will be claimed on the next connection. */
-  synchronized boolean isInFlight(Delivery delivery) {
-    return connected ? unacked.isInFlight(delivery) : running.contains(of(delivery));
+  boolean isInFlight(Delivery delivery) {
+    return isInFlight(of(delivery));
+  }
+
+  boolean isInFlight(CancelSignals.Attempt one) {
+    return isInFlight(new Running(one.topic(), one.partition(), one.offset(), one.attempt()));
+  }
+
+  private synchronized boolean isInFlight(Running delivery) {
+    return connected ? unacked.isInFlight(delivery) : running.contains(delivery);
   }
 
   private static Running of(Delivery delivery) {

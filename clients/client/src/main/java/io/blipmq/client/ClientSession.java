@@ -268,7 +268,7 @@ final class ClientSession implements ConnectionListener {
     failures.clear();
     relayFallback.reset();
     consumers.connected(fresh);
-    publisher.limits(new ServerLimits(welcome.maxMessageBytes(), welcome.maxFrameBytes()));
+    publisher.limits(ServerLimits.of(welcome));
     publisher.window().connected(fresh);
     requests.connected(fresh);
     opened.complete(null);

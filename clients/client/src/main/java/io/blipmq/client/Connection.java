@@ -196,9 +196,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
       case ServerFrame.Confirm confirm -> listener.confirmed(id, confirm.runs());
       case ServerFrame.Nack nack -> refused(id, nack);
       case ClientFrame.Ping ping -> pong(id);
-      case ClientFrame.Pong pong -> {}
+      case ClientFrame.Pong pong -> answered(id, pong, true);
       case ServerFrame.Cursor cursor -> listener.received(cursor);
       case ServerFrame.Revoked revoked -> listener.received(revoked);
+      case ServerFrame.Canceled canceled -> listener.received(canceled);
       case ServerFrame.Closed closed -> listener.received(closed);
       case ServerFrame.Goodbye goodbye -> listener.received(goodbye);
       case StatsReply reply -> answered(id, reply, reply.last());

@@ -24,7 +24,7 @@ interface ConnectionListener {
   /** Returns the visitor for the deliveries of DELIVER frames. */
   DeliverDecoder.Visitor deliveries();
 
-  /** A CURSOR, REVOKED, CLOSED or GOODBYE frame has arrived. */
+  /** A CURSOR, REVOKED, CANCELED, CLOSED or GOODBYE frame has arrived. */
   void received(ServerFrame frame);
 
   /** All frames of one read have been handled. */

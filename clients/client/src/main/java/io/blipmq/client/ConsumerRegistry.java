@@ -67,7 +67,7 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     List.copyOf(wanted).forEach(Attachment::detach);
   }
 
-  /** Handles CURSOR, REVOKED and CLOSED frames. Ignores those of ended subscriptions. */
+  /** Handles CURSOR, REVOKED, CANCELED and CLOSED frames. Ignores those of ended subscriptions. */
   void received(ServerFrame frame) {
     if (frame instanceof ServerFrame.Cursor cursor) {
       Attachment attachment = byNumber.get(cursor.subscription());
@@ -78,6 +78,11 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
       Attachment attachment = byNumber.get(revoked.subscription());
       if (attachment != null && !attachment.revoked(revoked)) {
         violated("a revocation for a message that it never delivered");
+      }
+    } else if (frame instanceof ServerFrame.Canceled canceled) {
+      Attachment attachment = byNumber.get(canceled.subscription());
+      if (attachment != null) {
+        attachment.canceled(canceled);
       }
     } else if (frame instanceof ServerFrame.Closed closed) {
       closed(closed);

@@ -7,6 +7,7 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
+import io.blipmq.api.internal.BrokerFeatures;
 import io.blipmq.wire.AdminCalls;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.JobTags;
@@ -21,7 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Sends administration requests and waits for their responses. Any thread but the event loop. */
-final class RemoteAdmin extends AdminCalls {
+final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
   /** How long to poll before asking again whether the broker can wait for a job. */
   private static final Duration POLLING = Duration.ofSeconds(30);
 
@@ -31,6 +32,14 @@ final class RemoteAdmin extends AdminCalls {
 
   RemoteAdmin(ClientSession clientSession) {
     this.clientSession = clientSession;
+  }
+
+  @Override
+  public boolean resolvesNonces() {
+    if (clientSession.publisher().limits().equals(ServerLimits.UNKNOWN)) {
+      clientSession.ask(new ClientFrame.Ping());
+    }
+    return clientSession.publisher().limits().resolvesNonces();
   }
 
   @Override

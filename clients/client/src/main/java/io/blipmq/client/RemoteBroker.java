@@ -6,10 +6,6 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
-import io.blipmq.api.Job;
-import io.blipmq.api.JobId;
-import io.blipmq.api.KeptResults;
-import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
@@ -137,14 +133,6 @@ final class RemoteBroker implements BlipMQ {
       awaitUninterruptibly(
           2 * CLOSING_SLACK_MILLIS, nanos -> started.join(Duration.ofNanos(nanos)));
     }
-  }
-
-  /** Sends no nonce, because the broker may be too old to resolve an id that depends on one. */
-  @Override
-  public Job enqueue(String topic, Message message) throws InterruptedException {
-    Message sent = KeptResults.addressedWithoutNonce(topic, message);
-    var confirmed = topic(topic).publish(sent);
-    return job(topic, JobId.of(sent, confirmed.partition(), confirmed.offset()).text());
   }
 
   private void stopLoop() {

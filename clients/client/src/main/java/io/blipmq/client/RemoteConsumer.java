@@ -8,6 +8,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.wire.ClientFrame;
 import java.time.Duration;
@@ -196,6 +197,11 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   public boolean isInFlight(Delivery delivery) {
     return delivery.message().qos() == QoS.AT_MOST_ONCE
         || attachment.carried().isInFlight(delivery);
+  }
+
+  @Override
+  public CancelSignals cancelSignals() {
+    return attachment.cancelSignals();
   }
 
   @Override

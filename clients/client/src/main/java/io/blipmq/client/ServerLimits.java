@@ -1,15 +1,22 @@
 package io.blipmq.client;
 
 import io.blipmq.wire.FrameDescriptor;
+import io.blipmq.wire.ServerFrame;
 
 /**
- * The size limits that the broker has announced. Immutable.
+ * The limits that the broker has announced. Immutable.
  *
  * @param messageBytes the largest payload
  * @param frameBytes the largest value of a frame's length field
+ * @param resolvesNonces whether it finds a job whose id depends on a nonce
  */
-record ServerLimits(int messageBytes, int frameBytes) {
+record ServerLimits(int messageBytes, int frameBytes, boolean resolvesNonces) {
   /** Applies until the first handshake. */
   static final ServerLimits UNKNOWN =
-      new ServerLimits(Integer.MAX_VALUE, FrameDescriptor.MAX_LENGTH);
+      new ServerLimits(Integer.MAX_VALUE, FrameDescriptor.MAX_LENGTH, false);
+
+  static ServerLimits of(ServerFrame.Welcome welcome) {
+    return new ServerLimits(
+        welcome.maxMessageBytes(), welcome.maxFrameBytes(), welcome.resolvesNonces());
+  }
 }

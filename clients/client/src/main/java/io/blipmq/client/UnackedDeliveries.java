@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
+import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import java.util.ArrayList;
@@ -223,11 +224,20 @@ final class UnackedDeliveries {
   }
 
   /** Returns whether this attempt of a message is in flight. */
-  synchronized boolean isInFlight(Delivery delivery) {
-    CursorState cursor = cursorOf(delivery);
+  synchronized boolean isInFlight(ClientFrame.Running delivery) {
+    CursorState cursor = byName.get(new Name(delivery.topic(), delivery.partition()));
     return cursor != null
         && cursor.offsets().contains(delivery.offset())
         && cursor.attempt(delivery.offset()) == delivery.attempt();
+  }
+
+  /** Returns the attempt that is in flight at an offset, if there is one. */
+  synchronized Optional<CancelSignals.Attempt> inFlight(int cursor, long offset) {
+    return Optional.ofNullable(byCursor.get(cursor))
+        .filter(state -> state.offsets().contains(offset))
+        .map(state ->
+            new CancelSignals.Attempt(
+                state.topic(), state.partition(), offset, state.attempt(offset)));
   }
 
   /** Returns the offsets of the deliveries that are still in flight, split into frames. */

@@ -6,9 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Confirmation;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Job;
+import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
@@ -43,6 +46,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -451,6 +455,36 @@ final class JobsIT {
         assertThatThrownBy(() -> client.topics().groupSettings("t", "g"))
             .hasMessageContaining("does not support group.settings");
       }
+    }
+  }
+
+  @Test
+  void anOlderBrokerGetsAnIdWithoutANonce() throws Exception {
+    Message job = Message.builder("a").delay(Duration.ofHours(1)).build();
+    try (ScriptedPeer older = ScriptedPeer.open()) {
+      var connected = older.connect();
+      try (BlipMQ client = connected.client()) {
+        Future<Job> enqueued = threads.submit(() -> client.enqueue("t", job));
+        connected.peer().confirm(connected.peer().expectPublish(), Confirmation.UNKNOWN_OFFSET);
+        assertThat(enqueued.get().id())
+            .isEqualTo(JobId.of(job, 0, Confirmation.UNKNOWN_OFFSET).text());
+      }
+    }
+  }
+
+  @Test
+  void aClientThatHasNotConnectedYetGivesEqualJobsTheirOwnIds() throws Exception {
+    Message job = Message.builder("a").delay(Duration.ofHours(1)).build();
+    try (CuttingProxy proxy = new CuttingProxy(0);
+        BlipMQ client =
+            BackgroundClient.open(ConnectOptions.to(proxy.address()), Optional.empty())) {
+      var enqueued = new FutureTask<>(() -> client.enqueue("t", job));
+      Thread caller = Thread.startVirtualThread(enqueued);
+      await().until(() -> caller.getState() != Thread.State.RUNNABLE);
+      proxy.target(gateway.port());
+      assertThat(enqueued.get().id())
+          .isNotEqualTo(JobId.of(job, 0, Confirmation.UNKNOWN_OFFSET).text());
+      assertThat(enqueued.get().status().state()).isEqualTo(JobStatus.State.SCHEDULED);
     }
   }
 }

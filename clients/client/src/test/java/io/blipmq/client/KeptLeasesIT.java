@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.CancelSignal;
+import io.blipmq.api.Cancellation;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Job;
 import io.blipmq.api.Message;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
@@ -117,5 +120,23 @@ final class KeptLeasesIT {
       assertThat(job.text()).isEqualTo(text);
       worker.ack(job);
     }
+  }
+
+  @Test
+  void aWorkerHearsOfACancellationThatCameWhileItWasAway() throws InterruptedException {
+    Consumer worker = client.subscribe("t", JOBS);
+    Job job = client.enqueue("t", Message.of("long"));
+    Delivery running = next(worker);
+    CancelSignal signal = worker.cancelSignal(running);
+
+    restart();
+    try (BlipMQ direct = broker.connect()) {
+      assertThat(direct.job("t", job.id()).cancel()).isEqualTo(Cancellation.RUNNING);
+    }
+    reconnect();
+
+    assertThat(signal.whenCanceled()).succeedsWithin(LONG);
+    accept(worker, running).join();
+    assertThat(job.status()).hasToString("dropped: it was canceled");
   }
 }

@@ -9,7 +9,8 @@ import java.lang.annotation.Target;
 /**
  * Marks a bean method as a message listener. The method takes one parameter: a {@code Delivery}, a
  * {@code Message}, a {@code String}, a {@code byte[]}, or a class of your own. Your own classes are
- * decoded from JSON unless the message declares another format.
+ * decoded from JSON unless the message declares another format. A second parameter of type {@link
+ * io.blipmq.api.CancelSignal} tells the method when its job is canceled.
  *
  * <p>If the method returns normally, the message is acknowledged. If it throws, the message is
  * retried with backoff and eventually becomes a dead letter. A payload that cannot be decoded

@@ -92,24 +92,26 @@ final class ListenerHandler {
       return consumer.listen(
           threads,
           options,
-          delivery -> handle(delivery, payload == Delivery.class ? delivery : delivery.message()));
+          delivery ->
+              handle(
+                  consumer, delivery, payload == Delivery.class ? delivery : delivery.message()));
     }
     return TypedConsumer.of(consumer, Format.of(codec))
         .onBadPayload(this::unreadable)
-        .listen(threads, options, typed -> handle(typed.delivery(), typed.value()));
+        .listen(threads, options, typed -> handle(consumer, typed.delivery(), typed.value()));
   }
 
-  private void handle(Delivery delivery, Object argument) throws Exception {
+  private void handle(Consumer consumer, Delivery delivery, Object argument) throws Exception {
     if (stopping) {
       throw new LeftUnsettledException();
     }
-    observations.process(method, delivery, () -> callAndLog(delivery, argument));
+    observations.process(method, delivery, () -> callAndLog(consumer, delivery, argument));
   }
 
   /** Logs a failure while the observation is open, so that the line has the trace's id. */
-  private void callAndLog(Delivery delivery, Object argument) throws Exception {
+  private void callAndLog(Consumer consumer, Delivery delivery, Object argument) throws Exception {
     try {
-      call(delivery, argument);
+      call(consumer, delivery, argument);
     } catch (RetryLaterException e) {
       throw e;
     } catch (Exception | Error e) {
@@ -120,9 +122,11 @@ final class ListenerHandler {
   }
 
   /** Throws the application's own exception, because a dead letter shows it as the reason. */
-  private void call(Delivery delivery, Object argument) throws Exception {
+  private void call(Consumer consumer, Delivery delivery, Object argument) throws Exception {
     try {
-      Object result = AsyncResults.await(method.invoke(receiver, argument));
+      Object result =
+          AsyncResults.await(
+              method.invoke(receiver, argument, () -> consumer.cancelSignal(delivery)));
       String to = delivery.headers().getOrNull(Requester.RESPONSE_TOPIC);
       // A publisher alone must not make the application write to a topic of its choice.
       if (to != null

@@ -2,6 +2,7 @@ package io.blipmq.spring;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.CancelSignal;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.ListenOptions;
@@ -16,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
@@ -33,6 +35,7 @@ final class ListenerMethod {
   private final SubscribeOptions subscription;
   private final ListenOptions options;
   private final boolean replies;
+  private final boolean takesSignal;
   private final GroupSettings limits;
   private final List<String> resolvedSettings;
 
@@ -43,9 +46,14 @@ final class ListenerMethod {
    */
   ListenerMethod(
       Class<?> beanClass, Method method, BlipListener settings, UnaryOperator<String> resolver) {
-    if (method.getParameterCount() != 1) {
+    takesSignal =
+        method.getParameterCount() == 2 && method.getParameterTypes()[1] == CancelSignal.class;
+    if (method.getParameterCount() != 1 && !takesSignal) {
       throw new IllegalStateException(
-          method + " has " + method.getParameterCount() + " parameters; a @BlipListener has one");
+          method
+              + " has "
+              + method.getParameterCount()
+              + " parameters; a @BlipListener has one, and may add a CancelSignal");
     }
     method.setAccessible(true);
     this.beanClass = beanClass;
@@ -152,12 +160,15 @@ final class ListenerMethod {
   }
 
   /** Calls the method on the object that {@code receiver} returns for it. */
-  @Nullable Object invoke(Function<Method, Object> receiver, Object argument)
+  @Nullable Object invoke(
+      Function<Method, Object> receiver, Object argument, Supplier<CancelSignal> signal)
       throws ReflectiveOperationException {
     Object bean = receiver.apply(method);
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
-    return invocable.invoke(bean, argument);
+    return takesSignal
+        ? invocable.invoke(bean, argument, signal.get())
+        : invocable.invoke(bean, argument);
   }
 
   private static GroupSettings limits(BlipListener settings, UnaryOperator<String> placeholders) {

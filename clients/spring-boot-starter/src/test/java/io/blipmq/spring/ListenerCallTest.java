@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.CancelSignal;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Job;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
@@ -253,6 +255,28 @@ final class ListenerCallTest {
             assertThat(dead.receive().text()).isEqualTo("hat");
             await().until(() -> log.lines().toString().contains("not/#/valid"));
           }
+        });
+  }
+
+  static class Exporter {
+    final CompletableFuture<String> started = new CompletableFuture<>();
+
+    @BlipListener(topic = "t", group = "g")
+    void export(Order order, CancelSignal signal) {
+      started.complete(order.item() + " " + signal.isCanceled());
+      signal.whenCanceled().join();
+    }
+  }
+
+  @Test
+  void aSecondParameterTellsOfACancellation() {
+    application
+        .withBean(Exporter.class)
+        .run(context -> {
+          Job job = context.getBean(BlipMQ.class).enqueue("t", Message.of("{\"item\":\"hat\"}"));
+          assertThat(context.getBean(Exporter.class).started.get()).isEqualTo("hat false");
+          job.cancel();
+          assertThat(job.await(Duration.ofSeconds(30))).hasToString("dropped: it was canceled");
         });
   }
 }

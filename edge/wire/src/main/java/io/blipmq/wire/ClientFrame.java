@@ -50,7 +50,8 @@ public sealed interface ClientFrame {
       boolean reportsProgress,
       boolean resumes,
       Optional<List<Running>> running,
-      String worker)
+      String worker,
+      boolean hearsCancels)
       implements ClientFrame {
     /** Creates the frame for a client that carries no deliveries over. */
     public Subscribe(
@@ -68,7 +69,8 @@ public sealed interface ClientFrame {
           reportsProgress,
           resumes,
           Optional.empty(),
-          "");
+          "",
+          false);
     }
 
     /** Creates the frame for a client that sends no PROGRESS. */

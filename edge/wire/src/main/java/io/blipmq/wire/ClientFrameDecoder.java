@@ -117,7 +117,8 @@ public final class ClientFrameDecoder {
         tags.bytes(TagNames.PROGRESS).isPresent(),
         tags.bytes(TagNames.RESUME).isPresent(),
         tags.bytes(TagNames.RUNNING).map(ClientFrameDecoder::running),
-        tags.text(TagNames.WORKER).orElse(""));
+        tags.text(TagNames.WORKER).orElse(""),
+        tags.bytes(TagNames.CANCELS).isPresent());
   }
 
   private static List<ClientFrame.Running> running(byte[] bytes) {

@@ -135,6 +135,7 @@ public final class ClientFrameEncoder {
     tags = frame.resumes() ? tags.with(TagNames.RESUME, "") : tags;
     tags = options.isForJobs() ? tags.with(TagNames.PRESET, TagNames.JOBS) : tags;
     tags = frame.worker().isEmpty() ? tags : tags.with(TagNames.WORKER, frame.worker());
+    tags = frame.hearsCancels() ? tags.with(TagNames.CANCELS, "") : tags;
     if (frame.running().isPresent()) {
       tags = tags.with(TagNames.RUNNING, running(frame.running().get()));
     }

@@ -86,9 +86,10 @@ public final class FrameDescriptor {
   public static final int CALL = 0x3A;
   public static final int RESULT = 0x3B;
   public static final int PROGRESS = 0x3C;
+  public static final int CANCELED = 0x3D;
 
   /** The highest frame type; those of version 2 run from {@link #WELCOME} to this one. */
-  public static final int LAST_TYPE = PROGRESS;
+  public static final int LAST_TYPE = CANCELED;
 
   private FrameDescriptor() {}
 }

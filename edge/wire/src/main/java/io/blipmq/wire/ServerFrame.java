@@ -19,6 +19,7 @@ public sealed interface ServerFrame
         ServerFrame.Subscribed,
         ServerFrame.Cursor,
         ServerFrame.Revoked,
+        ServerFrame.Canceled,
         ServerFrame.Closed,
         ServerFrame.Goodbye,
         StatsReply {
@@ -32,6 +33,7 @@ public sealed interface ServerFrame
    * @param maxFrameBytes the largest value of a frame's length field
    * @param server the server's name and version
    * @param tagged whether the server understands CALL, PROGRESS and tags
+   * @param resolvesNonces whether the server finds a job whose id depends on a nonce
    */
   record Welcome(
       int version,
@@ -40,7 +42,8 @@ public sealed interface ServerFrame
       int maxMessageBytes,
       int maxFrameBytes,
       String server,
-      boolean tagged)
+      boolean tagged,
+      boolean resolvesNonces)
       implements ServerFrame {
     /** Creates the answer of a server that does not understand tags. */
     public Welcome(
@@ -50,7 +53,7 @@ public sealed interface ServerFrame
         int maxMessageBytes,
         int maxFrameBytes,
         String server) {
-      this(version, authRequired, journal, maxMessageBytes, maxFrameBytes, server, false);
+      this(version, authRequired, journal, maxMessageBytes, maxFrameBytes, server, false, false);
     }
   }
 
@@ -119,6 +122,9 @@ public sealed interface ServerFrame
       ranges = List.copyOf(ranges);
     }
   }
+
+  /** Reports that the job of a delivery has been canceled. The delivery stays in flight. */
+  record Canceled(int subscription, int cursor, long offset) implements ServerFrame {}
 
   /** Reports that the server has ended a subscription. */
   record Closed(int subscription, int code, String text) implements ServerFrame {}

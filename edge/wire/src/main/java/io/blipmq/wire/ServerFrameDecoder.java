@@ -16,6 +16,7 @@ public final class ServerFrameDecoder {
   private static final int AUTH = 1;
   private static final int JOURNAL = 2;
   private static final int TAGGED = 4;
+  private static final int NONCES = 8;
 
   private ServerFrameDecoder() {}
 
@@ -58,6 +59,8 @@ public final class ServerFrameDecoder {
               Fields.readInt(in), Fields.readInt(in), Fields.readShort(in), Fields.readText(in));
       case FrameDescriptor.REVOKED ->
           new ServerFrame.Revoked(Fields.readInt(in), ClientFrameDecoder.ranges(in));
+      case FrameDescriptor.CANCELED ->
+          new ServerFrame.Canceled(Fields.readInt(in), Fields.readInt(in), Fields.readLong(in));
       case FrameDescriptor.CLOSED ->
           new ServerFrame.Closed(Fields.readInt(in), Fields.readShort(in), Fields.readText(in));
       case FrameDescriptor.GOODBYE ->
@@ -79,7 +82,8 @@ public final class ServerFrameDecoder {
         maxMessage,
         maxFrame,
         Fields.readText(in),
-        (flags & TAGGED) != 0);
+        (flags & TAGGED) != 0,
+        (flags & NONCES) != 0);
   }
 
   private static ServerFrame result(ByteBuf in) {

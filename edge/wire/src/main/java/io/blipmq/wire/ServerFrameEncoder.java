@@ -10,6 +10,7 @@ public final class ServerFrameEncoder {
 
   private static final int JOURNAL = 2;
   private static final int TAGGED = 4;
+  private static final int NONCES = 8;
 
   private ServerFrameEncoder() {}
 
@@ -50,6 +51,7 @@ public final class ServerFrameEncoder {
       case ServerFrame.Subscribed f -> FrameDescriptor.SUBSCRIBED;
       case ServerFrame.Cursor f -> FrameDescriptor.CURSOR;
       case ServerFrame.Revoked f -> FrameDescriptor.REVOKED;
+      case ServerFrame.Canceled f -> FrameDescriptor.CANCELED;
       case ServerFrame.Closed f -> FrameDescriptor.CLOSED;
       case ServerFrame.Goodbye f -> FrameDescriptor.GOODBYE;
       case StatsReply f -> FrameDescriptor.STATS_REPLY;
@@ -65,7 +67,8 @@ public final class ServerFrameEncoder {
             .writeByte(
                 (f.authRequired() ? 1 : 0)
                     | (f.journal() ? JOURNAL : 0)
-                    | (f.tagged() ? TAGGED : 0))
+                    | (f.tagged() ? TAGGED : 0)
+                    | (f.resolvesNonces() ? NONCES : 0))
             .writeInt(f.maxMessageBytes())
             .writeInt(f.maxFrameBytes());
         Fields.writeNotice(out, f.server());
@@ -93,6 +96,8 @@ public final class ServerFrameEncoder {
         out.writeInt(f.subscription());
         ClientFrameEncoder.ranges(out, f.ranges());
       }
+      case ServerFrame.Canceled f ->
+          out.writeInt(f.subscription()).writeInt(f.cursor()).writeLong(f.offset());
       case ServerFrame.Closed f -> {
         out.writeInt(f.subscription());
         notice(out, f.code(), f.text());

@@ -9,6 +9,7 @@ final class TagNames {
   static final String RUNNING = "running";
   static final String REASON = "reason";
   static final String WORKER = "worker";
+  static final String CANCELS = "cancels";
 
   /** The only value of {@link #PRESET}. */
   static final String JOBS = "jobs";

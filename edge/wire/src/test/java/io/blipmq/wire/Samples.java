@@ -113,7 +113,7 @@ final class Samples {
 
   ServerFrame serverFrame() {
     int code = random.nextInt(65_536);
-    return switch (random.nextInt(10)) {
+    return switch (random.nextInt(11)) {
       case 0 ->
           new ServerFrame.Welcome(
               2, random.nextBoolean(), random.nextBoolean(), count(), count(), text(20));
@@ -125,6 +125,7 @@ final class Samples {
       case 6 -> new ServerFrame.Closed(random.nextInt(), code, text(90));
       case 7 -> new ServerFrame.Goodbye(code, text(90));
       case 8 -> new ServerFrame.Revoked(random.nextInt(), ranges());
+      case 9 -> new ServerFrame.Canceled(random.nextInt(), random.nextInt(), random.nextLong());
       default -> statsReply();
     };
   }

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.BrokerFeatures;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -64,9 +65,17 @@ public final class KeptResults {
         .build();
   }
 
-  /** Prepares a job as {@link BlipMQ#enqueue} does, but adds no {@link JobId#NONCE}. */
-  public static Message addressedWithoutNonce(String topic, Message job) {
-    return JobId.withoutNonce(addressed(topic, job.withoutGeneratedId()));
+  /**
+   * Like {@link #addressed(String, Message)}, but adds no {@link JobId#NONCE} for a broker up to
+   * 1.0.0, which could not resolve the job's id.
+   */
+  public static Message addressedFor(BlipMQ broker, String topic, Message job) {
+    Message message = addressed(topic, job);
+    boolean unresolvable =
+        message.headers().getOrNull(JobId.NONCE) != null
+            && broker.admin() instanceof BrokerFeatures features
+            && !features.resolvesNonces();
+    return unresolvable ? JobId.withoutNonce(message) : message;
   }
 
   /** Returns the token whose hash leads from a repeated publish to its original. */

@@ -390,6 +390,14 @@ public final class Listening implements AutoCloseable {
     return tracker != null && grouped && lane(delivery) != null && !tracker.isInFlight(delivery);
   }
 
+  private boolean isCanceled(Delivery delivery) {
+    return tracker != null
+        && tracker
+            .cancelSignals()
+            .isCanceled(
+                delivery.topic(), delivery.partition(), delivery.offset(), delivery.attempt());
+  }
+
   private boolean hasExtended(Delivery next) {
     lock.lock();
     try {
@@ -432,6 +440,10 @@ public final class Listening implements AutoCloseable {
   /** Calls the listener. After a failure that blocks the key, returns the future of the retry. */
   private @Nullable CompletableFuture<Void> call(Delivery delivery) {
     try {
+      if (isCanceled(delivery)) {
+        // The broker drops a canceled job when it comes back.
+        throw new RetryLaterException(Duration.ZERO);
+      }
       listener.handle(delivery);
       consumer.ack(delivery);
       return null;

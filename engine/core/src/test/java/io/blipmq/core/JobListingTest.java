@@ -138,4 +138,15 @@ class JobListingTest {
     assertThat(runs.count()).isEqualTo(1_000 + 509 + 1);
     assertThat(runs.sumSeconds()).isEqualTo(9);
   }
+
+  @Test
+  void aLongKeyOrNameIsNotCutWithinACharacter() {
+    enqueue("k".repeat(255) + "😀", 0);
+    worker.consumer.workerName("w".repeat(254) + "😀");
+    assertThat(worker.poll()).hasSize(1);
+
+    ListedJob job = page(JobQuery.all()).jobs().getFirst();
+    assertThat(job.key()).hasValue("k".repeat(255) + "…");
+    assertThat(job.worker()).hasValue("w".repeat(254));
+  }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.cli.messages;
 
+import io.blipmq.api.BlipMQ;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
@@ -91,11 +92,13 @@ final class MessageOptions {
     return builder.build();
   }
 
-  /** Returns a whole payload as one message, which can ask for its result to be kept. */
-  Message message(String topic, byte[] payload) {
-    Message message = message(payload, 0, payload.length);
-    return keepResult
-        ? KeptResults.addressed(topic, message.toBuilder().keepResult().build())
+  /** Adds the headers for a kept result, or those that give a delayed message its own id. */
+  Message addressed(BlipMQ broker, String topic, Message message) {
+    if (keepResult) {
+      return KeptResults.addressed(topic, message.toBuilder().keepResult().build());
+    }
+    return message.isDelayed() && !KeptResults.isWanted(message)
+        ? KeptResults.addressedFor(broker, topic, message)
         : message;
   }
 

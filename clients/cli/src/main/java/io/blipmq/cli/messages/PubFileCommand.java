@@ -64,7 +64,8 @@ public final class PubFileCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(options.timeout())) {
       Topic topic = broker.topic(topicName, options.publishOptions());
       progress("sending", payload.length, payload.length);
-      Message message = options.message(topic.name(), payload);
+      Message message =
+          options.addressed(broker, topic.name(), options.message(payload, 0, payload.length));
       Confirmation confirmation = topic.publish(message);
       clearProgress();
       new PublishReport(blipmq)

@@ -130,6 +130,7 @@ final class FrameConnection extends StreamConnection {
         services.limits().maxMessageBytes(),
         FrameDescriptor.MAX_LENGTH,
         services.serverName(),
+        true,
         true);
   }
 

@@ -180,6 +180,11 @@ final class PushSession implements FrameSession {
         remove(subscription);
       } else {
         announced.forEach(subscription::announced);
+        if (frame.hearsCancels()) {
+          subscription
+              .consumer()
+              .onCancel((cursor, offset, attempt) -> canceled(subscription, cursor.id(), offset));
+        }
         subscription.start(frame.creditMessages(), frame.creditBytes());
       }
     }
@@ -306,6 +311,18 @@ final class PushSession implements FrameSession {
                     offset,
                     offset,
                     "its key or a header is too long for the native protocol"));
+  }
+
+  /** Writes CANCELED on the event loop. Any thread. */
+  private void canceled(PushSubscription subscription, int cursor, long offset) {
+    var frame = new ServerFrame.Canceled(subscription.id(), cursor, offset);
+    mailbox.post(
+        new Mailbox.Letter() {
+          @Override
+          protected void read() {
+            ServerFrameEncoder.encode(outbound.buffer(), 0, frame);
+          }
+        });
   }
 
   void ended(PushSubscription subscription, BlipException reason) {

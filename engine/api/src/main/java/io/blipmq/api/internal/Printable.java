@@ -27,6 +27,14 @@ public final class Printable {
     return plain ? of(text) : '"' + of(text.replace("\\", "\\\\").replace("\"", "\\\"")) + '"';
   }
 
+  /** Returns at most {@code max} chars from the start of a text, and never half of a character. */
+  public static String cut(String text, int max) {
+    if (text.length() <= max) {
+      return text;
+    }
+    return text.substring(0, Character.isHighSurrogate(text.charAt(max - 1)) ? max - 1 : max);
+  }
+
   /** Whether the text has no unsafe character. */
   public static boolean isSafe(String text) {
     return text.codePoints().noneMatch(Printable::isUnsafe);

@@ -27,6 +27,9 @@ public interface WorkTracker<D> {
   /** Returns whether this particular attempt is still in flight with this consumer. */
   boolean isInFlight(D delivery);
 
+  /** Returns the signals that the broker raises for canceled deliveries. */
+  CancelSignals cancelSignals();
+
   /**
    * Declares how many deliveries a listener handles at a time, or that it ends if negative. It
    * applies from the next {@link #extendUpTo}.

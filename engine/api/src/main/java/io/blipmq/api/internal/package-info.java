@@ -6,7 +6,8 @@
  *   text       Printable, ShellCommand, SavedText, Plural
  *   TLS        PemFiles ──▶ KeyEncodings, Renewing
  *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
- *   brokers    Providers, WorkTracker, BrokerTables, RetainedSource
+ *   brokers    Providers, BrokerFeatures, BrokerTables, RetainedSource
+ *   consumers  WorkTracker ──▶ CancelSignals
  * </pre>
  *
  * <p>It depends on the JDK alone, so that every package may use it, {@code io.blipmq.api} included.

@@ -9,6 +9,7 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.ListedJob;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.delay.DelayedMessages;
 import io.blipmq.core.explain.MessageFinder;
@@ -213,7 +214,8 @@ final class JobListing {
   private static Optional<String> key(Message message) {
     return message
         .key()
-        .map(key -> key.length() <= MAX_KEY_LENGTH ? key : key.substring(0, MAX_KEY_LENGTH) + "…");
+        .map(
+            key -> key.length() <= MAX_KEY_LENGTH ? key : Printable.cut(key, MAX_KEY_LENGTH) + "…");
   }
 
   private Duration age(Message message) {

@@ -9,6 +9,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.Broker;
@@ -60,6 +61,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
 
   private final Broker broker;
   private final ConsumerState consumer;
+  private final CancelSignals cancelSignals;
   private final SubscribeOptions options;
   private final boolean takesAhead;
   private final ReentrantLock lock = new ReentrantLock();
@@ -101,6 +103,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     this.left = options.limit();
     this.takesAhead = options.group().isEmpty();
     this.consumer = broker.subscribe(pattern, options, this::ready);
+    this.cancelSignals =
+        new CancelSignals(
+            one -> consumer.isInFlight(one.topic(), one.partition(), one.offset(), one.attempt()));
   }
 
   static EmbeddedConsumer attach(
@@ -118,6 +123,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
       attached.consumer.join(worker);
       attached.awaitJournal();
     }
+    attached.consumer.onCancel(attached::canceled);
     attached.consumer.refill();
     attached.consumer.addCredit(options.prefetch(), 0);
     return attached;
@@ -355,6 +361,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
       return false;
     }
     wanted--;
+    cancelSignals.delivered(cursor.topic(), cursor.partitionIndex(), offset, attempt);
     taken.add(new Delivery(cursor.topic(), cursor.partitionIndex(), offset, attempt, message));
     if (settled) {
       atMostOnceTaken++;
@@ -564,6 +571,16 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   @Override
   public boolean isInFlight(Delivery delivery) {
     return !needsSettling(delivery) || consumer.isInFlight(delivery);
+  }
+
+  @Override
+  public CancelSignals cancelSignals() {
+    return cancelSignals;
+  }
+
+  private void canceled(Cursor cursor, long offset, int attempt) {
+    cancelSignals.cancel(
+        new CancelSignals.Attempt(cursor.topic(), cursor.partitionIndex(), offset, attempt));
   }
 
   private boolean needsSettling(Delivery delivery) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.AttemptStore;
 import java.util.ArrayList;
@@ -33,6 +34,8 @@ final class ConnectedConsumer implements ConsumerRole {
   @Nullable String keptName;
 
   boolean refills;
+
+  ConsumerState.@Nullable CancelListener cancelListener;
 
   /** How many messages the client's listener handles at a time; 0 if unknown. */
   long concurrency;
@@ -197,6 +200,36 @@ final class ConnectedConsumer implements ConsumerRole {
     leftFlight(1);
     if (!byItself) {
       revoke(unacked.cursor, unacked.offset);
+    }
+  }
+
+  /**
+   * Tells the client that a message in flight was canceled. That waits for the journal: otherwise a
+   * handler could stop early, and its job would read as done if a crash lost the cancellation.
+   */
+  void canceled(UnackedMessage unacked) {
+    cancelUnsent();
+    subscription.afterRecorded(
+        new ConsumerState.RecordedListener() {
+          @Override
+          public void recorded() {
+            subscription.lock.run(() -> tellCanceled(unacked));
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            recorded();
+          }
+        });
+  }
+
+  private void tellCanceled(UnackedMessage unacked) {
+    ConsumerState.CancelListener listener = cancelListener;
+    if (listener != null
+        && unacked.state == UnackedMessage.State.IN_FLIGHT
+        && unacked.consumer == consumer) {
+      int attempt = unacked.attempt;
+      subscription.lock.later(() -> listener.canceled(unacked.cursor, unacked.offset, attempt));
     }
   }
 

@@ -7,6 +7,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.core.attempt.Attempts;
 import java.time.Duration;
 import java.util.Comparator;
@@ -219,7 +220,16 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Returns whether this consumer has this attempt of a message in flight. */
   public boolean isInFlight(Delivery delivery) {
-    return subscription.consumers.isInFlight(this, delivery);
+    return isInFlight(
+        delivery.topic(), delivery.partition(), delivery.offset(), delivery.attempt());
+  }
+
+  /** Like {@link #isInFlight(Delivery)}, without the message. */
+  public boolean isInFlight(String topic, int partition, long offset, int attempt) {
+    return subscription.lock.call(() -> {
+      Cursor cursor = subscription.cursor(topic, partition);
+      return cursor != null && cursor.taken.isInFlight(this, offset, attempt);
+    });
   }
 
   /** Returns whether a polled message must not run until {@link #afterRecorded} has completed. */
@@ -273,7 +283,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Sets the name of this consumer's process, as its client gives it. A long name is cut. */
   public void workerName(String name) {
-    workerName = name.substring(0, Math.min(name.length(), MAX_WORKER_NAME));
+    workerName = Printable.cut(name, MAX_WORKER_NAME);
   }
 
   /** Returns the name of its process; empty if the client gave none. */
@@ -315,6 +325,14 @@ public final class ConsumerState implements AutoCloseable {
    */
   public boolean wasRevoked() {
     return connection.wasRevoked;
+  }
+
+  /** Sets the listener for canceled deliveries, and calls it for those that already are. */
+  public void onCancel(CancelListener listener) {
+    subscription.lock.run(() -> {
+      connection.cancelListener = listener;
+      inFlight.all().stream().filter(UnackedMessage::isCanceled).forEach(connection::canceled);
+    });
   }
 
   /** Acknowledges an inclusive range of offsets; returns how many were not in flight. */
@@ -562,6 +580,12 @@ public final class ConsumerState implements AutoCloseable {
       int inFlight,
       Duration oldest,
       boolean lossUncounted) {}
+
+  /** Is told that a delivery's job was canceled. Called by any thread, and must not block. */
+  @FunctionalInterface
+  public interface CancelListener {
+    void canceled(Cursor cursor, long offset, int attempt);
+  }
 
   /** Is told whether settlements were recorded. Called once, by any thread, and must not block. */
   public interface RecordedListener {

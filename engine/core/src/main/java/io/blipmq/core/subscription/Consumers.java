@@ -192,14 +192,6 @@ public final class Consumers {
     return missed;
   }
 
-  boolean isInFlight(ConsumerState consumer, Delivery delivery) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(delivery.topic(), delivery.partition());
-      return cursor != null
-          && cursor.taken.isInFlight(consumer, delivery.offset(), delivery.attempt());
-    });
-  }
-
   /** Returns the subscription's positions in the partitions that a consumer reads. */
   List<Position> positions(ConsumerState consumer) {
     return lock.call(() -> {

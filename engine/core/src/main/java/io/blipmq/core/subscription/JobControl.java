@@ -29,6 +29,9 @@ public record JobControl(Cursor cursor, long offset) {
       if (store != null) {
         cursor.requireAttempts().storeHeld(row);
       }
+      if (inFlight && entry != null && entry.consumer != null) {
+        entry.consumer.connection.canceled(entry);
+      }
       return Cancellation.RUNNING;
     }
     if (cursor.discard(offset, offset + 1, Outcome.CANCELED) == 0) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.CancelSignal;
 import io.blipmq.api.Cancellation;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.DelayedQuery;
@@ -15,9 +16,11 @@ import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
 import io.blipmq.api.RetryLaterException;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 
 /** The ids, statuses and results of jobs, for embedded and remote brokers. */
@@ -196,6 +199,64 @@ public abstract class StatusContract extends BrokerContract {
         finish.complete(null);
         listening.close();
       }
+    }
+  }
+
+  @Test
+  void equalDelayedJobsOfOneMillisecondHaveTheirOwnIds() throws InterruptedException {
+    Message reminder = Message.builder("a").delay(Duration.ofHours(1)).build();
+    Job canceled = blip.enqueue("t", reminder);
+    Job kept = blip.enqueue("t", reminder);
+    assertThat(canceled.cancel()).isEqualTo(Cancellation.NOT_STARTED);
+    assertThat(canceled.status().state()).isEqualTo(State.DROPPED);
+    assertThat(kept.status().state()).isEqualTo(State.SCHEDULED);
+  }
+
+  @Test
+  void aRunningHandlerIsToldOfItsCancellation() throws InterruptedException {
+    Job job = blip.enqueue("t", Message.of("a"));
+    blip.enqueue("t", Message.of("b"));
+    try (Consumer worker = blip.subscribe("t", GROUP.withPrefetch(2))) {
+      Delivery taken = next(worker);
+      CancelSignal signal = worker.cancelSignal(taken);
+      CancelSignal other = worker.cancelSignal(next(worker));
+      // The signals of settled deliveries are swept, and must not take the running job's along.
+      for (int offset = 2; offset < 100; offset++) {
+        var ignored = worker.cancelSignal(new Delivery("t", 0, offset, 1, taken.message()));
+      }
+      assertThat(signal.isCanceled()).isFalse();
+
+      assertThat(job.cancel()).isEqualTo(Cancellation.RUNNING);
+      assertThat(signal.whenCanceled()).succeedsWithin(LONG);
+      assertThat(worker.cancelSignal(taken).isCanceled()).isTrue();
+      assertThat(other.isCanceled()).isFalse();
+
+      worker.ack(taken);
+      assertThat(job.await(LONG).isCanceled()).isTrue();
+      worker.seek(new StartPosition.Earliest()).join();
+      Delivery replayed = next(worker);
+      assertThat(replayed.text()).isEqualTo("a");
+      assertThat(worker.cancelSignal(replayed).isCanceled()).isFalse();
+    }
+  }
+
+  @Test
+  void aListenerDoesNotStartAJobThatWasCanceledWhileItHeldIt() throws InterruptedException {
+    Job canceled = blip.enqueue("t", Message.of("a"));
+    Job kept = blip.enqueue("t", Message.of("b"));
+    var tasks = new LinkedBlockingQueue<Runnable>();
+    var handled = new LinkedBlockingQueue<String>();
+    try (Consumer worker = blip.subscribe("t", GROUP)) {
+      Listening listening = worker.listen(tasks::add, taken -> handled.add(taken.text()));
+      Runnable first = tasks.take();
+      assertThat(canceled.cancel()).isEqualTo(Cancellation.RUNNING);
+      worker.cancelSignal(new Delivery("t", 0, 0, 1, Message.of("a"))).whenCanceled().join();
+      first.run();
+      tasks.take().run();
+      assertThat(handled).containsExactly("b");
+      assertThat(canceled.await(LONG).isCanceled()).isTrue();
+      assertThat(kept.await(LONG).state()).isEqualTo(State.DONE);
+      listening.close();
     }
   }
 }
