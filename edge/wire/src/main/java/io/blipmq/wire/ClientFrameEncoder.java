@@ -197,9 +197,9 @@ public final class ClientFrameEncoder {
   /** Rounds up to milliseconds, so that a short duration does not become zero. */
   private static int unsignedMillis(Duration duration) {
     long millis =
-        duration.toSeconds() >= MAX_UNSIGNED_INT / 1_000
+        duration.toSeconds() > MAX_UNSIGNED_INT / 1_000
             ? MAX_UNSIGNED_INT
-            : duration.plusNanos(999_999).toMillis();
+            : Math.min(duration.plusNanos(999_999).toMillis(), MAX_UNSIGNED_INT);
     return (int) millis;
   }
 }

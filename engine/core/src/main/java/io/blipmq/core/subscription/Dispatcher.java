@@ -315,9 +315,9 @@ public final class Dispatcher extends Timeout {
 
   /** Signals the first waiting consumers that the predicate accepts. */
   private void signal(Predicate<Poller> wanted, int count) {
-    // With a manual clock the timer does not run, and an embedded consumer may ignore its signal.
+    // With a stopped clock the timer does not run, and an embedded consumer may ignore its signal.
     // So embedded consumers do not use up the count.
-    boolean standing = subscription.services().environment().manual();
+    boolean standing = subscription.services().environment().stopped();
     int left = count;
     for (Iterator<Poller> each = waiting.iterator(); left > 0 && each.hasNext(); ) {
       Poller next = each.next();
