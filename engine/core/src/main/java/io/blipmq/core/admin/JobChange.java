@@ -111,7 +111,7 @@ record JobChange(
               "no group reads topic " + topic + "; create the group first")
           : registry.subscriptions().noGroup(topic, group);
     }
-    groups.forEach(one -> caller.checkSubscribe(one.pattern()));
+    groups.forEach(this::checkMaySettle);
     List<T> results = new ArrayList<>();
     for (Subscription one : groups) {
       T result =
@@ -128,6 +128,16 @@ record JobChange(
       results.add(result);
     }
     return results.stream().max(Comparator.naturalOrder()).orElseThrow();
+  }
+
+  /** A session has no pattern, and belongs to one client. */
+  private void checkMaySettle(Subscription reader) {
+    if (!reader.pattern().isEmpty()) {
+      caller.checkSubscribe(reader.pattern());
+    } else if (!caller.mayManage()) {
+      throw new BlipException.NotPermitted(
+          "changing a message in an MQTT session requires the permission to manage; name a group");
+    }
   }
 
   private Optional<DelayedMessages.Waiting> delayed() {
