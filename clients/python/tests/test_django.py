@@ -21,7 +21,8 @@ from blipmq._client import path
 from blipmq.django import Backend
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management import CommandError, call_command
-from django.tasks.exceptions import TaskResultDoesNotExist
+from django.tasks import task
+from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.utils import timezone
 from support import HERE, LAUNCHER, PATIENCE, BrokerTest, until
 
@@ -128,6 +129,22 @@ class DjangoTest(BrokerTest):
         command = [sys.executable, "-m", "pytest", "--quiet", "-p", "blipmq._pytest_plugin"]
         self.assertIn(b"1 passed", subprocess.check_output(command, cwd=folder, env={**os.environ, **variables}))
         self.assertEqual(self.client.request("GET", path("topics", prefix=f"django/{self.name}/"))["topics"], [])
+
+    def test_a_task_that_the_worker_cannot_import_shows_why(self):
+        self.worker()
+        self.configure(f"django/default/{self.name}/+", retry_backoff_ms=3_600_000)
+
+        def gone():
+            """Exists only in this process."""
+
+        gone.__module__, gone.__qualname__ = "django_app", "gone"
+        with mock.patch.object(self.tasks, "gone", task(gone), create=True):
+            result = self.task("gone").enqueue()
+            until(lambda: result.refresh() or result.errors)
+        self.assertEqual(result.attempts, 0)
+        self.assertIn("ImportError", result.errors[0].traceback)
+        with self.assertRaisesRegex(InvalidTask, "django_app.gone, which cannot be imported"):
+            result.refresh()
 
     def test_a_message_cannot_name_a_function_that_is_not_a_task(self):
         self.worker(max_retries=0)

@@ -9,13 +9,14 @@ import os
 import queue
 import selectors
 import socket
+import sys
 import threading
 import time
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import suppress
-from typing import Generic, TypeVar
+from typing import Generic, NoReturn, TypeVar
 
 log = logging.getLogger("blipmq")
 
@@ -163,6 +164,14 @@ def shut_down(sock: socket.socket) -> None:
     """Ends a connection, and wakes the thread that reads it. Leaves the state of TLS to that thread."""
     with suppress(OSError):
         socket.socket.shutdown(sock, socket.SHUT_RDWR)
+
+
+def exit_at_once(code: int) -> NoReturn:
+    """Ends the process without waiting for its threads."""
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(Exception):
+            stream.flush()
+    os._exit(code)
 
 
 reactor = PerProcess(Reactor)

@@ -10,7 +10,6 @@ import asyncio
 import functools
 import inspect
 import os
-import sys
 import threading
 import time
 from collections import deque
@@ -18,9 +17,9 @@ from collections.abc import Hashable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from types import TracebackType
-from typing import Literal, NoReturn, get_args
+from typing import Literal, get_args
 
-from ._background import PerProcess, Pool, log, reactor
+from ._background import PerProcess, Pool, exit_at_once, log, reactor
 from ._client import Client, member, path
 from ._errors import BlipError, Refused, Reject, RetryLater, Unavailable
 from ._held import Held
@@ -384,7 +383,7 @@ class Worker:
             self._own_loop = None
         _workers.get().discard(self)
         if exiting and not _workers.get():
-            _exit(1)
+            exit_at_once(1)
         ended.set_result(None)
 
     def _serve(self, held: Held | None) -> None:
@@ -426,7 +425,7 @@ class Worker:
         if os.getpid() != self._pid:
             # A child that the handler has forked must not go on as a worker.
             code = error.code if isinstance(error, SystemExit) else error
-            _exit(code if isinstance(code, int) else int(code is not None))
+            exit_at_once(code if isinstance(code, int) else int(code is not None))
         job, reply = held.job, None
         if error is None:
             try:
@@ -493,11 +492,3 @@ def start_loop() -> asyncio.AbstractEventLoop:
 
     threading.Thread(target=run, name="blipmq-async", daemon=True).start()
     return loop
-
-
-def _exit(code: int) -> NoReturn:
-    """Ends the process without waiting for its threads."""
-    for stream in (sys.stdout, sys.stderr):
-        with suppress(Exception):
-            stream.flush()
-    os._exit(code)

@@ -8,14 +8,13 @@ The task's id is also its job's key, and a message with the key `ID-job` names t
 from __future__ import annotations
 
 import functools
-import math
 import ssl
 from urllib.parse import quote
 
 from django.core.exceptions import ImproperlyConfigured
 from django.tasks.backends.base import BaseTaskBackend
 from django.tasks.base import Task, TaskResult, TaskResultStatus
-from django.tasks.exceptions import TaskResultDoesNotExist
+from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 
 from .._background import log
@@ -95,15 +94,22 @@ class Backend(BaseTaskBackend):
             raise TaskResultDoesNotExist(result_id)
         if not record.get("finished_at"):
             record = self._reconciled(record)
-        return result_of(record, task_of(record, self.alias))
+        try:
+            return result_of(record, task_of(record, self.alias))
+        except ImportError as error:
+            raise InvalidTask(f"task {result_id} is {record['task']}, which cannot be imported: {error}") from error
 
     def _reconciled(self, record: Json) -> Json:
         """Adds what only the broker knows: a worker that hangs or dies stores nothing, and neither does a cancel."""
         job = self._report(*record["job"]) if "job" in record else {}
         has_ended = job.get("status") in ("dead", "dropped")
-        is_interrupted = record["status"] == TaskResultStatus.RUNNING and (
-            job.get("status") in ("waiting", "retrying") or job.get("attempts", 0) > record.get("delivery", math.inf)
-        )
+        is_back = job.get("status") in ("waiting", "retrying")
+        has_unrecorded_attempts = job.get("attempts", 0) > record.get("delivery", 0)
+        if record["status"] == TaskResultStatus.RUNNING:
+            is_interrupted = is_back or has_unrecorded_attempts
+        else:
+            # A worker that cannot import the task stores nothing.
+            is_interrupted = is_back and has_unrecorded_attempts and "last_error" in job
         if not (has_ended or is_interrupted):
             return record
         # A worker stores its outcome before it settles the job, so it may have done both meanwhile.
