@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -90,6 +91,25 @@ final class WakeUpTest {
         subscription.receiveMatching(delivery -> true, Duration.ofDays(1));
 
     assertThat(received).map(Delivery::message).contains(fresh);
+  }
+
+  /** A manual clock must not change who is woken, or the simulations would test other code. */
+  @Test
+  void theTimerWakesTheNextEmbeddedConsumerIfTheFirstIgnoresItsSignal()
+      throws InterruptedException {
+    EmbeddedBroker embedded = new EmbeddedBroker(broker);
+    Consumer idle = embedded.subscribe("t", SubscribeOptions.group("g"));
+    Consumer waiting = embedded.subscribe("t", SubscribeOptions.group("g"));
+    assertThat(idle.receive(Duration.ZERO)).isEmpty();
+    CompletableFuture<Delivery> next = waiting.receiveAsync();
+
+    publish(Message.of("job"));
+    assertThat(broker.findGroup("t", "g").orElseThrow().consumers())
+        .allMatch(consumer -> consumer.inFlight() == 0);
+    now += Duration.ofMillis(2).toNanos();
+    broker.runTimers();
+
+    assertThat(next.join().text()).isEqualTo("job");
   }
 
   private void publishAfter(int looksAtTheClock, Message message) {
