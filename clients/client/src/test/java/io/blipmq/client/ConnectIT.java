@@ -263,13 +263,14 @@ final class ConnectIT {
 
   @Test
   void leavesNoThreadBehind() {
+    // After another test's broker has closed, Netty's shared thread lives for a second.
+    Awaitility.await().until(() -> sharedThreads().isEmpty());
     try (ScriptedPeer broker = ScriptedPeer.open()) {
       var connected = broker.connect();
       assertThat(clientThreads()).isNotEmpty();
       connected.client().close();
       assertThat(clientThreads()).isEmpty();
-      assertThat(Thread.getAllStackTraces().keySet())
-          .noneMatch(thread -> thread.getName().startsWith("globalEventExecutor"));
+      assertThat(sharedThreads()).isEmpty();
     }
   }
 
@@ -291,9 +292,17 @@ final class ConnectIT {
   }
 
   private static List<String> clientThreads() {
+    return threads("blipmq-client");
+  }
+
+  private static List<String> sharedThreads() {
+    return threads("globalEventExecutor");
+  }
+
+  private static List<String> threads(String prefix) {
     return Thread.getAllStackTraces().keySet().stream()
         .map(Thread::getName)
-        .filter(name -> name.startsWith("blipmq-client"))
+        .filter(name -> name.startsWith(prefix))
         .toList();
   }
 

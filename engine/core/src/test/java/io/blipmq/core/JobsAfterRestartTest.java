@@ -112,7 +112,7 @@ final class JobsAfterRestartTest extends BacklogFixture {
     var done = CompletableFuture.supplyAsync(call);
     while (!done.isDone()) {
       engine.settle();
-      Thread.yield();
+      Thread.onSpinWait();
     }
     return done.join();
   }
