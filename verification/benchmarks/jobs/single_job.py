@@ -1,12 +1,13 @@
 """Sends empty jobs one at a time to a worker in another process, and prints one line of JSON.
 
-single_job.py blipmq|redis ADDRESS latency|rate|warm-up [SIZE]
+single_job.py blipmq|redis|rabbitmq ADDRESS latency|rate|warm-up [SIZE]
 
 `latency` prints median milliseconds over SIZE jobs: until `enqueue` returns, until the handler starts, and until
 the producer has the result. `rate` prints how many jobs a second start within SIZE seconds, while the producer
 awaits each enqueue. `warm-up` awaits SIZE results, and prints no figure.
 
-The peer `redis` is a bare LPUSH and BRPOP in each direction, without acknowledgements.
+The peer `redis` is a bare LPUSH and BRPOP in each direction, without acknowledgements. The peer `rabbitmq` is a
+quorum queue with confirms and acknowledgements. It has no results, so it serves only `rate`.
 """
 
 from __future__ import annotations
@@ -20,6 +21,10 @@ import time
 import uuid
 from collections.abc import Callable
 from multiprocessing.connection import Connection
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from amqp import Channel, Message
 
 WARM_UP_JOBS = 500
 PAUSE_SECONDS = 0.003
@@ -67,7 +72,39 @@ class Redis:
         json.loads(self._server.brpop(f"{self._name}:results")[1])
 
 
-def work(queue: BlipMQ | Redis, pipe: Connection) -> None:
+class RabbitMQ:
+    def __init__(self, address: str, name: str) -> None:
+        import amqp
+
+        self._amqp, self._address, self._name = amqp, address, name
+        self._channel = self._connect()
+        self._channel.queue_declare(name, durable=True, auto_delete=False, arguments={"x-queue-type": "quorum"})
+
+    def _connect(self) -> Channel:
+        connection = self._amqp.Connection(self._address, confirm_publish=True)
+        connection.connect()
+        return connection.channel()
+
+    def work(self, handler: Handler) -> None:
+        channel = self._connect()
+
+        def receive(message: Message) -> None:
+            handler(json.loads(message.body))
+            channel.basic_ack(message.delivery_tag)
+
+        def drain() -> None:
+            while True:
+                channel.connection.drain_events()
+
+        channel.basic_qos(0, 100, False)
+        channel.basic_consume(self._name, callback=receive)
+        threading.Thread(target=drain, daemon=True).start()
+
+    def enqueue(self, sent: float) -> None:
+        self._channel.basic_publish(self._amqp.Message(json.dumps(sent), delivery_mode=2), routing_key=self._name)
+
+
+def work(queue: BlipMQ | Redis | RabbitMQ, pipe: Connection) -> None:
     """Answers each number with the times of that many jobs, once they have started."""
     times: list[tuple[float, float]] = []
     queue.work(lambda sent: times.append((sent, time.monotonic())))
@@ -100,7 +137,7 @@ def rate(enqueue: Handler, seconds: float, pipe: Connection) -> float:
 
 
 def main(kind: str, address: str, mode: str, size: str = "") -> None:
-    queue = {"blipmq": BlipMQ, "redis": Redis}[kind](address, uuid.uuid4().hex)
+    queue = {"blipmq": BlipMQ, "redis": Redis, "rabbitmq": RabbitMQ}[kind](address, uuid.uuid4().hex)
     pipe, workers_pipe = multiprocessing.Pipe()
     multiprocessing.get_context("fork").Process(target=work, args=(queue, workers_pipe), daemon=True).start()
     if mode == "warm-up":
