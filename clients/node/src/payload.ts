@@ -52,10 +52,13 @@ export const GENERATED_ID_PREFIX = 'blip-auto-';
 /** The headers that ask something of the broker. It knows them only in lowercase. */
 const BROKER_HEADERS = new Set(['blip-retain', 'blip-dedup-id', 'blip-deliver-at', 'blip-keep-result']);
 
-/** Lowercases the names that the broker acts on, and keeps the application's own as they are. */
-function spelled(headers: Record<string, string>): Record<string, string> {
-  const spell = (name: string) => (BROKER_HEADERS.has(name.toLowerCase()) ? name.toLowerCase() : name);
-  return Object.fromEntries(Object.entries(headers).map(([name, value]) => [spell(name), value]));
+/** Warns of a broker's header with capitals. It stays an ordinary header, as in release 1.0.0. */
+function checked(headers: Record<string, string>): Record<string, string> {
+  for (const name of Object.keys(headers)) {
+    const lower = name.toLowerCase();
+    if (name !== lower && BROKER_HEADERS.has(lower)) warn(`the broker ignores the header ${name}; write it as ${lower}`);
+  }
+  return headers;
 }
 
 function asBytes(data: unknown): Buffer | undefined {
@@ -87,7 +90,7 @@ export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: Pub
   const line: Line = {
     payload: bytes ? bytes.toString('base64') : (JSON.stringify(data) ?? 'null'),
     key,
-    headers: { 'content-type': bytes ? BYTES_TYPE : JSON_TYPE, ...(headers && withoutGenerated(spelled(headers), bytes)) },
+    headers: { 'content-type': bytes ? BYTES_TYPE : JSON_TYPE, ...(headers && withoutGenerated(checked(headers), bytes)) },
   };
   if (bytes) line.encoding = 'base64';
   if (delay instanceof Date) line.headers['blip-deliver-at'] = delay.toISOString();

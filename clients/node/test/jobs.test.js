@@ -387,14 +387,18 @@ queueTest('jobs are listed with their worker', async ({ queue }) => {
   assert.deepEqual(jobs.map(({ id, status, due }) => [id, status, due > new Date()]), [[later.id, 'scheduled', true]]);
 });
 
-queueTest("the broker's headers count in any case", async ({ queue, work }) => {
+queueTest("a broker's header with capitals gets a warning, and stays an ordinary header", async ({ queue, work }) => {
   const topic = new Topic('flag', { client });
-  await Promise.all([topic.publish('on', { headers: { 'Blip-Retain': 'true' } }), topic.publish('not retained')]);
+  const warned = new Promise((resolve) => process.once('warning', resolve));
+  await topic.publish('on', { headers: { 'Blip-Retain': 'true' } });
+  assert.equal((await warned).message, 'the broker ignores the header Blip-Retain; write it as blip-retain');
+  assert.doesNotMatch(JSON.stringify(await client.request('GET', '/retained')), /"flag"/);
+  await Promise.all([topic.publish('on', { headers: { 'blip-retain': 'true' } }), topic.publish('not retained')]);
   assert.match(JSON.stringify(await client.request('GET', '/retained')), /"flag"/);
-  const options = { keepResult: true, headers: { 'BLIP-DEDUP-ID': 'once', 'Blip-Own': 'x' } };
+  const options = { keepResult: true, headers: { 'BLIP-DEDUP-ID': 'once' } };
   const jobs = [await queue.enqueue(0, options), await queue.enqueue(1, options)];
-  work((job) => [job.data, job.headers['Blip-Own']]);
-  assert.deepEqual(await Promise.all(jobs.map((job) => job.result())), [[0, 'x'], [0, 'x']]);
+  work((job) => [job.data, job.headers['BLIP-DEDUP-ID']]);
+  assert.deepEqual(await Promise.all(jobs.map((job) => job.result())), [[0, 'once'], [1, 'once']]);
 });
 
 queueTest('a default test broker serves the queues that exist already', async ({ queue }) => {

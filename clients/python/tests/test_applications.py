@@ -135,14 +135,19 @@ class ApplicationsTest(BrokerTest):
             event = next(line for line in stream if line.startswith(b"data: "))
         self.assertEqual(json.loads(event[6:])["payload"], "7")
 
-    def test_the_brokers_headers_count_in_any_case(self):
-        Topic(self.name, self.client).publish("on", headers={"Blip-Retain": "true"})
+    def test_a_brokers_header_with_capitals_gets_a_warning_and_stays_an_ordinary_header(self):
+        topic = Topic(self.name, self.client)
+        with self.assertLogs("blipmq", "WARNING") as logged:
+            topic.publish("on", headers={"Blip-Retain": "true"})
+        self.assertIn("the broker ignores the header Blip-Retain; write it as blip-retain", "".join(logged.output))
+        self.assertNotIn(self.name, str(self.client.request("GET", "/retained")))
+        topic.publish("on", headers={"blip-retain": "true"})
         self.assertIn(self.name, str(self.client.request("GET", "/retained")))
         self.queue = Queue(f"{self.name}-jobs", self.client)
-        headers = {"BLIP-DEDUP-ID": "once", "Blip-Own": "x"}
+        headers = {"BLIP-DEDUP-ID": "once"}
         jobs = [self.queue.enqueue(n, headers=headers, keep_result=True) for n in range(2)]
-        self.work(lambda job: [job.data, job.headers["Blip-Own"]])
-        self.assertEqual([job.result(PATIENCE) for job in jobs], 2 * [[0, "x"]])
+        self.work(lambda job: [job.data, job.headers["BLIP-DEDUP-ID"]])
+        self.assertEqual([job.result(PATIENCE) for job in jobs], [[0, "once"], [1, "once"]])
 
     def test_a_default_test_broker_serves_the_queues_that_exist_already(self):
         variables = {"BLIPMQ_ADDR": self.broker.address, "BLIPMQ_API_KEY": "secret", "BLIPMQ_LAUNCHER": LAUNCHER}

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import base64
+import functools
 import gzip
 import json
+import logging
 import math
 from collections.abc import Mapping
 from datetime import datetime, timedelta
@@ -48,18 +50,24 @@ def encode(data: object, headers: Mapping[str, str] | None = None, key: str | No
         except (TypeError, ValueError) as error:
             raise TypeError(f"{error}; use bytes, or values that json.dumps accepts") from None
         content_type = JSON_TYPE
-    line["headers"] = {"content-type": content_type, **(_without_generated(_spelled(headers), data) if headers else {})}
+    line["headers"] = {"content-type": content_type, **(_without_generated(_checked(headers), data) if headers else {})}
     if key is not None:
         line["key"] = key
     return line
 
 
-def _spelled(headers: Mapping[str, str]) -> dict[str, str]:
-    """Lowercases the names that the broker acts on, and keeps the application's own as they are."""
-    return {
-        lower if (lower := str(name).lower()) in _BROKER_HEADERS else name: value
-        for name, value in dict(headers).items()
-    }
+def _checked(headers: Mapping[str, str]) -> Mapping[str, str]:
+    """Warns of a broker's header with capitals. It stays an ordinary header, as in release 1.0.0."""
+    checked = dict(headers)
+    for name in checked:
+        if name not in _BROKER_HEADERS and str(name).lower() in _BROKER_HEADERS:
+            _warn_of_capitals(str(name))
+    return checked
+
+
+@functools.lru_cache(maxsize=100)
+def _warn_of_capitals(name: str) -> None:
+    logging.getLogger("blipmq").warning("the broker ignores the header %s; write it as %s", name, name.lower())
 
 
 def _without_generated(headers: Mapping[str, str], data: object) -> Mapping[str, str]:
