@@ -18,6 +18,8 @@ import io.blipmq.core.access.Receipts;
 import io.blipmq.core.access.Verdict;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.subscription.JobControl;
+import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.Worker;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -164,6 +166,40 @@ final class JobsAfterRestartTest extends BacklogFixture {
 
     assertThat(used).noneMatch(one -> send(RETRY, one)).noneMatch(one -> send(ACK, one));
     assertThat(send(ACK, valid)).isTrue();
+  }
+
+  @Test
+  void aJobWhoseDeadLetterIsBeingStoredCannotBeCanceled() {
+    keepLeases(true);
+    enqueue("job");
+    Receipt receipt = receive().getFirst();
+    restart();
+    Subscription group = engine.broker.subscriptions().byId(receipt.group()).orElseThrow();
+    var rejected =
+        engine
+            .broker
+            .access(LocalCaller.BROKER)
+            .settle(receipts, "t", List.of(receipt), new Verdict.Reject("bad"));
+    var control = new JobControl(Objects.requireNonNull(group.cursor("t", 0)), 0);
+
+    assertThat(group.lock.call(control::cancel)).isEqualTo(Cancellation.ENDED);
+    engine.settle();
+    assertThat(rejected.resultNow().unknown()).isEmpty();
+    assertThat(state("0:0")).isEqualTo(State.DEAD);
+  }
+
+  @Test
+  void aPurgedJobIsDroppedOnceItsKeptLeaseHasExpired() {
+    keepLeases(true);
+    enqueue("job");
+    assertThat(receive()).hasSize(1);
+    admin().purge("t", List.of(1L));
+    restart();
+    assertThat(state("0:0")).isEqualTo(State.RUNNING);
+
+    engine.advance(Duration.ofMinutes(5));
+    assertThat(state("0:0")).isEqualTo(State.DROPPED);
+    assertThat(receive()).isEmpty();
   }
 
   @Test

@@ -21,6 +21,19 @@ import org.jspecify.annotations.Nullable;
 record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
 
   MessageStatus locate() {
+    MessageStatus status = find();
+    boolean waits =
+        status instanceof MessageStatus.Unread
+            || status instanceof MessageStatus.Ready
+            || status instanceof MessageStatus.BehindKey
+            || status instanceof MessageStatus.Waiting;
+    // A message that was purged while it ran is dropped instead of being delivered again.
+    return waits && offset < cursor.partition().purged()
+        ? new MessageStatus.Passed(Outcome.PURGED)
+        : status;
+  }
+
+  private MessageStatus find() {
     UnackedMessage unacked = cursor.taken.find(offset);
     if (unacked != null && unacked.state != UnackedMessage.State.SETTLED) {
       return taken(unacked);

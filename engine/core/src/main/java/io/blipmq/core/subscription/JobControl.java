@@ -17,6 +17,9 @@ public record JobControl(Cursor cursor, long offset) {
           "a member of the cluster cannot store canceled jobs; upgrade all members first");
     }
     UnackedMessage entry = cursor.taken.findDelivered(offset);
+    if (entry != null && entry.state == UnackedMessage.State.DEAD) {
+      return Cancellation.ENDED;
+    }
     Attempts row = cursor.storedAttempts(offset);
     boolean inFlight = false;
     if (entry != null && entry.state == UnackedMessage.State.IN_FLIGHT) {
