@@ -2,6 +2,7 @@ package io.blipmq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.WorkTracker;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
@@ -48,6 +49,7 @@ final class ListeningTest {
                 switch (method.getName()) {
                   case "options" -> SubscribeOptions.group("g");
                   case "isInFlight" -> true;
+                  case "cancelSignals" -> new CancelSignals(_ -> true);
                   case "receiveAsync" ->
                       deliveries.isEmpty()
                           ? new CompletableFuture<>()
