@@ -71,11 +71,18 @@ public final class KeptResults {
    */
   public static Message addressedFor(BlipMQ broker, String topic, Message job) {
     Message message = addressed(topic, job);
-    boolean unresolvable =
-        message.headers().getOrNull(JobId.NONCE) != null
-            && broker.admin() instanceof BrokerFeatures features
-            && !features.resolvesNonces();
-    return unresolvable ? JobId.withoutNonce(message) : message;
+    return message.headers().getOrNull(JobId.NONCE) == null || resolvesNonces(broker)
+        ? message
+        : JobId.withoutNonce(message);
+  }
+
+  private static boolean resolvesNonces(BlipMQ broker) {
+    try {
+      return !(broker.admin() instanceof BrokerFeatures features) || features.resolvesNonces();
+    } catch (UnsupportedOperationException withoutAdministration) {
+      // An application's own implementation gets the message as it did in release 1.0.0.
+      return false;
+    }
   }
 
   /** Returns the token whose hash leads from a repeated publish to its original. */
