@@ -61,6 +61,7 @@ final class ArchitectureTest {
           "lag",
           "logHealth",
           "mostDurable",
+          "opened",
           "options",
           "protocolState",
           "schedule",
