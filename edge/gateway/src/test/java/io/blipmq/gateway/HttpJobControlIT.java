@@ -76,8 +76,9 @@ final class HttpJobControlIT {
     http.post(T + "/messages", "x", ALL).expect(200);
     String receipt = http.post(T + "/receive?group=g&wait=20s", "", ALL).receipts().getFirst();
     String nack =
-        "{\"receipts\":[\"%s\"],\"postpone\":true,\"delay_ms\":1000,\"dead_letter\":true}";
-    http.post(T + "/nack", nack.formatted(receipt), ALL).problem(400, 400);
+        "{\"receipts\":[\"%s\"],\"postpone\":true,\"delay_ms\":1000,\"dead_letter\":true}"
+            .formatted(receipt);
+    http.post(T + "/nack", nack, ALL).problem(400, 400);
     assertThat(status("g")).isEqualTo("running");
   }
 }

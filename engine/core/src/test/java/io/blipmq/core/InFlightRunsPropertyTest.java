@@ -158,6 +158,8 @@ final class InFlightRunsPropertyTest {
       Message[] batch = new Message[1 + random.nextInt(12)];
       for (int i = 0; i < batch.length; i++) {
         Message.Builder builder = Message.builder("x".repeat(random.nextInt(300)));
+        // Creation times take memory, so both brokers need the same ones.
+        builder.createdMillis(engine.time.wall().toEpochMilli());
         int kind = random.nextInt(200);
         if (kind < disorder / 4) {
           builder.key("k");
