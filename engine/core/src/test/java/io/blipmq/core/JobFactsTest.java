@@ -379,6 +379,8 @@ class JobFactsTest {
     purge();
     assertThat(states(lostAtOnce, lostLater, successor))
         .containsExactly(State.UNKNOWN, State.UNKNOWN, State.DONE);
+    engine = engine.restart();
+    assertThat(states(lostAtOnce, lostLater)).containsOnly(State.UNKNOWN);
   }
 
   @Test
@@ -440,6 +442,23 @@ class JobFactsTest {
     assertThat(states(id)).containsExactly(State.DONE);
     List<Long> ends = List.of(last.offset() + 1, 0L);
     run(() -> engine.broker.admin().purge("t", last.partition() == 0 ? ends : ends.reversed()));
+    assertThat(states(id)).containsExactly(State.UNKNOWN);
+  }
+
+  @Test
+  void aJobIsNotDeadAgainWhenItsLetterAndItsCopyInAnotherPartitionAreGone() {
+    run(() -> engine.broker.admin().delete("t"));
+    run(() -> engine.broker.admin().create("t", TopicOptions.defaults().withPartitions(2)));
+    worker = engine.reader("t", GROUP);
+    String id = enqueue(job("a"));
+    reject(take());
+    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    Got copy = take();
+    assertThat(copy.partition()).isNotEqualTo(JobId.parse(id).partition());
+    worker.ack(copy);
+    List<Long> ends = List.of(copy.offset() + 1, 0L);
+    run(() -> engine.broker.admin().purge("t", copy.partition() == 0 ? ends : ends.reversed()));
+    run(() -> engine.broker.admin().delete("$dlq/t/g"));
     assertThat(states(id)).containsExactly(State.UNKNOWN);
   }
 

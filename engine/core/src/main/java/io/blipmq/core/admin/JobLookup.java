@@ -285,7 +285,8 @@ record JobLookup(
       case REJECTED, RETRIES ->
           dead(group, partition, offset, message, follow)
               .orElse(
-                  (message == null || offset < partition.firstKept()) && group.keepsDeadLetters()
+                  (message == null || mayHaveLostCopy(partition, offset))
+                          && group.keepsDeadLetters()
                       ? unknown("it failed, may have been resent, and is no longer stored")
                       : JobStatus.of(State.DEAD).withDetail("its dead letter is not stored"));
       case FORGOTTEN ->
@@ -298,6 +299,12 @@ record JobLookup(
                       ? JobStatus.of(State.DONE)
                       : unknown("it has ended, but the broker no longer knows how"));
     };
+  }
+
+  /** A resent copy follows its original, unless it has gone to another partition. */
+  private static boolean mayHaveLostCopy(Partition partition, long offset) {
+    return partition.topic().partitions().stream()
+        .anyMatch(one -> one.firstKept() > (one.index() == partition.index() ? offset : 0));
   }
 
   /** Earlier releases recorded no outcomes. Returns whether a failure can have left no trace. */

@@ -30,6 +30,13 @@ public final class CreationTimes {
     this.restarted = restarted;
   }
 
+  /** Begins the span of a restart at an offset, unless a message has already begun it. */
+  public void beginAfterRestart(long offset) {
+    if (restarted) {
+      addEmpty(offset);
+    }
+  }
+
   /** Notes that the messages from an offset on can have any creation time. */
   public void addUnknown(long offset) {
     if (end > 0) {

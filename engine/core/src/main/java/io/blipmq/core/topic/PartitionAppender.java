@@ -213,10 +213,13 @@ final class PartitionAppender {
     listener.placed(first, publication.count());
     Stamps stamps = partition.stamps();
     List<Message> messages = publication.messages();
+    boolean journal = services.journaled() && messages.get(0).qos() == QoS.AT_LEAST_ONCE;
+    if (journal) {
+      partition.recovery().recordRestart();
+    }
     if (stamps != null) {
       messages = stamps.stamp(first, messages, listener);
     }
-    boolean journal = services.journaled() && messages.get(0).qos() == QoS.AT_LEAST_ONCE;
     long arrival = partition.arrive();
     if (!journal) {
       put(messages, waitedNanos, arrival);

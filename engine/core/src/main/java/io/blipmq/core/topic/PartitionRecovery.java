@@ -1,8 +1,11 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.CreationTimes;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -12,7 +15,7 @@ import java.util.function.LongBinaryOperator;
  * Writes a partition's state to a checkpoint, and restores it from the log. One thread recovers,
  * while others at most ask which records are still needed. Shares the partition's lock.
  */
-public final class PartitionRecovery {
+public final class PartitionRecovery implements MessageLog.AppendListener {
   private final Partition partition;
   private final BrokerTopic topic;
   private final ChunkChain chain;
@@ -27,6 +30,9 @@ public final class PartitionRecovery {
 
   /** The TTLs of the messages before this offset were derived from the wall clock. */
   private long recoveredEnd;
+
+  /** Whether the log does not show yet where the offsets after the last restart begin. */
+  private volatile boolean restartUnrecorded;
 
   PartitionRecovery(
       Partition partition, ChunkChain chain, History history, PartitionMemory memory) {
@@ -64,23 +70,46 @@ public final class PartitionRecovery {
       if (partition.isRemoved()) {
         return;
       }
-      checkpointed = chain.next();
-      log.accept(
-          new LogRecord.PartitionState(
-              topic.id(),
-              partition.index(),
-              chain.next(),
-              partition.eviction().firstForCheckpoint(),
-              chain.bytes(),
-              history.allLandmarks(chain.next()),
-              chain.earliestMillis(),
-              chain.times().stored()));
+      log.accept(state());
       partition.eviction().checkpoint(log);
       Stamps stamps = partition.stamps();
       if (stamps != null && stamps.from() != Long.MAX_VALUE) {
         log.accept(stamps.state());
       }
     });
+  }
+
+  private LogRecord.PartitionState state() {
+    checkpointed = chain.next();
+    return new LogRecord.PartitionState(
+        topic.id(),
+        partition.index(),
+        chain.next(),
+        partition.eviction().firstForCheckpoint(),
+        chain.bytes(),
+        history.allLandmarks(chain.next()),
+        chain.earliestMillis(),
+        chain.times().stored());
+  }
+
+  /**
+   * Appends the state before the first logged message after a restart. Otherwise the next replay
+   * could merge the spans of {@link CreationTimes} across this restart. Requires the lock.
+   */
+  void recordRestart() {
+    if (restartUnrecorded) {
+      restartUnrecorded = false;
+      times().beginAfterRestart(chain.next());
+      partition.services().log().ifPresent(log -> log.append(state(), Durability.MEMORY, this));
+    }
+  }
+
+  @Override
+  public void appended(Durability durability) {}
+
+  @Override
+  public void failed(BlipException reason) {
+    restartUnrecorded = true;
   }
 
   /** Returns the dormant form of the partition's topic, if the log has everything that matters. */
@@ -119,6 +148,7 @@ public final class PartitionRecovery {
       chain.counted(messages.size(), false);
       partition.show(chain.next());
       recoveredEnd = chain.next();
+      restartUnrecorded = true;
     });
     if (chain.rolled()) {
       partition.tend(services.budget().pressure());
@@ -153,6 +183,7 @@ public final class PartitionRecovery {
         chain.times().restore(state.creationTimes());
       }
       chain.times().restarted(true);
+      restartUnrecorded = true;
       restored = true;
     });
   }

@@ -102,7 +102,9 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
             && copies.stream()
                 .anyMatch(copy ->
                     !copy.isOpen()
-                        && (isGone(copy) || (copy.may(Phase.EXCLUDED) && queue.hasExpired(job))));
+                        && (isGone(copy)
+                            || (copy.may(Phase.EXCLUDED) && queue.hasExpired(job))
+                            || (copy.may(Phase.DEAD) && mayLookResent(copy, status))));
     if (forgotten) {
       return;
     }
@@ -136,6 +138,13 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
   /** The manual allows {@code unknown} for a job that is gone from its topic's history. */
   private boolean isGone(JobCopy copy) {
     return copy.offset < queue.partition(copy).firstKept();
+  }
+
+  /** Without the dead letter, any message that another partition has lost may have been a copy. */
+  private boolean mayLookResent(JobCopy copy, JobStatus status) {
+    return status.detail().contains("may have been resent")
+        && queue.partition(copy).topic().partitions().stream()
+            .anyMatch(other -> other.index() != copy.partition && other.firstKept() > 0);
   }
 
   /** Checks that a job may be delivered now, and returns its copy. */
