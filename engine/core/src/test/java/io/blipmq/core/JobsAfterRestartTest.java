@@ -169,6 +169,19 @@ final class JobsAfterRestartTest extends BacklogFixture {
   }
 
   @Test
+  void anAnswerAfterARestartDoesNotCountAgainstTheRate() {
+    admin().alterGroup("t", "g", GroupSettings.unchanged().withRateLimit(1, Duration.ofSeconds(1)));
+    enqueue("first");
+    enqueue("second");
+    Receipt first = receive().getFirst();
+    restart();
+    engine.advance(Duration.ofSeconds(2));
+
+    assertThat(send(ACK, first)).isTrue();
+    assertThat(receive()).hasSize(1);
+  }
+
+  @Test
   void aJobWhoseDeadLetterIsBeingStoredCannotBeCanceled() {
     keepLeases(true);
     enqueue("job");

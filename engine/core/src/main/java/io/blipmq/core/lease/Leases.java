@@ -174,7 +174,11 @@ public final class Leases {
             job.cancel();
             return null;
           }
-          return taker.takeAt(cursor, offset, message);
+          Lease lease = taker.takeAt(cursor, offset, message);
+          if (lease != null) {
+            subscription.admission.delivered();
+          }
+          return lease;
         }
       }
       return null;

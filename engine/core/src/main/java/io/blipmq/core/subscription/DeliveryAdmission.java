@@ -128,8 +128,8 @@ public final class DeliveryAdmission {
     return true;
   }
 
-  /** Counts a delivery against the rate limit. */
-  void delivered() {
+  /** Counts an admitted delivery against the rate limit. A resumed lease starts nothing. */
+  public void delivered() {
     if (limits != null) {
       limits.rate.delivered();
     }

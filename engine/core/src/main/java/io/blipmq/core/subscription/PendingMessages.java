@@ -179,6 +179,7 @@ final class PendingMessages {
         cursor.refused = true;
         break;
       }
+      subscription.admission.delivered();
       count++;
     }
     if (taken.deferred != null) {
@@ -254,7 +255,6 @@ final class PendingMessages {
     }
     remove(unacked);
     consumer.role.took(unacked.message.size(), qos);
-    subscription.admission.delivered();
     if (unacked.isSuspect()) {
       subscription.consumers.suspectLeftQueue();
     }
