@@ -104,6 +104,20 @@ class ClockJumpTest {
     assertThat(stored("t")).isEmpty();
   }
 
+  @Test
+  void aClockThatFlipsAHundredTimesExpiresNothing() {
+    jump(MONTH.negated());
+    publishWithTtl("a", HOUR);
+    pass(MINUTE);
+    for (int i = 0; i <= 100; i++) {
+      jump(i % 2 == 0 ? MONTH : MONTH.negated());
+    }
+    restart(Restart.FROM_A_CHECKPOINT);
+    assertThat(stored("t")).containsExactly("a");
+    pass(HOUR);
+    assertThat(stored("t")).isEmpty();
+  }
+
   @ParameterizedTest
   @EnumSource
   void historyAndRetentionKeepTheirAge(Restart how) {

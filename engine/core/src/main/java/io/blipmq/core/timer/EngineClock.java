@@ -43,6 +43,11 @@ public final class EngineClock {
     boolean contains(long millis) {
       return fromMillis <= millis && millis <= toMillis;
     }
+
+    Period union(Period other) {
+      return new Period(
+          Math.min(fromMillis, other.fromMillis), Math.max(toMillis, other.toMillis), shiftMillis);
+    }
   }
 
   private final LongSupplier nanos;
@@ -149,8 +154,27 @@ public final class EngineClock {
   }
 
   private void keep(List<Period> all) {
+    if (all.size() > MAX_PERIODS) {
+      mergeOldestPair(all);
+    }
     periodsOfThisRun = Math.min(periodsOfThisRun, MAX_PERIODS);
     periods = List.copyOf(all.subList(Math.max(0, all.size() - MAX_PERIODS), all.size()));
+  }
+
+  /** Merges two periods with the same shift, so that a clock that flips needs no more room. */
+  private void mergeOldestPair(List<Period> all) {
+    int thisRun = all.size() - periodsOfThisRun;
+    for (int i = 0; i < all.size(); i++) {
+      // Later jumps shift only the periods of this run.
+      for (int j = i + 1; j < (i < thisRun ? thisRun : all.size()); j++) {
+        if (all.get(i).shiftMillis == all.get(j).shiftMillis) {
+          all.set(j, all.get(j).union(all.get(i)));
+          all.remove(i);
+          periodsOfThisRun -= i < thisRun ? 0 : 1;
+          return;
+        }
+      }
+    }
   }
 
   private long measureOffset() {
