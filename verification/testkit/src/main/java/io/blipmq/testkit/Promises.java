@@ -82,11 +82,15 @@ public final class Promises {
   /** Notes that a topic is being created, whose retention keeps at least this many messages. */
   public synchronized void topicMade(String name, long keeps) {
     clock++;
-    TopicLife lost = topics.put(name, new TopicLife(name, keeps));
+    TopicLife made = new TopicLife(name, keeps);
+    made.declared = true;
+    TopicLife lost = topics.put(name, made);
     if (lost != null) {
       lost.deleted = true;
       for (SentBatch batch : batchOf) {
-        if (batch.topic == lost && batch.outcome == SentBatch.Outcome.STORED) {
+        // The broker deletes an automatically created topic once its messages have expired.
+        boolean keepsTopic = lost.declared || batch.terms.expiresMillis() == 0;
+        if (batch.topic == lost && batch.outcome == SentBatch.Outcome.STORED && keepsTopic) {
           throw broken(batch.first, "is gone with its topic");
         }
       }

@@ -18,6 +18,9 @@ public final class TopicLife {
   /** How many of those messages were delayed, and so got their offset later. */
   long delayed;
 
+  /** Whether it was created explicitly, rather than by its first use. */
+  boolean declared;
+
   boolean deleted;
 
   /** Whether the broker that deleted it still runs. */

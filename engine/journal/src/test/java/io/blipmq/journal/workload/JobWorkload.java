@@ -112,9 +112,13 @@ public final class JobWorkload implements SimulationWorkload {
   }
 
   private void finishJobs() {
-    for (int i = 0; i < FINAL_ROUNDS; i++) {
+    int rounds = FINAL_ROUNDS;
+    for (int i = 0; i < rounds; i++) {
+      int visible = queue.copies.size();
       queue.refresh();
       workers.drain();
+      // A round runs the timers once, which releases only a bounded part of the due jobs.
+      rounds += queue.copies.size() > visible ? 1 : 0;
       if (i > 0
           && queue.jobs.stream().allMatch(this::hasEnded)
           && queue.copies.stream()
