@@ -118,6 +118,7 @@
 
     <!-- Checks -->
     <errorprone.version>2.50.0</errorprone.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <nullaway.version>0.14.3</nullaway.version>
 
     <!-- Long campaigns of property, fuzz and simulation tests: -Pcampaign -->
@@ -142,6 +143,7 @@
     <module.jar>${project.artifactId}-${project.version}.jar</module.jar>
     <!-- A module may add flags for its test JVM here. -->
     <test.jvm.args/>
+    <test.jvm.coverage/>
     <test.jvm>-ea -Xmx1g -XX:+UseSerialGC -XX:+EnableDynamicAgentLoading -Xlog:disable -Xlog:all=error:stderr
       --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=${test.jvm.unsafe}
       -Dslf4j.internal.verbosity=ERROR ${test.jvm.compiler} ${test.jvm.args}</test.jvm>
@@ -565,7 +567,7 @@
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-            <argLine>${test.jvm}</argLine>
+            <argLine>@{test.jvm.coverage} ${test.jvm}</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <includes>
@@ -595,7 +597,7 @@
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-            <argLine>${test.jvm}</argLine>
+            <argLine>@{test.jvm.coverage} ${test.jvm}</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <forkCount>${test.forks}</forkCount>
@@ -768,6 +770,33 @@
       <properties>
         <test.excluded.tags>campaign</test.excluded.tags>
       </properties>
+    </profile>
+    <profile>
+      <!-- Reports what each module's tests cover of that module, in target/site/jacoco. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>${jacoco.version}</version>
+            <configuration>
+              <propertyName>test.jvm.coverage</propertyName>
+              <includes>
+                <include>io/blipmq/**</include>
+              </includes>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                  <goal>report</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Property, fuzz and simulation tests run for minutes instead of moments. -->
