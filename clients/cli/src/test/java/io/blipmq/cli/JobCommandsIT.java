@@ -285,5 +285,6 @@ final class JobCommandsIT {
     assertThat(run("job jobs 0:0 --retry-now --json")).isEqualTo("{\"retried\":false}\n");
     assertThat(run("job jobs 0:0 --cancel")).isEqualTo("canceled: the job may have started\n");
     assertThat(run("job jobs 0:0")).contains("dropped", "it was canceled");
+    assertThat(served.run().exit("job", "jobs", "0:0", "--cancel")).isEqualTo(1);
   }
 }

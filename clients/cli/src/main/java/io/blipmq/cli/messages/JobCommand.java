@@ -84,9 +84,8 @@ public final class JobCommand implements Callable<Integer> {
             ExitCode.USAGE, "use only one of --cancel, --retry-now and --wait");
       }
       try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
-        change(broker.admin());
+        return change(broker.admin());
       }
-      return ExitCode.OK;
     }
     var _ = JobId.parse(id); // refuses a malformed id before it connects
     Duration timeout = wait == null ? Duration.ZERO : wait;
@@ -105,12 +104,15 @@ public final class JobCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private void change(Admin admin) throws IOException {
+  /** Returns the exit code. A script must learn that it was too late to cancel. */
+  private int change(Admin admin) throws IOException {
     String job = new JobSearch(admin, topic).id(id);
     JsonWriter json = new JsonWriter().beginObject();
     String text;
+    int exit = ExitCode.OK;
     if (cancel) {
       Cancellation outcome = admin.cancelJob(topic, job, group);
+      exit = outcome == Cancellation.ENDED ? ExitCode.FAILED : ExitCode.OK;
       json.name("outcome").value(outcome.text());
       text =
           switch (outcome) {
@@ -129,6 +131,7 @@ public final class JobCommand implements Callable<Integer> {
     } else {
       blipmq.shell().out().write((text + "\n").getBytes(StandardCharsets.UTF_8));
     }
+    return exit;
   }
 
   private void print(JobStatus status) throws IOException {
