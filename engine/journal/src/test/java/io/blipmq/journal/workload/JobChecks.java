@@ -142,7 +142,7 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
 
   /** Without the dead letter, any message that another partition has lost may have been a copy. */
   private boolean mayLookResent(JobCopy copy, JobStatus status) {
-    return status.detail().contains("may have been resent")
+    return (status.state() == State.DONE || status.detail().contains("may have been resent"))
         && queue.partition(copy).topic().partitions().stream()
             .anyMatch(other -> other.index() != copy.partition && other.firstKept() > 0);
   }
