@@ -168,6 +168,8 @@ class Audit:
             "done": job.first("done") < at and not removed,
             "dead": idle and job.first("rejected") < at and f"{job.name} is invalid" in json.dumps(answer),
             "dropped": any(each["since"] < at for each in job.removals),
+            # An enqueue that was repeated through an outage has an id without a position, which a purge ends.
+            "unknown": answer["id"].startswith("d-") and any(each["since"] < at for each in job.of("purge")),
         }
         self.expect(f"the status {status} is true", possible.get(status), entry)
         if status == "done":

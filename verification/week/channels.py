@@ -85,7 +85,9 @@ class Channels:
             try:
                 client.rpush("labels", name)
                 record("confirmed", job=name)
-            except REDIS_ERRORS as error:
+            except (*REDIS_ERRORS, redis.ResponseError) as error:
+                if isinstance(error, redis.ResponseError) and "shutting down" not in str(error):
+                    raise
                 record("refused", job=name, error=repr(error))
                 client = next(clients)
 

@@ -130,7 +130,7 @@ class Brokers:
             status, text = request(self.ports[attempt % len(self.ports)], method, f"/api/v1{path}", body)
             if 200 <= status < 300:
                 return dict(json.loads(text or "{}"))
-            if status not in (0, 503):
+            if status not in (0, 307, 503):
                 break
             time.sleep(0.5)
         raise RuntimeError(f"{method} {path}: {status} {text}")
