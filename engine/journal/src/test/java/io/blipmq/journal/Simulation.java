@@ -252,7 +252,7 @@ final class Simulation implements SimulationWorld {
         .admin()
         .create(
             topic, retained ? options.withRetention(Retention.ofMessages(SHORT_KEEPS)) : options);
-    promises.topicMade(topic, retained ? SHORT_KEEPS : Long.MAX_VALUE);
+    promises.topicMade(topic, retained ? SHORT_KEEPS : Long.MAX_VALUE, time.millis());
   }
 
   private void purge(String topic) {

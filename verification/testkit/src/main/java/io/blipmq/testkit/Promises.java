@@ -80,18 +80,27 @@ public final class Promises {
   // ---- topics
 
   /** Notes that a topic is being created, whose retention keeps at least this many messages. */
-  public synchronized void topicMade(String name, long keeps) {
+  public void topicMade(String name, long keeps) {
+    topicMade(name, keeps, 0);
+  }
+
+  /** The same at a time by which the messages of an earlier topic may have expired. */
+  public synchronized void topicMade(String name, long keeps, long nowMillis) {
     clock++;
     TopicLife made = new TopicLife(name, keeps);
     made.declared = true;
     TopicLife lost = topics.put(name, made);
     if (lost != null) {
       lost.deleted = true;
-      for (SentBatch batch : batchOf) {
-        // The broker deletes an automatically created topic once its messages have expired.
-        boolean keepsTopic = lost.declared || batch.terms.expiresMillis() == 0;
+      for (int number = 0; number < batchOf.size(); number++) {
+        SentBatch batch = batch(number);
+        // The broker deletes an automatically created topic once its messages are purged or
+        // expired.
+        long expires = batch.terms.expiresMillis();
+        boolean keepsTopic =
+            lost.declared || (!excused.get(number) && (expires == 0 || expires > nowMillis));
         if (batch.topic == lost && batch.outcome == SentBatch.Outcome.STORED && keepsTopic) {
-          throw broken(batch.first, "is gone with its topic");
+          throw broken(number, "is gone with its topic");
         }
       }
     }
