@@ -18,6 +18,8 @@ import io.blipmq.core.access.Receipts;
 import io.blipmq.core.access.Verdict;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.port.Outcome;
+import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.JobControl;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.Worker;
@@ -199,6 +201,28 @@ final class JobsAfterRestartTest extends BacklogFixture {
     engine.settle();
     assertThat(rejected.resultNow().unknown()).isEmpty();
     assertThat(state("0:0")).isEqualTo(State.DEAD);
+  }
+
+  @Test
+  void aJobWhoseDeadLetterIsBeingStoredIsNotDiscarded() {
+    keepLeases(true);
+    enqueue("job");
+    enqueue("next");
+    Receipt receipt = receive().getFirst();
+    restart();
+    Subscription group = engine.broker.subscriptions().byId(receipt.group()).orElseThrow();
+    var unused =
+        engine
+            .broker
+            .access(LocalCaller.BROKER)
+            .settle(receipts, "t", List.of(receipt), new Verdict.Reject("bad"));
+    Cursor cursor = Objects.requireNonNull(group.cursor("t", 0));
+
+    long discarded = group.lock.call(() -> cursor.discard(0, 2, Outcome.DISCARDED));
+    assertThat(discarded).isOne();
+    engine.settle();
+    assertThat(state("0:0")).isEqualTo(State.DEAD);
+    assertThat(state("0:1")).isEqualTo(State.DROPPED);
   }
 
   @Test

@@ -364,10 +364,14 @@ public final class Cursor extends PartitionReader {
     long count = taken.discard(from, to, outcome);
     long first = Math.max(from, backlog.position());
     long end = Math.min(to, partition.visible());
-    if (first < end && !settledOffsets.contains(first, end)) {
-      count += settledOffsets.missing(first, end);
-
-      settleAhead(first, end, outcome);
+    while (first < end) {
+      // The entries that are left end when their dead letters are stored.
+      long dead = outOfTurn.firstHeldAhead(first, end);
+      if (first < dead && !settledOffsets.contains(first, dead)) {
+        count += settledOffsets.missing(first, dead);
+        settleAhead(first, dead, outcome);
+      }
+      first = dead + 1;
     }
     return count;
   }
