@@ -143,7 +143,7 @@ public final class JobId {
     headers = headers.without(NONCE).without(HEADER);
     if (needsNonce && headers.size() < Headers.MAX_COUNT) {
       long nonce = UUID.randomUUID().getLeastSignificantBits();
-      headers = headers.with(NONCE, Long.toUnsignedString(nonce, RADIX));
+      headers = headers.with(NONCE, digits(nonce));
     }
     return message.toBuilder().headers(headers).build();
   }
@@ -198,12 +198,15 @@ public final class JobId {
 
   /** Returns the id as users see it. */
   public String text() {
-    String text =
-        (hasPosition() ? partition + "-" + offset : "d")
-            + "-"
-            + Long.toUnsignedString(createdMillis, RADIX);
-    return hasPosition() && fingerprint == 0
-        ? text
-        : text + "-" + Long.toUnsignedString(fingerprint, RADIX);
+    String text = (hasPosition() ? partition + "-" + offset : "d") + "-" + digits(createdMillis);
+    return hasPosition() && fingerprint == 0 ? text : text + "-" + digits(fingerprint);
+  }
+
+  /** Like {@link Long#toUnsignedString(long, int)}, which is slow if the highest bit is set. */
+  private static String digits(long number) {
+    return number >= 0
+        ? Long.toString(number, RADIX)
+        : Long.toString(Long.divideUnsigned(number, RADIX), RADIX)
+            + Character.forDigit((int) Long.remainderUnsigned(number, RADIX), RADIX);
   }
 }

@@ -5,8 +5,6 @@ import io.blipmq.core.lease.LeaseClaim;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Names one delivery, for a client that settles it in a later request. As text it is {@code
@@ -25,7 +23,9 @@ import java.util.regex.Pattern;
 public record Receipt(
     long signature, int group, int topic, short partition, short tag, long owner, long offset) {
   private static final int NUMBER_BYTES = 20;
-  private static final Pattern FORM = Pattern.compile("([0-9a-f]{16})-([0-9]{1,48})-([0-9]{1,18})");
+  private static final int SIGNATURE_DIGITS = 16;
+  private static final int MAX_NUMBER_DIGITS = 48;
+  private static final int MAX_OFFSET_DIGITS = 18;
 
   /**
    * Parses a receipt. Also accepts a receipt from an older release, which has no valid signature.
@@ -33,21 +33,36 @@ public record Receipt(
    * @throws BlipException.InvalidRequest if the text is not a receipt
    */
   public static Receipt parse(String text) {
-    Matcher matcher = FORM.matcher(text);
-    if (!matcher.matches()) {
+    // A regular expression would take a fifth of the time of an acknowledgement.
+    int dash = text.lastIndexOf('-');
+    if (text.indexOf('-') != SIGNATURE_DIGITS
+        || !hasDigits(text, 0, SIGNATURE_DIGITS, SIGNATURE_DIGITS, 'f')
+        || !hasDigits(text, SIGNATURE_DIGITS + 1, dash, MAX_NUMBER_DIGITS, '9')
+        || !hasDigits(text, dash + 1, text.length(), MAX_OFFSET_DIGITS, '9')) {
       throw new BlipException.InvalidRequest(
           "\"%.100s\" is not a receipt; send the receipts that came with the messages"
               .formatted(text));
     }
-    BigInteger number = new BigInteger(matcher.group(2));
+    BigInteger number = new BigInteger(text.substring(SIGNATURE_DIGITS + 1, dash));
     return new Receipt(
-        HexFormat.fromHexDigitsToLong(matcher.group(1)),
+        HexFormat.fromHexDigitsToLong(text, 0, SIGNATURE_DIGITS),
         number.shiftRight(128).intValue(),
         number.shiftRight(96).intValue(),
         number.shiftRight(80).shortValue(),
         number.shiftRight(64).shortValue(),
         number.longValue(),
-        Long.parseLong(matcher.group(3)));
+        Long.parseLong(text, dash + 1, text.length(), 10));
+  }
+
+  /** Returns whether a range has from one to {@code max} digits, none above {@code highest}. */
+  private static boolean hasDigits(String text, int from, int to, int max, char highest) {
+    for (int i = from; i < to; i++) {
+      char digit = text.charAt(i);
+      if (digit < '0' || digit > highest || (digit > '9' && digit < 'a')) {
+        return false;
+      }
+    }
+    return to > from && to - from <= max;
   }
 
   Receipt withSignature(long signed) {

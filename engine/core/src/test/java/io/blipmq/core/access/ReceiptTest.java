@@ -1,12 +1,42 @@
 package io.blipmq.core.access;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The text form of receipts. */
 final class ReceiptTest {
+  @Test
+  void theTextHoldsEveryField() {
+    var receipt =
+        new Receipt(-2, Integer.MAX_VALUE, -4, (short) -5, (short) 6, -7, 999_999_999_999_999_999L);
+    assertThat(Receipt.parse(receipt.toString())).isEqualTo(receipt);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "0123456789abcdef-1",
+        "0123456789abcdef--1",
+        "0123456789abcdef-1-",
+        "0123456789abcdef-1-2-3",
+        "0123456789abcde-1-2",
+        "0123456789ABCDEF-1-2",
+        "0123456789abcdeg-1-2",
+        "0123456789abcdef-a-2",
+        "0123456789abcdef-+1-2",
+        "0123456789abcdef-1-1000000000000000000",
+        "0123456789abcdef-1000000000000000000000000000000000000000000000000-2"
+      })
+  void refusesOtherForms(String text) {
+    assertThatThrownBy(() -> Receipt.parse(text)).isInstanceOf(BlipException.InvalidRequest.class);
+  }
+
   @Test
   void anErrorQuotesOnlyTheStartOfALongText() {
     assertThatThrownBy(() -> Receipt.parse("x".repeat(10_000)))
