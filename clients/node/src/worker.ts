@@ -1,6 +1,7 @@
 // Runs a handler for the jobs of a queue, by the rules in docs/workers.md.
 
 import { AsyncResource } from 'node:async_hooks';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { types } from 'node:util';
 import { member, path } from './client.js';
 import { BlipError, ProxyRefused, Refused, Reject, RetryLater, Unavailable, WrongAnswer } from './errors.js';
@@ -176,6 +177,8 @@ export class Worker {
       const room = this.#room();
       if (room === 0) {
         await this.#change();
+        // Fast jobs all end within this turn, and then one request can replace twice as many.
+        if (this.#waiting.length > 0) await nextTurn();
         continue;
       }
       try {
