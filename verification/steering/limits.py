@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs six workers in three languages under a rate limit, and then under a running limit through a leader's kill.
+"""Runs six workers in three languages under a rate limit through a stall, and a running limit through a kill.
 
 Requires Linux, and the Node.js package built with npm run prepack.
 """
@@ -19,6 +19,7 @@ from nodes import HOST, ROOT, Nodes, check, spawn
 HERE = Path(__file__).resolve().parent
 RATE = 10
 TOLERANCE_SECONDS = 0.1
+STALL_SECONDS = 0.3
 MAX_RUNNING = 3
 
 
@@ -78,14 +79,19 @@ def start_workers(stack: ExitStack, nodes: Nodes, service: Service, queue: Queue
             job.wait(120)
 
 
-def limit_rate(service: Service, queue: Queue, jobs: int) -> bool:
+def limit_rate(nodes: Nodes, service: Service, queue: Queue, jobs: int) -> bool:
     queue.set_limits(rate_limit=RATE)
     service.reset()
     began = time.monotonic()
-    for job in reversed(queue.enqueue_many([0] * jobs)):
+    enqueued = queue.enqueue_many([0] * jobs)
+    enqueued[jobs // 2].wait(jobs + 60)
+    nodes.stall(STALL_SECONDS)
+    for job in reversed(enqueued):
         job.wait(jobs + 60)
     seconds, starts = time.monotonic() - began, service.starts
-    refused = sum(starts[at] - starts[at - RATE] < 1 - TOLERANCE_SECONDS for at in range(RATE, len(starts)))
+    spans = [starts[at] - starts[at - RATE] for at in range(RATE, len(starts))]
+    refused = sum(span < 1 - TOLERANCE_SECONDS for span in spans)
+    print(f"the closest {RATE + 1} calls span {min(spans):.3f} s")
     print(f"rate: {len(starts)} calls in {seconds:.1f} s, {refused} over the limit, by {dict(service.workers)}")
     return len(starts) == jobs and refused == 0 and seconds <= 1.1 * jobs / RATE
 
@@ -119,7 +125,7 @@ def main() -> None:
         stack.callback(service.shutdown)
         queue = Queue("calls", nodes.client)
         start_workers(stack, nodes, service, queue)
-        rate = limit_rate(service, queue, options.jobs)
+        rate = limit_rate(nodes, service, queue, options.jobs)
         check(limit_running(nodes, service, queue, options.jobs, options.long_job), "the running limit was missed")
         check(rate, "the rate was missed")
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import os
+import signal
 import socket
 import subprocess
 import sys
 import tempfile
+import time
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -45,13 +47,26 @@ class Nodes:
 
     def kill_leader(self) -> None:
         """Kills the leader with SIGKILL, and starts it again."""
-        index = int(self.client.request("GET", "/cluster")["leader"][1:]) if self._peers else 0
+        index = self._leader()
         self.processes[index].kill()
         self.processes[index].wait()
         self.processes[index] = self._start(index)
 
+    def stall(self, seconds: float) -> None:
+        """Stops the followers for a time, so that nothing can be committed."""
+        leader = self._leader()
+        followers = self.processes[:leader] + self.processes[leader + 1 :]
+        for follower in followers:
+            follower.send_signal(signal.SIGSTOP)
+        time.sleep(seconds)
+        for follower in followers:
+            follower.send_signal(signal.SIGCONT)
+
     def figure(self, topic: str, name: str) -> int:
         return self.client.request("GET", f"/topics/{topic}/subscriptions")["subscriptions"][0][name]
+
+    def _leader(self) -> int:
+        return int(self.client.request("GET", "/cluster")["leader"][1:]) if self._peers else 0
 
     def _reserve(self) -> int:
         reserved = self._stack.enter_context(socket.socket())

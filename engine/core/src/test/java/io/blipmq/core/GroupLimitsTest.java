@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.access.Fetch;
+import io.blipmq.core.access.Receipts;
+import io.blipmq.core.admin.LocalCaller;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the workers of a limited group share its jobs. */
 final class GroupLimitsTest {
@@ -69,6 +75,42 @@ final class GroupLimitsTest {
     }
     race();
     assertSharedFairly();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 1_000})
+  void aSlowJournalDoesNotReleaseABurstUnderARateLimit(int rate) {
+    Engine journaled = Engine.journaled();
+    var receipts = new Receipts(10_000);
+    IntSupplier receive =
+        () -> {
+          Fetch fetch =
+              journaled
+                  .broker
+                  .access(LocalCaller.BROKER)
+                  .fetch(receipts, "t", SubscribeOptions.group("g"), "", () -> {});
+          int taken = fetch.take(rate, lease -> true);
+          fetch.end(true);
+          return taken;
+        };
+    assertThat(receive.getAsInt()).isZero();
+    GroupSettings limit = GroupSettings.unchanged().withRateLimit(rate, Duration.ofSeconds(1));
+    journaled.broker.admin().alterGroup("t", "g", limit.withKeepLeases(true));
+    for (int i = 0; i < 2 * rate; i++) {
+      journaled.publish("t", "job");
+    }
+
+    // The journal records nothing for half a second, so all these jobs start within 900 ms.
+    int started = 0;
+    for (int millis = 0; millis < 1_400; millis++) {
+      started += receive.getAsInt();
+      journaled.time.advance(Duration.ofMillis(1));
+      journaled.broker.runTimers();
+      if (millis >= 500) {
+        journaled.settle();
+      }
+    }
+    assertThat(started).isBetween(rate * 9 / 10, rate);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -130,6 +131,17 @@ public final class DeliveryAdmission {
 
   /** Counts an admitted delivery against the rate limit. A resumed lease starts nothing. */
   public void delivered() {
+    Limits counted = limits;
+    if (counted != null) {
+      counted.rate.delivered();
+      if (subscription.keepsLeases() && counted.rate.beginRecord()) {
+        subscription.lock.later(() -> subscription.afterRecorded(counted));
+      }
+    }
+  }
+
+  /** Waits for one interval, because the last delivery may have been just before the restart. */
+  void restarted() {
     if (limits != null) {
       limits.rate.delivered();
     }
@@ -228,7 +240,7 @@ public final class DeliveryAdmission {
   }
 
   /** A group's limits. The timer fires when a lease expires that was never restored. */
-  private final class Limits extends Timeout {
+  private final class Limits extends Timeout implements ConsumerState.RecordedListener {
     final DeliveryRate rate = new DeliveryRate(subscription.services(), subscription.lock);
     int maxRunning;
 
@@ -271,6 +283,16 @@ public final class DeliveryAdmission {
     @Override
     protected void fire() {
       subscription.lock.run(DeliveryAdmission.this::signalIfLifted);
+    }
+
+    @Override
+    public void recorded() {
+      subscription.lock.run(rate::recorded);
+    }
+
+    @Override
+    public void failed(BlipException reason) {
+      recorded();
     }
   }
 }

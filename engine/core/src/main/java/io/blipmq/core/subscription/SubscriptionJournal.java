@@ -86,8 +86,7 @@ public final class SubscriptionJournal {
         } else if (attempts != null) {
           cursors.loadAttempts(attempts);
           subscription.keptLeases().started();
-          // The last delivery may have been just before the restart.
-          subscription.admission.delivered();
+          subscription.admission.restarted();
         }
         if (!reading) {
           cursors.all().forEach(Cursor::passOverPurged);
