@@ -4,7 +4,6 @@
 
 import { randomUUID } from 'node:crypto';
 import * as blipmq from 'blipmq';
-import * as bullmq from 'bullmq';
 
 const kind = process.argv[2];
 const [port, count, concurrency] = process.argv.slice(3).map(Number);
@@ -18,6 +17,7 @@ async function fill() {
     await Promise.all(Array.from({ length: count }, () => queue.enqueue({})));
     return (handler) => queue.work(handler, { concurrency });
   }
+  const bullmq = await import('bullmq');
   const queue = new bullmq.Queue(name, { connection });
   await queue.addBulk(Array.from({ length: count }, () => ({ name: 'job', data: {}, opts: { removeOnComplete: true } })));
   await queue.close();

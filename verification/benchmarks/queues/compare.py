@@ -1,55 +1,104 @@
 #!/usr/bin/env python3
-"""Compares QoS 1 throughput and empty jobs a second with another built checkout, in turns.
+"""Compares the throughput of this checkout with that of another built checkout, in turns.
 
-Each broker serves its own checkout's Python package; both get this checkout's load generator. Every round starts fresh
-brokers, because the JVM compiles each process differently, and one can stay a tenth slower than the next.
+Each broker serves its own checkout's Python and Node.js packages; both get the same load generators. Every round starts
+fresh brokers, because the JVM compiles each process differently, and one can stay a fifth slower than the next. Within a
+round, the two take short turns, because the machine's speed drifts.
+
+Requires valkey-benchmark, and npm run prepack in each checkout's clients/node.
 """
 
 import argparse
 import json
+import math
 import os
+import shutil
 import statistics
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 from broker import REPOSITORY, Broker
 
-WARM_UP_SECONDS = 5
+JOBS = REPOSITORY / "verification/benchmarks/jobs"
+JOB_COUNT = 15_000
+WARM_UP_TURNS = 2
+Workload = Callable[[Broker], float]
 
 
-def messages(broker: Broker, seconds: int) -> float:
-    options = ["--target", f"blip://{broker.address}", "--qos", "1", "--duration", f"{seconds}s", "--json"]
-    options += ["--warmup", f"{WARM_UP_SECONDS}s"]
+def messages(broker: Broker) -> float:
+    options = ["--target", f"blip://{broker.address}", "--qos", "1", "--warmup", "1s", "--duration", "1s", "--json"]
     return json.loads(subprocess.check_output([REPOSITORY / "blipmq", "bench", *options]))["rate"]
 
 
-def jobs(broker: Broker, count: int) -> float:
-    program = REPOSITORY / "verification/benchmarks/jobs/python_jobs.py"
+def python_jobs(broker: Broker) -> float:
     environment = {**os.environ, "PYTHONPATH": str(broker.launcher.parent / "clients/python/src")}
-    command = [sys.executable, "-B", program, "blipmq", str(broker.port), str(count)]
-    # The first run warms the broker up.
-    subprocess.check_output(command, env=environment)
+    command = [sys.executable, "-B", str(JOBS / "python_jobs.py"), "blipmq", str(broker.port), str(JOB_COUNT)]
     return float(subprocess.check_output(command, env=environment))
+
+
+def node_jobs(broker: Broker) -> float:
+    modules = broker.folder / "node_modules"
+    if not modules.exists():
+        modules.mkdir()
+        (modules / "blipmq").symlink_to(broker.launcher.parent / "clients/node")
+        shutil.copy(JOBS / "node-jobs.mjs", broker.folder)
+    command = ["node", "node-jobs.mjs", "blipmq", str(broker.port), str(JOB_COUNT), "1"]
+    return float(subprocess.check_output(command, cwd=broker.folder))
+
+
+def pops(broker: Broker, count: int, pipeline: int) -> float:
+    def run(depth: int, *command: str) -> float:
+        options = ["-p", str(broker.port), "-n", str(count), "-c", "50", "-P", str(depth), "--csv"]
+        output = subprocess.check_output(["valkey-benchmark", *options, *command], stderr=subprocess.DEVNULL)
+        return float(output.splitlines()[-1].split(b'"')[3])
+
+    run(16, "LPUSH", "list", "0" * 64)
+    return run(pipeline, "RPOP", "list")
+
+
+WORKLOADS: dict[str, Workload] = {
+    "qos1": messages,
+    "python-jobs": python_jobs,
+    "node-jobs": node_jobs,
+    "rpop": lambda broker: pops(broker, 24_000, 1),
+    "rpop-pipelined": lambda broker: pops(broker, 120_000, 16),
+}
+
+
+def take_turns(measure: Workload, first: Broker, second: Broker) -> dict[Broker, float]:
+    for broker in [first, second] * WARM_UP_TURNS:
+        measure(broker)
+    rates = [measure(broker) for broker in (first, second, second, first)]
+    return {first: statistics.geometric_mean(rates[::3]), second: statistics.geometric_mean(rates[1:3])}
+
+
+def report(name: str, pairs: list[tuple[float, float]]) -> None:
+    """Prints the geometric means, their ratio and its standard error."""
+    ours, theirs = (statistics.geometric_mean(rates) for rates in zip(*pairs))
+    ratios = [one / other for one, other in pairs]
+    error = statistics.stdev(map(math.log, ratios)) / math.sqrt(len(ratios))
+    rounds = " ".join(f"{ratio:.0%}" for ratio in ratios)
+    print(f"{name}: {ours:,.0f} against {theirs:,.0f} a second, {ours / theirs:.0%} ± {error:.0%} (rounds: {rounds})")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("other", type=Path)
-    parser.add_argument("--rounds", type=int, default=7)
-    parser.add_argument("--seconds", type=int, default=4)
-    parser.add_argument("--jobs", type=int, default=30_000)
+    parser.add_argument("--rounds", type=int, default=8)
+    parser.add_argument("--workloads", nargs="+", choices=WORKLOADS, default=list(WORKLOADS))
     options = parser.parse_args()
-    for name, measure, size in (("QoS 1 messages", messages, options.seconds), ("empty jobs", jobs, options.jobs)):
-        ours: list[int] = []
-        theirs: list[int] = []
-        sides = [(REPOSITORY, ours), (options.other.resolve(), theirs)]
-        for turn in range(options.rounds):
-            for checkout, rates in sides if turn % 2 else reversed(sides):
-                with Broker(checkout=checkout) as broker:
-                    rates.append(round(measure(broker, size)))
-        ratio = statistics.median(ours) / statistics.median(theirs)
-        print(f"{name} a second: {ratio:.1%} of the other's median\n  this:  {ours}\n  other: {theirs}", flush=True)
+    if options.rounds < 2:
+        parser.error("--rounds must be at least 2")
+    pairs: dict[str, list[tuple[float, float]]] = {name: [] for name in options.workloads}
+    for turn in range(options.rounds):
+        with Broker() as ours, Broker(checkout=options.other.resolve()) as theirs:
+            for name, found in pairs.items():
+                rates = take_turns(WORKLOADS[name], *((ours, theirs) if turn % 2 else (theirs, ours)))
+                found.append((rates[ours], rates[theirs]))
+    for name, found in pairs.items():
+        report(name, found)
 
 
 if __name__ == "__main__":
