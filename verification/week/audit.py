@@ -116,6 +116,10 @@ class Audit:
         killed = self.kills.get(earlier.worker, math.inf)
         if killed < later.start + 1 and self.calm_seconds(job.queue, earlier.end, killed) < 2:
             return "a killed worker"
+        # Celery's pool forgets a task that it has just given to a process, which still runs it. It does so on Valkey too.
+        stops = [each["since"] for each in self.events["disturbance"] if each["queues"] == ["celery"]]
+        if job.queue == "celery" and any(-0.5 < earlier.start - stop < 2 for stop in stops):
+            return "a start during Celery's shutdown"
         if job.queue in ("mqtt", "redis") and self.outage(earlier.start, earlier.end + 2):
             return "an outage, over MQTT or Redis"
         return None

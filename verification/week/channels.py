@@ -120,7 +120,8 @@ class Channels:
                     token = Client().token(["users/42/#"], ttl=TOKEN_SECONDS)
                     expired = time.time() + TOKEN_SECONDS
                 status, text = request(port, "GET", "/api/v1/topics/orders/messages", key=token)
-                expect("a token reads only its topics", status in (0, 401, 403, 503), (status, text))
+                # During a change of leader, a node may redirect the request instead of answering it.
+                expect("a token reads only its topics", status in (0, 307, 401, 403, 503), (status, text))
                 path = f"/api/v1/topics/users%2F42%2Fnews/messages?from=earliest&access_token={token}"
                 connection.request("GET", path, headers=headers)
                 response = connection.getresponse()
