@@ -108,7 +108,7 @@ def main() -> None:
             broker.create_queue(topic)
             healthy_rate(broker, topic, options.healthy)
         before = memory(broker)
-        due = time.monotonic() + (options.due or 20 + count * (options.bytes + 1000) / 30e6)
+        due = time.monotonic() + (options.due or 20 + count * (options.bytes + 1000) / 15e6)
         fill(broker, third, options.bytes, due)
         rates = [[healthy_rate(broker, topic, options.healthy) for topic in ("jobs", "empty")] for _ in range(ROUNDS)]
         beside, alone = (statistics.median(column) for column in zip(*rates))
