@@ -12,12 +12,13 @@ interface Settings extends Connection {
   limit: number;
 }
 
+/** Receipts are joined by commas, because one string is copied faster than many. */
 export type KeeperMessage =
   | [verb: 'group', name: string, settings: Settings]
-  | [verb: 'keep' | 'park' | 'drop' | 'close', name: string, receipts: string[], started?: Uint8Array];
+  | [verb: 'keep' | 'park' | 'drop' | 'close', name: string, receipts: string, started?: Uint8Array];
 
 interface Group extends Settings {
-  /** For each lease: since when it is held and, if it is parked, where its start is flagged. */
+  /** For each lease: since when it is held and, if it is parked, where its start and end are flagged. */
   leases: Map<string, { since: number; started: Uint8Array | undefined; index: number }>;
   leader?: string | undefined;
   interval: number;
@@ -37,6 +38,7 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
   const SETTINGS_MILLIS = 30_000;
   const MAX_INTERVAL_MILLIS = 10_000;
   const MAX_RECEIPTS = 1_000;
+  const DROPPED = 2;
   const groups = new Map<string, Group>();
   let timer: NodeJS.Timeout | undefined;
 
@@ -87,8 +89,13 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
     const unstarted: string[] = [];
     let oldest = now;
     for (const [receipt, lease] of group.leases) {
+      const flag = lease.started && Atomics.load(lease.started, lease.index);
+      if (flag === DROPPED) {
+        group.leases.delete(receipt);
+        continue;
+      }
       oldest = Math.min(oldest, lease.since);
-      if (lease.started && Atomics.load(lease.started, lease.index) === 0) {
+      if (flag === 0) {
         if (now - lease.since > PARKED_MILLIS) unstarted.push(receipt);
       } else if (now - lease.since > group.limit + TIMEOUT_GRACE_MILLIS) {
         group.leases.delete(receipt);
@@ -119,9 +126,10 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
     }
     if (verb === 'close') groups.delete(name);
     const leases = groups.get(name)?.leases;
-    for (const [index, receipt] of argument.entries()) {
+    const since = performance.now();
+    for (const [index, receipt] of argument.split(',').entries()) {
       if (verb === 'drop') leases?.delete(receipt);
-      else leases?.set(receipt, { since: performance.now(), started, index });
+      else leases?.set(receipt, { since, started, index });
     }
     timer ??= setTimeout(tick, TICK_MILLIS);
   });

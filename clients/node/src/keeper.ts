@@ -35,7 +35,7 @@ export class KeptGroup {
   readonly #source: Source;
   readonly #limit: number;
   #described: Nodes | undefined;
-  /** A parked job is started by a flag in shared memory, which is much cheaper than a message. */
+  /** A parked job is started (1) and dropped (2) by a flag in shared memory, which is much cheaper than a message. */
   readonly #parked = new Map<string, [flags: Uint8Array, index: number]>();
 
   /** The keeper extends a lease for up to `limit` milliseconds. */
@@ -64,7 +64,7 @@ export class KeptGroup {
   keep(receipt: string): void {
     const parked = this.#parked.get(receipt);
     if (parked) Atomics.store(...parked, 1);
-    else if (receipt) this.#tell(['keep', this.#name, [receipt]]);
+    else if (receipt) this.#tell(['keep', this.#name, receipt]);
   }
 
   /** Has the leases returned to the broker, unless `keep` or `drop` follows within two seconds. */
@@ -72,16 +72,20 @@ export class KeptGroup {
     if (receipts.length === 0) return;
     const flags = new Uint8Array(new SharedArrayBuffer(receipts.length));
     receipts.forEach((receipt, index) => this.#parked.set(receipt, [flags, index]));
-    this.#tell(['park', this.#name, receipts, flags]);
+    this.#tell(['park', this.#name, receipts.join(), flags]);
   }
 
   drop(receipts: string[]): void {
-    for (const receipt of receipts) this.#parked.delete(receipt);
-    if (receipts.length > 0) this.#tell(['drop', this.#name, receipts]);
+    const others = receipts.filter((receipt) => {
+      const parked = this.#parked.get(receipt);
+      if (parked) Atomics.store(...parked, 2);
+      return !this.#parked.delete(receipt);
+    });
+    if (others.length > 0) this.#tell(['drop', this.#name, others.join()]);
   }
 
   async close(): Promise<void> {
-    this.#tell(['close', this.#name, []]);
+    this.#tell(['close', this.#name, '']);
     users.delete(this);
     if (!thread || users.size > 0) return;
     const ending = thread.terminate();
