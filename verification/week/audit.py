@@ -116,7 +116,7 @@ class Audit:
         killed = self.kills.get(earlier.worker, math.inf)
         if killed < later.start + 1 and self.calm_seconds(job.queue, earlier.end, killed) < 2:
             return "a killed worker"
-        # Celery's pool forgets a task that it has just given to a process, which still runs it. It does so on Valkey too.
+        # Celery's pool forgets a task that it has just given to a process, which still runs it, on any broker.
         stops = [each["since"] for each in self.events["disturbance"] if each["queues"] == ["celery"]]
         if job.queue == "celery" and any(-0.5 < earlier.start - stop < 2 for stop in stops):
             return "a start during Celery's shutdown"

@@ -2,8 +2,8 @@
 """Compares the throughput of this checkout with that of another built checkout, in turns.
 
 Each broker serves its own checkout's Python and Node.js packages; both get the same load generators. Every round starts
-fresh brokers, because the JVM compiles each process differently, and one can stay a fifth slower than the next. Within a
-round, the two take short turns, because the machine's speed drifts.
+fresh brokers, because the JVM compiles each process differently, and one can stay a fifth slower than the next. Within
+a round, the two take short turns, because the machine's speed drifts.
 
 Requires valkey-benchmark, and npm run prepack in each checkout's clients/node.
 """

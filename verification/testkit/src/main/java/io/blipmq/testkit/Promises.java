@@ -84,7 +84,7 @@ public final class Promises {
     topicMade(name, keeps, 0);
   }
 
-  /** The same at a time by which the messages of an earlier topic may have expired. */
+  /** Notes a topic's creation at a time when an earlier topic's messages may have expired. */
   public synchronized void topicMade(String name, long keeps, long nowMillis) {
     clock++;
     TopicLife made = new TopicLife(name, keeps);

@@ -20,7 +20,7 @@ public final class RequestDecoder {
   private static final int MAX_ARGUMENTS = 1 << 20;
 
   private static final int MAX_DIGITS = 10;
-  private static final short LINE_END = '\r' | '\n' << 8;
+  private static final short LINE_END = '\r' | ('\n' << 8);
   private static final int FIRST_ARGUMENTS = 16;
   private static final byte[] PING = {'P', 'I', 'N', 'G'};
   private static final byte[] EMPTY = {};
