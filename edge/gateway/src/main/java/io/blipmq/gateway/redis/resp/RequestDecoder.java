@@ -20,7 +20,6 @@ public final class RequestDecoder {
   private static final int MAX_ARGUMENTS = 1 << 20;
 
   private static final int MAX_DIGITS = 10;
-  private static final short LINE_END = '\r' | ('\n' << 8);
   private static final int FIRST_ARGUMENTS = 16;
   private static final byte[] PING = {'P', 'I', 'N', 'G'};
   private static final byte[] EMPTY = {};
@@ -89,21 +88,18 @@ public final class RequestDecoder {
             return Arguments.of(PING.clone());
           }
         }
-        case BETWEEN -> {
-          if (!takesShortLine('*', in)) {
-            between(in.readByte());
-          }
-        }
-        case BULK -> {
-          if (!takesShortLine('$', in)) {
-            beginNumber('$', in.readByte());
-          }
-        }
+        case BETWEEN -> between(in.readByte());
+        case BULK -> beginNumber('$', in.readByte());
         case DIGITS -> digit(in.readByte());
         case LINE_FEED -> endNumber(in.readByte());
         case VALUE -> fill(in);
-        case VALUE_RETURN, VALUE_FEED -> {
-          Arguments complete = takesLineEnd(in) ? endValue() : null;
+        case VALUE_RETURN -> {
+          expect('\r', in.readByte());
+          state = State.VALUE_FEED;
+        }
+        case VALUE_FEED -> {
+          expect('\n', in.readByte());
+          Arguments complete = endValue();
           if (complete != null) {
             return complete;
           }
@@ -133,44 +129,6 @@ public final class RequestDecoder {
     if (next != '\r' && next != '\n') {
       beginNumber('*', next);
     }
-  }
-
-  /**
-   * Takes a whole line with a number of up to five digits, if it has arrived. One read of eight
-   * bytes is much faster than a read for each.
-   */
-  private boolean takesShortLine(char type, ByteBuf in) throws ProtocolViolation {
-    long bytes = in.readableBytes() < Long.BYTES ? 0 : in.getLongLE(in.readerIndex());
-    if ((byte) bytes != type) {
-      return false;
-    }
-    int found = 0;
-    number = 0;
-    for (bytes >>>= 8; (byte) bytes >= '0' && (byte) bytes <= '9'; bytes >>>= 8) {
-      number = 10 * number + ((byte) bytes - '0');
-      found++;
-    }
-    if (found == 0 || (short) bytes != LINE_END) {
-      return false;
-    }
-    in.skipBytes(1 + found + 2);
-    endNumber((byte) '\n');
-    return true;
-  }
-
-  /** Returns whether the line end after a value is complete. */
-  private boolean takesLineEnd(ByteBuf in) throws ProtocolViolation {
-    if (state == State.VALUE_FEED) {
-      expect('\n', in.readByte());
-      return true;
-    }
-    if (in.readableBytes() >= 2 && in.getShortLE(in.readerIndex()) == LINE_END) {
-      in.skipBytes(2);
-      return true;
-    }
-    expect('\r', in.readByte());
-    state = State.VALUE_FEED;
-    return false;
   }
 
   private void beginNumber(char type, byte next) throws ProtocolViolation {
@@ -225,8 +183,7 @@ public final class RequestDecoder {
       in.skipBytes(bytes);
     } else {
       if (filled + bytes > value.length) {
-        int size = Math.min(length, 2 * (filled + bytes));
-        value = filled == 0 ? new byte[size] : Arrays.copyOf(value, size);
+        value = Arrays.copyOf(value, Math.min(length, 2 * (filled + bytes)));
       }
       in.readBytes(value, filled, bytes);
     }
