@@ -156,6 +156,20 @@ final class JobsAfterRestartTest extends BacklogFixture {
   }
 
   @Test
+  void aSeekEndsAReceiptFromAfterASeekThatTheJournalLost() {
+    enqueue("job");
+    MemoryLog withoutSeek = log().crash(0);
+    admin().seek("t", "g", new StartPosition.Earliest());
+    Receipt receipt = receive().getFirst();
+    restartOn(withoutSeek);
+
+    admin().seek("t", "g", new StartPosition.Earliest());
+
+    assertThat(send(ACK, receipt)).isFalse();
+    assertThat(receive()).hasSize(1);
+  }
+
+  @Test
   void everyUsedReceiptStaysUsedInAGroupThatKeepsNoLeases() {
     enqueue("job");
     List<Receipt> used = new ArrayList<>();
@@ -211,7 +225,7 @@ final class JobsAfterRestartTest extends BacklogFixture {
     Receipt receipt = receive().getFirst();
     restart();
     Subscription group = engine.broker.subscriptions().byId(receipt.group()).orElseThrow();
-    var unused =
+    var _ =
         engine
             .broker
             .access(LocalCaller.BROKER)

@@ -71,7 +71,7 @@ public final class Cursor extends PartitionReader {
    */
   long recoveredEnd;
 
-  /** The end of the partition when the broker started; 0 if the cursor is newer. */
+  /** The end of the partition when the broker started; 0 if the cursor is newer, or has moved. */
   private long endAtStart;
 
   final Outcomes outcomes;
@@ -433,8 +433,9 @@ public final class Cursor extends PartitionReader {
 
   void forgetUnsettled() {
     recordedFrom = partition.visible();
+    // An earlier broker may have reached the same generation with a seek that the journal lost.
+    endAtStart = 0;
     taken.clear();
-
     backlog.close();
     countRanges(0);
     recoveredEnd = 0;
