@@ -238,9 +238,8 @@ final class JobQueue {
   }
 
   void restarted(boolean lossy) {
-    limits.counted();
+    limits.restarted();
     for (ModelJob job : lossy ? jobs : List.<ModelJob>of()) {
-
       job.stored = false;
       job.forbidden = false;
       job.resultOffset = -1;

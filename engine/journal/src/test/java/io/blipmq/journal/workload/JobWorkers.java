@@ -151,7 +151,10 @@ final class JobWorkers {
       }
       leases.forEach(lease -> grants.add(delivered(lease, fetch.receipt(lease), worker)));
       if (fetch.mustRecordLeases()) {
-        world.awaitRecorded(fetch::afterLeasesRecorded);
+        world.awaitRecorded(recorded -> {
+          queue.limits.recording(recorded);
+          fetch.afterLeasesRecorded(recorded);
+        });
         if (world.hasRoom()) {
           grants.forEach(grant -> grant.copy.confirmation().run());
         }

@@ -3,6 +3,7 @@ package io.blipmq.journal.workload;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.core.waiting.DeliveryRate;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 
 /** The model of a queue's rate limit and running limit; 0 means no limit. */
 final class ModelLimits {
@@ -17,6 +18,9 @@ final class ModelLimits {
 
   /** The monotonic time of the last delivery or start. */
   private long lastMillis;
+
+  /** The latest record of leases, which postpones the next delivery for as long as it takes. */
+  private CompletableFuture<?> record = CompletableFuture.completedFuture(null);
 
   ModelLimits(JobQueue queue) {
     this.queue = queue;
@@ -33,6 +37,15 @@ final class ModelLimits {
     lastMillis = queue.nowMillis();
   }
 
+  void recording(CompletableFuture<?> leases) {
+    record = leases.whenComplete((_, _) -> counted());
+  }
+
+  void restarted() {
+    record = CompletableFuture.completedFuture(null);
+    counted();
+  }
+
   void delivered(ModelJob job) {
     long now = queue.world.time().millis();
     long held = queue.copies.stream().filter(copy -> copy.is(Phase.HELD)).count();
@@ -44,7 +57,8 @@ final class ModelLimits {
 
   boolean mayHoldBack() {
     return (intervalMillis > 0
-            && queue.nowMillis() <= lastMillis + intervalMillis + JobQueue.SLACK_MILLIS)
+            && (!record.isDone()
+                || queue.nowMillis() <= lastMillis + intervalMillis + JobQueue.SLACK_MILLIS))
         || (maxRunning > 0
             && queue.copies.stream().filter(copy -> copy.may(Phase.HELD)).count() >= maxRunning);
   }
