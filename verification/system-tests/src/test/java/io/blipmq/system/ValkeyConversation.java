@@ -24,9 +24,10 @@ final class ValkeyConversation implements AutoCloseable {
   private final long seed;
   private final Random random;
   private final ValkeySide referee;
-  private final ValkeySide ours;
+  private ValkeySide ours;
   private final ValkeyCommands draw;
   private final String view;
+  private final List<List<String>> greeting;
   private final List<String> transcript = new ArrayList<>();
   private final Set<String> used = new TreeSet<>();
   private int returns;
@@ -38,6 +39,8 @@ final class ValkeyConversation implements AutoCloseable {
     ours = new ValkeySide(port);
     draw = new ValkeyCommands(seed, exact, random, referee::added);
     view = draw.prefix + "busy";
+    greeting =
+        List.of(words("HELLO", draw.pick("2", "3")), words("SELECT", draw.pick("0", "0", "5")));
   }
 
   /**
@@ -46,8 +49,12 @@ final class ValkeyConversation implements AutoCloseable {
    * @param alone whether nobody else uses the servers
    */
   Set<String> have(boolean alone) {
-    List<List<String>> greeting =
-        List.of(words("HELLO", draw.pick("2", "3")), words("SELECT", draw.pick("0", "0", "5")));
+    begin();
+    return end(alone);
+  }
+
+  /** Runs the seed's steps, and leaves their keys in place. */
+  void begin() {
     exchange(side -> side.main, greeting);
     exchange(side -> side.worker, greeting);
     exchange(side -> side.subscriber, greeting);
@@ -59,6 +66,29 @@ final class ValkeyConversation implements AutoCloseable {
     for (int i = 0; i < STEPS; i++) {
       step(emphasis);
     }
+  }
+
+  /**
+   * Compares the stored keys after a restart of BlipMQ, and goes on using them. It reads through no
+   * group, because a restart clears the pending entries.
+   */
+  void resume(int port) {
+    transcript.add("BlipMQ restarts");
+    ours = ours.reconnect(port);
+    exchange(side -> side.main, greeting);
+    for (String key : words(draw.stages, draw.streams)) {
+      call("TYPE", key);
+      call("TTL", key);
+      call("LRANGE", key, 0, -1);
+      call("XRANGE", key, "-", "+");
+    }
+    for (int i = 0; i < STEPS; i++) {
+      call(random.nextBoolean() ? draw.forList() : draw.forStream());
+    }
+    end(false);
+  }
+
+  private Set<String> end(boolean alone) {
     if (alone) {
       subscribe("PSUBSCRIBE", draw.prefix + "*");
       call("PUBSUB", "NUMPAT");

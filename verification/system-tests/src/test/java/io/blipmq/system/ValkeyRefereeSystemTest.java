@@ -75,6 +75,31 @@ final class ValkeyRefereeSystemTest {
     }
   }
 
+  /** Without {@code redis.exact}, a restart would return moved values to their first list. */
+  @Test
+  @Timeout(1_800)
+  void aRestartChangesNoListOrStream() throws Exception {
+    int count = Boolean.getBoolean("blipmq.campaign") ? 200 : 30;
+    List<ValkeyConversation> conversations = new ArrayList<>();
+    try (Valkey referee = Valkey.start(folder);
+        Daemon daemon =
+            Daemon.in(folder)
+                .with("FSYNC_POLICY", "none")
+                .with("BLIPMQ_REDIS_EXACT", "true")
+                .start()) {
+      for (int seed = 0; seed < count; seed++) {
+        conversations.add(new ValkeyConversation(referee.port(), daemon.port(), seed, true));
+        conversations.getLast().begin();
+      }
+      daemon.stop();
+      daemon.start();
+      conversations.forEach(conversation -> conversation.resume(daemon.port()));
+      assertThat(daemon.errors()).isEmpty();
+    } finally {
+      conversations.forEach(ValkeyConversation::close);
+    }
+  }
+
   private static Set<String> compare(
       Valkey referee, List<Daemon> daemons, long seed, boolean alone) {
     int port = daemons.get((int) (seed % 2)).port();

@@ -41,6 +41,14 @@ final class ValkeySide implements AutoCloseable {
     subscriber = new ValkeySocket(port);
   }
 
+  /** Closes this side, and returns one with new connections that knows the same entries. */
+  ValkeySide reconnect(int port) {
+    close();
+    var next = new ValkeySide(port);
+    next.ids.putAll(ids);
+    return next;
+  }
+
   /** How many entries were added to a key since it was last deleted. */
   int added(String key) {
     return ids(key).size();
