@@ -85,6 +85,7 @@ export class Queue<Data = unknown, Result = unknown> {
       // JSON would turn NaN into null, which removes a limit.
       if (value !== undefined && !Number.isInteger(value)) throw new RangeError(`${name} is ${value}; use a whole number`);
     }
+    if (rateLimit === undefined && per !== 1_000) throw new RangeError(`per is ${per}, but rateLimit is missing; pass both`);
     const rate = rateLimit === undefined ? {} : { rate_limit: rateLimit, rate_period_ms: per };
     const { client, pattern, group } = this.#source;
     await this.#ensureGroup();

@@ -373,6 +373,7 @@ queueTest('a job is postponed, retried and canceled', async ({ queue, work, conf
   await assert.rejects(job.wait(), /dropped: it was canceled/);
   assert.match(signal.reason.message, /was canceled/);
   await assert.rejects(queue.setLimits({ rateLimit: -1 }), /rate_limit/);
+  await assert.rejects(queue.setLimits({ per: 5_000 }), /rateLimit is missing/);
 });
 
 queueTest('jobs are listed with their worker', async ({ queue }) => {

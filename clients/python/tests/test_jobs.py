@@ -64,6 +64,8 @@ class JobsTest(BrokerTest):
         self.assertEqual(told, [True])
         with self.assertRaisesRegex(Refused, "max_running"):
             self.queue.set_limits(max_running=-1)
+        with self.assertRaisesRegex(ValueError, "rate_limit is missing"):
+            self.queue.set_limits(per=5)
 
     def test_jobs_are_listed_with_their_worker(self):
         later = self.queue.enqueue(1, delay=3600)

@@ -140,8 +140,10 @@ class Queue:
     def set_limits(self, *, rate_limit: int | None = None, per: Duration = 1, max_running: int | None = None) -> None:
         """Limits all workers together: `rate_limit` starts in `per` seconds, and `max_running` jobs at a time.
 
-        A limit of 0 removes it, and one that is omitted stays as it is.
+        A limit of 0 removes it, and one that is omitted stays as it is. `per` applies only with `rate_limit`.
         """
+        if rate_limit is None and per != 1:
+            raise ValueError(f"per is {per!r}, but rate_limit is missing; pass both")
         body = {} if rate_limit is None else {"rate_limit": rate_limit, "rate_period_ms": millis(per)}
         if max_running is not None:
             body["max_running"] = max_running
