@@ -2,6 +2,7 @@ package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Explanation;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.Fetch;
@@ -111,6 +112,45 @@ final class GroupLimitsTest {
       }
     }
     assertThat(started).isBetween(rate * 9 / 10, rate);
+  }
+
+  private List<String> findings() {
+    return engine.broker.admin().explain("t", "g").findings().stream()
+        .map(Explanation.Finding::code)
+        .filter(code -> code.startsWith("group-"))
+        .toList();
+  }
+
+  @Test
+  void explainNamesALimitOnlyIfAJobCouldStartWithoutIt() {
+    Engine.Reader reader = new Worker().reader;
+    GroupSettings limit = GroupSettings.unchanged().withMaxRunning(1);
+    engine.broker.admin().alterGroup("t", "g", limit.withAckDeadline(Duration.ofHours(1)));
+    engine.publish("t", Engine.keyed("ann", "first"));
+    assertThat(reader.texts()).containsExactly("first");
+    assertThat(findings()).containsExactly("group-moving");
+
+    engine.publish("t", Engine.keyed("ann", "second"));
+    assertThat(findings()).containsExactly("group-waiting-for-keys");
+
+    engine.publish("t", Engine.keyed("bob", "third"));
+    assertThat(findings()).containsExactly("group-running-limit");
+
+    engine.advance(Duration.ofMinutes(2));
+    assertThat(findings()).containsExactly("group-busy", "group-running-limit");
+  }
+
+  @Test
+  void explainNamesTheRateLimitOnlyOnceARetryIsDue() {
+    Engine.Reader reader = new Worker().reader;
+    GroupSettings limit = GroupSettings.unchanged().withRateLimit(1, Duration.ofHours(1));
+    engine.broker.admin().alterGroup("t", "g", limit);
+    engine.publish("t", "job");
+    reader.nack(reader.poll().getFirst(), 60_000);
+    assertThat(findings()).containsExactly("group-retrying");
+
+    engine.advance(Duration.ofMinutes(2));
+    assertThat(findings()).containsExactly("group-rate-limit");
   }
 
   @Test

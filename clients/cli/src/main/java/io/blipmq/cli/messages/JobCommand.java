@@ -124,7 +124,8 @@ public final class JobCommand implements Callable<Integer> {
     } else {
       boolean retried = admin.retryJob(topic, job, group);
       json.name("retried").value(retried);
-      text = retried ? "the job is due now" : "the job is not waiting for a retry or a delay";
+      text =
+          retried ? "the job is due now" : "job " + job + " is not waiting for a retry or a delay";
     }
     if (blipmq.json()) {
       json.endObject().writeLineTo(blipmq.shell().out());

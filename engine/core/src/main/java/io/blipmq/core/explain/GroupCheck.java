@@ -122,8 +122,8 @@ record GroupCheck(EngineView engine) implements Check {
                     retries.maxFailures() == 1
                         ? "one failed attempt"
                         : "up to " + retries.maxFailures() + " failed attempts"),
-            "Find the error in the consumers' log. Messages that use up their retries become"
-                + " dead letters.")
+            "List their keys and errors with blipmq jobs. Later messages with those keys wait."
+                + " Messages that use up their retries become dead letters.")
         .about(subscription.pattern(), subscription.name())
         .with(new Action.ExplainGroup(subscription.pattern(), subscription.name()));
   }

@@ -20,10 +20,18 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   private static final int MAX_LETTER_TOPICS = 10;
   private static final Duration MISMATCH_SHOWN = Duration.ofHours(1);
 
-  /** Returns the findings: the main cause, then the dead letters, then each consumer's activity. */
+  /**
+   * Returns the findings: the main cause, a limit, the dead letters, and each consumer's activity.
+   */
   List<Finding> explain() {
     List<Finding> found = new ArrayList<>();
     found.add(about(withoutLinkToThisReport(cause())));
+    if (subscription.ownSettings().hasLimits()) {
+      new GroupObstacles(subscription, subscription.progress())
+          .limit()
+          .filter(limit -> !limit.code().equals(found.getFirst().code()))
+          .ifPresent(limit -> found.add(withoutLinkToThisReport(limit)));
+    }
     subscription.filterMismatch(MISMATCH_SHOWN).map(this::filterConflict).ifPresent(found::add);
     letters()
         .limit(MAX_LETTER_TOPICS)

@@ -24,6 +24,15 @@ record GroupObstacles(Subscription subscription, Progress progress) {
         .or(() -> GroupCheck.mostlyRetrying(subscription, progress));
   }
 
+  /** Returns the limit that holds back other jobs while some are running. */
+  Optional<Finding> limit() {
+    return subscription
+        .refusal()
+        .filter(found -> found == Refusal.RUNNING_LIMIT || found == Refusal.RATE_LIMIT)
+        .filter(ignored -> progress.inFlight() > 0)
+        .flatMap(this::refused);
+  }
+
   private Optional<Finding> failing() {
     Progress.Recent recent = progress.recent();
     if (progress.lag() < 2

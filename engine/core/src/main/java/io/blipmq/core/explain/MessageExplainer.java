@@ -98,10 +98,10 @@ record MessageExplainer(
           case MessageStatus.Waiting one ->
               finding(
                   "message-waits-for-retry",
-                  who + " will retry it soon",
+                  who + " will retry it",
                   "It was delivered %s without success; the next delivery is in %s."
                       .formatted(times(one.attempts()), Amounts.duration(one.left())),
-                  "Find out why the consumer fails.");
+                  "Its status has the last error, unless its worker has only postponed it.");
           case MessageStatus.BehindKey one ->
               finding(
                   "message-behind-its-key",

@@ -13,6 +13,7 @@ import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,16 +127,14 @@ public final class Backlog implements BacklogReader.Owner {
     }
   }
 
-  /** Counts the next messages in memory that the filter excludes, up to a limit. Moves nothing. */
-  int countFiltered(int max) {
+  /** Counts the next messages in memory that pass a test, up to a limit. Moves nothing. */
+  int countWhile(Predicate<Message> test, int max) {
     long visible = partition.visible();
     var ahead = new ChunkWalker(walker.chunk, walker.offset);
     int count = 0;
     for (; count < max && ahead.before(visible); ahead.offset++) {
       Message message = ahead.message();
-      if (message == null
-          || subscription.wants(cursor, message)
-          || cursor.awaitsHolder(ahead.offset)) {
+      if (message == null || !test.test(message) || cursor.awaitsHolder(ahead.offset)) {
         break;
       }
       count++;

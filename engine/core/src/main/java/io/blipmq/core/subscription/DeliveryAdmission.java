@@ -9,6 +9,7 @@ import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.waiting.DeliveryRate;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,7 @@ public final class DeliveryAdmission {
     PICKED
   }
 
-  /** How many unread messages a report tests against the filter. */
+  /** How many unread messages a report inspects. */
   private static final int MAX_INSPECTED = 1_000;
 
   private final Subscription subscription;
@@ -120,13 +121,17 @@ public final class DeliveryAdmission {
     }
     int left = MAX_INSPECTED;
     for (Cursor cursor : subscription.cursors()) {
-      int filtered = cursor.backlog().countFiltered(left);
+      int filtered = countFiltered(cursor, left);
       if (cursor.taken.count() > 0 || filtered < cursor.backlog().count()) {
         return false;
       }
       left -= filtered;
     }
     return true;
+  }
+
+  private int countFiltered(Cursor cursor, int max) {
+    return cursor.backlog().countWhile(message -> !subscription.wants(cursor, message), max);
   }
 
   /** Counts an admitted delivery against the rate limit. A resumed lease starts nothing. */
@@ -215,6 +220,10 @@ public final class DeliveryAdmission {
     if (cursor.position() < cursor.partition().visible()) {
       return Objects.requireNonNullElse(ofReading(cursor), Refusal.JOURNAL);
     }
+    return ofWaiting(cursor);
+  }
+
+  private static Refusal ofWaiting(Cursor cursor) {
     if (cursor.pending.behindKeys() > 0) {
       return Refusal.KEY_BUSY;
     }
@@ -223,6 +232,10 @@ public final class DeliveryAdmission {
 
   /** Returns why none of these consumers gets a message; null too if there is only no consumer. */
   @Nullable Refusal ofAll(List<ConsumerState> consumers) {
+    Refusal ofGroup = ofGroup();
+    if (ofGroup != null) {
+      return paused ? ofGroup : Objects.requireNonNullElse(ofMessagesBehindLimit(), ofGroup);
+    }
     Refusal ofMessages = ofMessages();
     Refusal found = null;
     for (ConsumerState consumer : consumers) {
@@ -232,7 +245,31 @@ public final class DeliveryAdmission {
       }
       found = found == null ? own : weightier(found, own);
     }
-    return found == null || ofGroup() != null ? ofMessages : found;
+    return found == null ? ofMessages : found;
+  }
+
+  /**
+   * Returns why raising a limit would deliver nothing; null if it might. A group at its limit reads
+   * no further, so this inspects the next unread messages.
+   */
+  private @Nullable Refusal ofMessagesBehindLimit() {
+    Refusal found = Refusal.EMPTY;
+    int left = MAX_INSPECTED;
+    for (Cursor cursor : subscription.cursors()) {
+      DeferredMessages deferred = cursor.taken.deferred();
+      Predicate<Message> mustWait =
+          message -> !subscription.wants(cursor, message) || cursor.taken.lane(message) != null;
+      int unread = cursor.backlog().countWhile(mustWait, left);
+      if (unread < cursor.backlog().count()
+          || cursor.pending.hasMore()
+          || (deferred != null && (deferred.isReading() || deferred.hasDue()))) {
+        return null;
+      }
+      boolean behindKeys = countFiltered(cursor, unread) < unread;
+      found = weightier(found, behindKeys ? Refusal.KEY_BUSY : ofWaiting(cursor));
+      left -= unread;
+    }
+    return subscription.suspects.isEmpty() ? found : null;
   }
 
   private static Refusal weightier(Refusal a, Refusal b) {
