@@ -433,6 +433,13 @@ final class ClusterSimulation implements SimulationWorld {
     return more;
   }
 
+  /** If replication has stalled, a group's next round of settlements follows the first sync. */
+  @Override
+  public void sync() {
+    SimulationWorld.super.sync();
+    SimulationWorld.super.sync();
+  }
+
   @Override
   public boolean hasRoom() {
     return isNow(life) && broker().budget().bytesUntilShort() > 0;
