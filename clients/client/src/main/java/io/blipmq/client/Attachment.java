@@ -70,6 +70,10 @@ final class Attachment {
   private boolean reportDue;
   private long reportedNanos;
   private boolean releasing;
+
+  /** Whether new deliveries wait in the inbox until the current read from the socket ends. */
+  private boolean heldForRead;
+
   private boolean attached;
   private boolean ended;
 
@@ -218,11 +222,29 @@ final class Attachment {
       prefetch.arrived(deliveries.size(), session.nanoTime());
       inbox.brokerCredit(creditLeft);
     }
+    if (!heldForRead && concurrency > 0 && options.isForJobs()) {
+      // After a pause of this process, the same read can bring a job and its revocation.
+      heldForRead = true;
+      inbox.hold();
+      consumers.afterRead(this::readComplete);
+    }
     inbox.add(deliveries);
+    if (!heldForRead) {
+      renewSpentCredit();
+    }
+    return true;
+  }
+
+  private void readComplete() {
+    heldForRead = false;
+    inbox.resume();
+    renewSpentCredit();
+  }
+
+  private void renewSpentCredit() {
     if (prefetch != null && creditLeft == 0) {
       flush();
     }
-    return true;
   }
 
   private void setTimer(long nanos) {

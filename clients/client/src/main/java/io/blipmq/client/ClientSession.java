@@ -416,6 +416,7 @@ final class ClientSession implements ConnectionListener {
 
   @Override
   public void readComplete() {
+    consumers.readComplete();
     if (closing) {
       finishIfQuiet();
     }

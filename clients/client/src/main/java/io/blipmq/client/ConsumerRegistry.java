@@ -5,11 +5,13 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.wire.DeliverDecoder;
 import io.blipmq.wire.ServerFrame;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerRegistry implements DeliverDecoder.Visitor {
   private final Set<Attachment> wanted = new LinkedHashSet<>();
   private final Map<Integer, Attachment> byNumber = new HashMap<>();
+  private final Queue<Runnable> afterRead = new ArrayDeque<>();
   private @Nullable Connection connection;
 
   // The DELIVER frame that is being read.
@@ -47,6 +50,18 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     connection = null;
     byNumber.clear();
     List.copyOf(wanted).forEach(attachment -> attachment.lost(reason));
+    readComplete();
+  }
+
+  /** Runs a task once the frames that have already arrived are handled. */
+  void afterRead(Runnable task) {
+    afterRead.add(task);
+  }
+
+  void readComplete() {
+    for (Runnable task = afterRead.poll(); task != null; task = afterRead.poll()) {
+      task.run();
+    }
   }
 
   void attached(int number, Attachment attachment) {

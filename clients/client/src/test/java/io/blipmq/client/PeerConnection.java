@@ -136,10 +136,14 @@ final class PeerConnection implements AutoCloseable {
   }
 
   PeerConnection welcome() {
+    return welcome(false);
+  }
+
+  PeerConnection welcome(boolean tagged) {
     assertThat(expect(ClientFrame.Hello.class).version()).isEqualTo(2);
     answer(
         new ServerFrame.Welcome(
-            2, false, true, MAX_MESSAGE, FrameDescriptor.MAX_LENGTH, "scripted"));
+            2, false, true, MAX_MESSAGE, FrameDescriptor.MAX_LENGTH, "scripted", tagged, false));
     return this;
   }
 
@@ -173,6 +177,11 @@ final class PeerConnection implements AutoCloseable {
 
   /** Delivers messages from cursor 1, one offset after the other. */
   void deliver(int subscription, long firstOffset, Message... messages) {
+    write(deliveries(subscription, firstOffset, messages));
+  }
+
+  /** Encodes the frame that {@link #deliver} sends. */
+  static ByteBuf deliveries(int subscription, long firstOffset, Message... messages) {
     ByteBuf out = Unpooled.buffer();
     int start = DeliverEncoder.begin(out, subscription, 1);
     long offset = firstOffset;
@@ -180,7 +189,7 @@ final class PeerConnection implements AutoCloseable {
       DeliverEncoder.append(out, offset++, 1, message.qos(), message);
     }
     DeliverEncoder.end(out, start, messages.length);
-    write(out);
+    return out;
   }
 
   void deliver(int subscription, long firstOffset, String... texts) {

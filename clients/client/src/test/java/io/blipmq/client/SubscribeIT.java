@@ -8,6 +8,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
@@ -15,6 +16,8 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
+import io.blipmq.wire.ServerFrameEncoder;
+import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,6 +102,26 @@ final class SubscribeIT {
     assertThat(peer.expect(ClientFrame.Ack.class).ranges())
         .containsExactly(new ClientFrame.Range(1, 4, 4));
     assertThat(peer.expect(ClientFrame.Credit.class).messages()).isEqualTo(2);
+  }
+
+  @Test
+  void aListenerStartsNoJobThatArrivesTogetherWithItsRevocation() {
+    close();
+    broker = ScriptedPeer.open();
+    var tagged = broker.connect(broker.options(), ClientConfig.defaults(), to -> to.welcome(true));
+    client = tagged.client();
+    peer = tagged.peer();
+    Consumer consumer = subscribe("t", group(10).forJobs());
+    var started = new CompletableFuture<String>();
+    try (Listening _ = consumer.listen(Runnable::run, job -> started.complete(job.text()))) {
+      assertThat(peer.expect(ClientFrame.Progress.class).kind())
+          .isEqualTo(ClientFrame.Progress.Kind.EXTEND_UP_TO);
+      ByteBuf frames = PeerConnection.deliveries(7, 0, Message.of("revoked"), Message.of("valid"));
+      var first = new ClientFrame.Range(1, 0, 0);
+      ServerFrameEncoder.encode(frames, 0, new ServerFrame.Revoked(7, List.of(first)));
+      peer.write(frames);
+      assertThat(started).succeedsWithin(LONG).isEqualTo("valid");
+    }
   }
 
   @Test

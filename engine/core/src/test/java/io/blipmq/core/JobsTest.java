@@ -164,6 +164,21 @@ final class JobsTest {
   }
 
   @Test
+  void aListenerThatFallsSilentBeforeReportingAStartDoesNotGetTheJobBack() {
+    Engine.Reader listener = engine.reader("t", GROUP.withAckDeadline(Duration.ofSeconds(4)));
+    listener.consumer.expectReports();
+    engine.publish("t", "a");
+    assertThat(listener.texts()).containsExactly("a");
+    listener.consumer.alive();
+    listener.consumer.extendUpTo(Duration.ofHours(1));
+    engine.advance(Duration.ofSeconds(4));
+    engine.advance(Duration.ofSeconds(3));
+    assertThat(listener.poll()).isEmpty();
+    listener.consumer.alive();
+    assertThat(listener.texts()).containsExactly("a");
+  }
+
+  @Test
   void aLateAcknowledgementSettlesWhatNobodyElseHas() {
     Engine.Reader slow = engine.reader("t", GROUP);
     engine.publish("t", "a");

@@ -19,8 +19,11 @@ public final class AckDeadlines extends Timeout {
   /** The deadline of a consumer that has none. */
   private static final long NEVER_NANOS = Duration.ofDays(3_650).toNanos();
 
-  /** Remote consumers send a heartbeat each second, so a shorter silence means nothing. */
+  /** Remote consumers send a heartbeat each second, so a shorter silence costs no started job. */
   private static final long MIN_SILENCE_NANOS = 5_000_000_000L;
+
+  /** A listener that loses a message after two missed heartbeats gets no other until its next. */
+  private static final long TWO_HEARTBEATS_NANOS = 2_000_000_000;
 
   /** The least time that a client gets to report that it has started on a message. */
   private static final long MIN_BUFFER_NANOS = 1_000_000_000;
@@ -108,7 +111,7 @@ public final class AckDeadlines extends Timeout {
     while (unacked != null && unacked.ackDeadlineNanos <= now) {
       long due = dueNanos(unacked);
       if (due <= now) {
-        silent = reported && extendUpToNanos > 0 && lastReportNanos <= now - MIN_SILENCE_NANOS;
+        silent = reported && extendUpToNanos > 0 && lastReportNanos <= now - TWO_HEARTBEATS_NANOS;
         return unacked;
       }
       remove(unacked);
