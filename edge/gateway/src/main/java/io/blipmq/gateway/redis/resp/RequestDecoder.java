@@ -82,23 +82,29 @@ public final class RequestDecoder {
    */
   public @Nullable Arguments next(ByteBuf in) throws ProtocolViolation {
     while (in.isReadable()) {
+      if (state == State.VALUE) {
+        fill(in);
+        continue;
+      }
+      // One call serves all states, because the compiler does not inline a copy for each.
+      byte next = in.readByte();
       switch (state) {
         case FIRST_LINE -> {
-          if (endsInlinePing(in.readByte())) {
+          if (endsInlinePing(next)) {
             return Arguments.of(PING.clone());
           }
         }
-        case BETWEEN -> between(in.readByte());
-        case BULK -> beginNumber('$', in.readByte());
-        case DIGITS -> digit(in.readByte());
-        case LINE_FEED -> endNumber(in.readByte());
-        case VALUE -> fill(in);
+        case BETWEEN -> between(next);
+        case BULK -> beginNumber('$', next);
+        case DIGITS -> digit(next);
+        case LINE_FEED -> endNumber(next);
+        case VALUE -> throw new AssertionError(state);
         case VALUE_RETURN -> {
-          expect('\r', in.readByte());
+          expect('\r', next);
           state = State.VALUE_FEED;
         }
         case VALUE_FEED -> {
-          expect('\n', in.readByte());
+          expect('\n', next);
           Arguments complete = endValue();
           if (complete != null) {
             return complete;
