@@ -427,6 +427,21 @@ class JobFactsTest {
   }
 
   @Test
+  void aJobThatDiesAgainStaysDeadThroughAPurge() {
+    String id = enqueue(job("a"));
+    reject(take());
+    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    reject(take());
+    purge();
+    assertThat(states(id)).containsExactly(State.DEAD);
+    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    assertThat(states(id)).containsExactly(State.WAITING);
+    worker.ack(take());
+    purge();
+    assertThat(states(id)).containsExactly(State.UNKNOWN);
+  }
+
+  @Test
   void anEarlierCopyDoesNotMakeAResentJobDead() {
     run(() -> engine.broker.admin().delete("t"));
     run(() -> engine.broker.admin().create("t", TopicOptions.defaults().withPartitions(2)));

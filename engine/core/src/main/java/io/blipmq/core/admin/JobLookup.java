@@ -373,12 +373,25 @@ record JobLookup(
 
   /** Returns the status of a job's last copy. All earlier copies are dead. */
   private Optional<JobStatus> resent(Subscription group, BrokerTopic jobs, String jobId) {
-    return search().copies(jobs, group.name(), jobId).stream()
-        .sorted(Comparator.comparingLong(copy -> -copy.message().createdMillis()))
-        .flatMap(copy -> ofCopy(group, copy, false).stream())
-        .min(
-            Comparator.<JobStatus, Boolean>comparing(RESENT::equals)
-                .thenComparing(status -> status.state() == State.DEAD));
+    Optional<JobStatus> stored =
+        search().copies(jobs, group.name(), jobId).stream()
+            .sorted(Comparator.comparingLong(copy -> -copy.message().createdMillis()))
+            .flatMap(copy -> ofCopy(group, copy, false).stream())
+            .min(
+                Comparator.<JobStatus, Boolean>comparing(RESENT::equals)
+                    .thenComparing(status -> status.state() == State.DEAD));
+    return stored
+        .filter(status -> !status.equals(RESENT))
+        .or(() -> pendingLetter(group, jobId))
+        .or(() -> stored);
+  }
+
+  /** A pending dead letter shows that a job is dead, even if the topic has lost all its copies. */
+  private Optional<JobStatus> pendingLetter(Subscription group, String jobId) {
+    return Optional.ofNullable(letters(group))
+        .flatMap(letters -> finder.deadLetter(letters.partitions().getFirst(), jobId))
+        .filter(letter -> DeadLetterQueue.isOpen(registry, letter.partition(), letter.offset()))
+        .map(letter -> dead(group, letter));
   }
 
   private Optional<JobStatus> ofCopy(Subscription group, Found copy, boolean follow) {

@@ -25,7 +25,9 @@ public final class MessageFinder {
     JOB_ALIAS,
     RESULT,
     KEY,
-    DEAD_LETTER;
+    DEAD_LETTER,
+    /** The job id in the dead letter of a delayed or resent job. */
+    DEAD_JOB;
 
     /** Returns the hash function. */
     public ToLongFunction<Message> hash() {
@@ -40,6 +42,7 @@ public final class MessageFinder {
         case KEY -> message -> Objects.hashCode(message.keyOrNull());
         case DEAD_LETTER ->
             letter -> letter.headers().get(DeadLetters.OFFSET).orElse("").hashCode();
+        case DEAD_JOB -> letter -> Objects.hashCode(letter.headers().getOrNull(JobId.HEADER));
       };
     }
   }
@@ -129,6 +132,16 @@ public final class MessageFinder {
         letter ->
             number.equals(letter.headers().getOrNull(DeadLetters.PARTITION))
                 && position.equals(letter.headers().getOrNull(DeadLetters.OFFSET)));
+  }
+
+  /** Returns the newest dead letter of a job that was delayed or resent. */
+  public Optional<Found> deadLetter(Partition letters, String jobId) {
+    return newest(
+        letters,
+        0,
+        Kind.DEAD_JOB,
+        jobId.hashCode(),
+        letter -> jobId.equals(letter.headers().getOrNull(JobId.HEADER)));
   }
 
   /** Releases the index if memory is short, so that no message is refused because of it. */
