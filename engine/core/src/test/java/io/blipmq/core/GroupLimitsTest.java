@@ -154,6 +154,23 @@ final class GroupLimitsTest {
   }
 
   @Test
+  void explainGivesTheExactPeriodOfARate() {
+    start(GroupSettings.unchanged().withRateLimit(1, Duration.ofMillis(1_100)));
+    race();
+    assertThat(engine.broker.admin().explain("t", "g").findings().getFirst().why())
+        .contains("rate_limit is 1 in 1100ms.");
+  }
+
+  @Test
+  void explainBlamesNoConsumerForAKeyThatWaitsForItsRetry() {
+    Engine.Reader reader = new Worker().reader;
+    engine.publish("t", Engine.keyed("k", "a"), Engine.keyed("k", "b"));
+    reader.nack(reader.poll().getFirst(), 60_000);
+    assertThat(engine.broker.admin().explainMessage("t", 0, 1).findings().getFirst().remedy())
+        .isEqualTo("Look up the last error of offset 0, or cancel that job.");
+  }
+
+  @Test
   void theFastestWorkerDoesNotKeepTheOnlySlot() {
     start(GroupSettings.unchanged().withMaxRunning(1));
     for (race(); !acknowledgements.isEmpty(); race()) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.api.Units;
 import io.blipmq.core.report.SubscriptionReport;
 import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Refusal;
@@ -86,7 +87,7 @@ record GroupObstacles(Subscription subscription, Progress progress) {
               "rate_limit is %d in %s."
                   .formatted(
                       subscription.ownSettings().rateLimit().orElse(0),
-                      Amounts.duration(subscription.ownSettings().ratePeriod())),
+                      Units.text(subscription.ownSettings().ratePeriod())),
               "Raise rate_limit if jobs may start more often.");
       case MEMORY ->
           finding(

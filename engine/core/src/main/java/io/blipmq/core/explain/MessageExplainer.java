@@ -115,7 +115,9 @@ record MessageExplainer(
                                   + (Names.isPlural(one.consumer()) ? " have" : " has")
                                   + " not acknowledged offset "
                                   + one.offset()),
-                  "Check what the consumer is doing with offset " + one.offset() + ".");
+                  one.consumer().isEmpty()
+                      ? "Look up the last error of offset " + one.offset() + ", or cancel that job."
+                      : "Check what the consumer is doing with offset " + one.offset() + ".");
           case MessageStatus.GivenUp one ->
               finding(
                   "message-given-up",
