@@ -62,7 +62,7 @@ class JobsTest(BrokerTest):
         with self.assertRaisesRegex(JobFailed, "dropped: it was canceled"):
             job.wait(PATIENCE)
         self.assertEqual(told, [True])
-        with self.assertRaisesRegex(Refused, "max_running"):
+        with self.assertRaisesRegex(Refused, "max_running is -1; use 0 to 2147483647"):
             self.queue.set_limits(max_running=-1)
         with self.assertRaisesRegex(ValueError, "rate_limit is missing"):
             self.queue.set_limits(per=5)

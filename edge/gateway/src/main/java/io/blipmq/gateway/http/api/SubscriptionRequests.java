@@ -239,7 +239,11 @@ final class SubscriptionRequests {
 
     private static String value(String name, JsonParser json) {
       if (!name.equals(GroupJson.KEEP_LEASES)) {
-        return Long.toString(Json.number(name, json, 0, MessageJson.MAX_MILLIS));
+        // GroupSettings checks an integer, so that the error has the setting's own range.
+        long max = name.endsWith("_ms") ? MessageJson.MAX_MILLIS : Integer.MAX_VALUE;
+        return json.currentToken() == JsonToken.VALUE_NUMBER_INT
+            ? json.getString()
+            : Long.toString(Json.number(name, json, 0, max));
       }
       if (!json.currentToken().isBoolean()) {
         throw new BlipException.InvalidRequest(name + " must be true, false or null");
