@@ -270,6 +270,9 @@ final class JobCommandsIT {
     assertThat(Stream.of(0, 1, 2, 3).map(n -> run("job jobs 0:" + n).contains("canceled")))
         .containsExactly(false, true, false, true);
     assertThat(run("job jobs later --retry-now")).isEqualTo("the job is due now\n");
+    Run named = served.run();
+    assertThat(named.exit("job", "jobs", "task-2", "--cancel")).isZero();
+    assertThat(named.errText()).contains("the newest job with this key is 0-2-");
     Run unknown = served.run();
     assertThat(unknown.exit("job", "jobs", "tas", "--cancel")).isEqualTo(2);
     assertThat(unknown.errText()).contains("no job in jobs has the id or key \"tas\"");

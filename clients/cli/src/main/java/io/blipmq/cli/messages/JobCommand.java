@@ -107,6 +107,9 @@ public final class JobCommand implements Callable<Integer> {
   /** Returns the exit code. A script must learn that it was too late to cancel. */
   private int change(Admin admin) throws IOException {
     String job = new JobSearch(admin, topic).id(id);
+    if (!job.equals(id)) {
+      blipmq.warn("the newest job with this key is " + job);
+    }
     JsonWriter json = new JsonWriter().beginObject();
     String text;
     int exit = ExitCode.OK;
