@@ -1,21 +1,15 @@
 package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.blipmq.api.Confirmation;
-import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.JobId;
-import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.StartPosition;
-import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.port.LogRecord;
@@ -27,86 +21,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A job's id names one job, and its status says what happened to that job. */
-class JobFactsTest {
-  private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
-
-  private Engine engine = Engine.journaled();
-  private Engine.Reader worker = engine.reader("t", GROUP);
-
-  private Message.Builder job(String text) {
-    return Message.builder(text).createdMillis(engine.broker.clock().millis());
-  }
-
-  private String enqueue(Message.Builder job) {
-    return publish(KeptResults.addressed("t", job.build()));
-  }
-
-  private String publish(Message job) {
-    Confirmation confirmed = engine.publish("t", job).confirmed();
-    return JobId.of(job, confirmed.partition(), confirmed.offset()).text();
-  }
-
-  private JobStatus status(String id) {
-    return engine.broker.admin().jobStatus("t", id, "");
-  }
-
-  private Stream<State> states(String... ids) {
-    return Stream.of(ids).map(id -> status(id).state());
-  }
-
-  private Stream<String> results(String... ids) {
-    return Stream.of(ids).map(id -> status(id).result().map(Message::text).orElse("none"));
-  }
-
-  private Got take() {
-    return worker.poll(1).getFirst();
-  }
-
-  private static String id(Got got) {
-    return JobId.of(got.message(), got.partition(), got.offset()).text();
-  }
-
-  private void finish(Got got) {
-    String token = got.message().headers().get(Requester.CORRELATION_DATA).orElseThrow();
-    engine.publish("results/t", job(got.text()).header(Requester.CORRELATION_DATA, token).build());
-    worker.ack(got);
-  }
-
-  private void reject(Got got) {
-    worker.consumer.reject(got.cursor(), got.offset(), got.offset());
-    engine.settle();
-  }
-
-  /** Runs a call that waits for the log, while this thread answers for the log. */
-  private void run(Runnable call) {
-    var done = CompletableFuture.runAsync(call);
-    await()
-        .pollInSameThread()
-        .pollInterval(Duration.ofMillis(1))
-        .until(() -> {
-          engine.settle();
-          return done.isDone();
-        });
-    done.join();
-    engine.settle();
-  }
-
-  private void purge() {
-    run(() -> engine.broker.admin().purge("t", List.of()));
-  }
-
-  private void seek(StartPosition to) {
-    worker.consumer.seek(to);
-    engine.settle();
-  }
-
+class JobFactsTest extends JobsFixture {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void onlyAcknowledgedJobsAreDone(boolean journaled) {
@@ -410,71 +330,6 @@ class JobFactsTest {
     assertThat(states(old, sent, id(got))).containsExactly(State.UNKNOWN, State.DONE, State.DONE);
     engine = engine.restart();
     assertThat(states(sent, id(got))).containsOnly(State.DONE);
-  }
-
-  @Test
-  void aDiscardedJobStaysDeadAndItsResentTwinDoesNot() {
-    String discarded = enqueue(job("same"));
-    reject(take());
-    run(() -> engine.broker.admin().discardDeadLetters("t", "g", DeadLetterSelection.all()));
-    String resent = enqueue(job("same"));
-    reject(take());
-    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
-    worker.ack(take());
-    assertThat(states(discarded, resent)).containsExactly(State.DEAD, State.DONE);
-    purge();
-    assertThat(states(discarded, resent)).containsExactly(State.DEAD, State.UNKNOWN);
-  }
-
-  @Test
-  void aJobThatDiesAgainStaysDeadThroughAPurge() {
-    String id = enqueue(job("a"));
-    reject(take());
-    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
-    reject(take());
-    purge();
-    assertThat(states(id)).containsExactly(State.DEAD);
-    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
-    assertThat(states(id)).containsExactly(State.WAITING);
-    worker.ack(take());
-    purge();
-    assertThat(states(id)).containsExactly(State.UNKNOWN);
-  }
-
-  @Test
-  void anEarlierCopyDoesNotMakeAResentJobDead() {
-    run(() -> engine.broker.admin().delete("t"));
-    run(() -> engine.broker.admin().create("t", TopicOptions.defaults().withPartitions(2)));
-    worker = engine.reader("t", GROUP);
-    String id = enqueue(job("a"));
-    for (int i = 0; i < 2; i++) {
-      reject(take());
-      assertThat(states(id)).containsExactly(State.DEAD);
-      run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
-    }
-    Got last = take();
-    worker.ack(last);
-    assertThat(states(id)).containsExactly(State.DONE);
-    List<Long> ends = List.of(last.offset() + 1, 0L);
-    run(() -> engine.broker.admin().purge("t", last.partition() == 0 ? ends : ends.reversed()));
-    assertThat(states(id)).containsExactly(State.UNKNOWN);
-  }
-
-  @Test
-  void aJobIsNotDeadAgainWhenItsLetterAndItsCopyInAnotherPartitionAreGone() {
-    run(() -> engine.broker.admin().delete("t"));
-    run(() -> engine.broker.admin().create("t", TopicOptions.defaults().withPartitions(2)));
-    worker = engine.reader("t", GROUP);
-    String id = enqueue(job("a"));
-    reject(take());
-    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
-    Got copy = take();
-    assertThat(copy.partition()).isNotEqualTo(JobId.parse(id).partition());
-    worker.ack(copy);
-    List<Long> ends = List.of(copy.offset() + 1, 0L);
-    run(() -> engine.broker.admin().purge("t", copy.partition() == 0 ? ends : ends.reversed()));
-    run(() -> engine.broker.admin().delete("$dlq/t/g"));
-    assertThat(states(id)).containsExactly(State.UNKNOWN);
   }
 
   @Test

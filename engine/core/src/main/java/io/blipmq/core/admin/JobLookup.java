@@ -382,16 +382,32 @@ record JobLookup(
                     .thenComparing(status -> status.state() == State.DEAD));
     return stored
         .filter(status -> !status.equals(RESENT))
-        .or(() -> pendingLetter(group, jobId))
+        .or(() -> pendingLetter(group, jobs, jobId))
         .or(() -> stored);
   }
 
   /** A pending dead letter shows that a job is dead, even if the topic has lost all its copies. */
-  private Optional<JobStatus> pendingLetter(Subscription group, String jobId) {
+  private Optional<JobStatus> pendingLetter(Subscription group, BrokerTopic jobs, String jobId) {
     return Optional.ofNullable(letters(group))
         .flatMap(letters -> finder.deadLetter(letters.partitions().getFirst(), jobId))
         .filter(letter -> DeadLetterQueue.isOpen(registry, letter.partition(), letter.offset()))
+        .filter(letter -> hasFailedLast(group, jobs, letter.message().headers()))
         .map(letter -> dead(group, letter));
+  }
+
+  /** A seek can run a dead letter's message again, which then has another outcome. */
+  private static boolean hasFailedLast(Subscription group, BrokerTopic jobs, Headers letter) {
+    String index = letter.get(DeadLetters.PARTITION).orElse("");
+    String offset = letter.get(DeadLetters.OFFSET).orElse("");
+    return offset.matches("[0-9]{1,18}")
+        && jobs.partitions().stream()
+            .filter(partition -> index.equals(Integer.toString(partition.index())))
+            .flatMap(partition ->
+                new SubscriptionReport(group)
+                    .status(partition, Long.parseLong(offset), null).stream())
+            .anyMatch(status ->
+                status instanceof MessageStatus.Passed(Outcome why)
+                    && (why == Outcome.REJECTED || why == Outcome.RETRIES));
   }
 
   private Optional<JobStatus> ofCopy(Subscription group, Found copy, boolean follow) {
