@@ -277,6 +277,20 @@ class CeleryOptionsTest(BrokerTest):
                 app.send_task(queue, queue=queue)
             self.assertEqual(self.consume(app, queues, 6), order)
 
+    def test_a_queue_that_is_added_later_has_the_next_turn(self):
+        app = self.app()
+        for queue in "aab":
+            app.send_task(queue, queue=queue)
+        connection, messages = self.connection(app), []
+        consumer = connection.Consumer([Queue("a")], on_message=messages.append, prefetch_count=1)
+        consumer.consume()
+        connection.drain_events(timeout=PATIENCE)
+        consumer.add_queue(Queue("b"))
+        consumer.consume()
+        messages[0].ack()
+        connection.drain_events(timeout=PATIENCE)
+        self.assertEqual([message.headers["task"] for message in messages], ["a", "b"])
+
     def test_queues_share_the_prefetch(self):
         app = self.app()
         for queue in "ab":

@@ -72,6 +72,10 @@ class Prefetch:
             self._feeds.append(feed)
             if self._order == "sorted":
                 self._feeds.sort(key=lambda each: each.queue)
+            elif self._order != "priority":
+                # A new queue goes before those that have had a turn.
+                served = {each.queue for each in self._feeds if each.answered}
+                self._feeds.sort(key=lambda each: each.queue in served)
 
     def run(self, feed: Feed) -> None:
         """Fetches for a feed until it is cancelled."""
