@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Compares the throughput of this checkout with that of another built checkout, in turns.
 
-Each broker serves its own checkout's Python and Node.js packages; both get the same load generators. Every round starts
-fresh brokers, because the JVM compiles each process differently, and one can stay a fifth slower than the next. Within
-a round, the two take short turns, because the machine's speed drifts.
+By default, each broker serves its own checkout's Python and Node.js packages; both get the same load generators. Every
+round starts fresh brokers, because the JVM compiles each process differently, and one can stay a fifth slower than the
+next. Within a round, the two take short turns, because the machine's speed drifts.
 
 Requires valkey-benchmark, and npm run prepack in each checkout's clients/node.
 """
@@ -22,7 +22,6 @@ from pathlib import Path
 from broker import REPOSITORY, Broker
 
 JOBS = REPOSITORY / "verification/benchmarks/jobs"
-JOB_COUNT = 15_000
 WARM_UP_TURNS = 2
 Workload = Callable[[Broker], float]
 
@@ -32,19 +31,19 @@ def messages(broker: Broker) -> float:
     return json.loads(subprocess.check_output([REPOSITORY / "blipmq", "bench", *options]))["rate"]
 
 
-def python_jobs(broker: Broker) -> float:
-    environment = {**os.environ, "PYTHONPATH": str(broker.launcher.parent / "clients/python/src")}
-    command = [sys.executable, "-B", str(JOBS / "python_jobs.py"), "blipmq", str(broker.port), str(JOB_COUNT)]
+def python_jobs(broker: Broker, packages: Path, count: int) -> float:
+    environment = {**os.environ, "PYTHONPATH": str(packages / "clients/python/src")}
+    command = [sys.executable, "-B", str(JOBS / "python_jobs.py"), "blipmq", str(broker.port), str(count)]
     return float(subprocess.check_output(command, env=environment))
 
 
-def node_jobs(broker: Broker) -> float:
+def node_jobs(broker: Broker, packages: Path, count: int) -> float:
     modules = broker.folder / "node_modules"
     if not modules.exists():
         modules.mkdir()
-        (modules / "blipmq").symlink_to(broker.launcher.parent / "clients/node")
+        (modules / "blipmq").symlink_to(packages / "clients/node")
         shutil.copy(JOBS / "node-jobs.mjs", broker.folder)
-    command = ["node", "node-jobs.mjs", "blipmq", str(broker.port), str(JOB_COUNT), "1"]
+    command = ["node", "node-jobs.mjs", "blipmq", str(broker.port), str(count), "1"]
     return float(subprocess.check_output(command, cwd=broker.folder))
 
 
@@ -58,13 +57,17 @@ def pops(broker: Broker, count: int, pipeline: int) -> float:
     return run(pipeline, "RPOP", "list")
 
 
-WORKLOADS: dict[str, Workload] = {
-    "qos1": messages,
-    "python-jobs": python_jobs,
-    "node-jobs": node_jobs,
-    "rpop": lambda broker: pops(broker, 24_000, 1),
-    "rpop-pipelined": lambda broker: pops(broker, 120_000, 16),
-}
+def workloads(options: argparse.Namespace) -> dict[str, Workload]:
+    def packages(broker: Broker) -> Path:
+        return (options.packages or broker.launcher.parent).resolve()
+
+    return {
+        "qos1": messages,
+        "python-jobs": lambda broker: python_jobs(broker, packages(broker), options.jobs),
+        "node-jobs": lambda broker: node_jobs(broker, packages(broker), options.jobs),
+        "rpop": lambda broker: pops(broker, 24_000, 1),
+        "rpop-pipelined": lambda broker: pops(broker, 120_000, 16),
+    }
 
 
 def take_turns(measure: Workload, first: Broker, second: Broker) -> dict[Broker, float]:
@@ -87,15 +90,19 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("other", type=Path)
     parser.add_argument("--rounds", type=int, default=8)
-    parser.add_argument("--workloads", nargs="+", choices=WORKLOADS, default=list(WORKLOADS))
-    options = parser.parse_args()
+    parser.add_argument("--jobs", type=int, default=15_000, help="for each new worker")
+    parser.add_argument("--packages", type=Path, metavar="CHECKOUT", help="use its packages with both brokers")
+    options = argparse.Namespace()
+    measures = workloads(options)
+    parser.add_argument("--workloads", nargs="+", choices=measures, default=list(measures))
+    parser.parse_args(namespace=options)
     if options.rounds < 2:
         parser.error("--rounds must be at least 2")
     pairs: dict[str, list[tuple[float, float]]] = {name: [] for name in options.workloads}
     for turn in range(options.rounds):
         with Broker() as ours, Broker(checkout=options.other.resolve()) as theirs:
             for name, found in pairs.items():
-                rates = take_turns(WORKLOADS[name], *((ours, theirs) if turn % 2 else (theirs, ours)))
+                rates = take_turns(measures[name], *((ours, theirs) if turn % 2 else (theirs, ours)))
                 found.append((rates[ours], rates[theirs]))
     for name, found in pairs.items():
         report(name, found)
