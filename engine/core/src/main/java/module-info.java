@@ -54,6 +54,12 @@ module io.blipmq.core {
   exports io.blipmq.core.backlog to
       io.blipmq.gateway,
       io.blipmq.server;
+  exports io.blipmq.core.context to
+      io.blipmq.gateway,
+      io.blipmq.server;
+  exports io.blipmq.core.deadletter to
+      io.blipmq.gateway,
+      io.blipmq.server;
   exports io.blipmq.core.filter to
       io.blipmq.gateway,
       io.blipmq.server;

@@ -14,7 +14,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
-import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayList;

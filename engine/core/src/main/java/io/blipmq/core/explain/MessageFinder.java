@@ -3,7 +3,7 @@ package io.blipmq.core.explain;
 import io.blipmq.api.JobId;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MessageScan;

@@ -6,6 +6,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.core.backlog.BacklogReader;
 import io.blipmq.core.backlog.ChunkWalker;
+import io.blipmq.core.context.SubscriptionSettings;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;

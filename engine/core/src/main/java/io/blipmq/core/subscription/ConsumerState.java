@@ -9,6 +9,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.deadletter.DeadLetters;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -407,7 +408,7 @@ public final class ConsumerState implements AutoCloseable {
           if (failure == null) {
             subscription.afterRecorded(listener);
           } else {
-            listener.failed(DeadLetters.Sent.refusal(failure));
+            listener.failed(DeadLetterWrite.refusal(failure));
           }
         });
   }

@@ -6,6 +6,8 @@ import io.blipmq.api.Position;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.context.SubscriptionSettings;
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.lock.DeferringLock;
 import java.util.ArrayList;

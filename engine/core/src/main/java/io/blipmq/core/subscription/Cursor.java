@@ -7,6 +7,8 @@ import io.blipmq.api.WhenFull;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Holder;
+import io.blipmq.core.context.SubscriptionSettings;
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.outcome.Outcomes;
 import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.port.LogRecord;

@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

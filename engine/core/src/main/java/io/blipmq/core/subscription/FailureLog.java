@@ -1,6 +1,7 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.deadletter.DeadLetters;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

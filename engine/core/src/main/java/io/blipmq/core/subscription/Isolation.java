@@ -1,6 +1,7 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.timer.Timeout;
 import java.util.LinkedHashSet;
 import java.util.Set;

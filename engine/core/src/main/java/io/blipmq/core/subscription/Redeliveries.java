@@ -1,9 +1,14 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.api.Consumer;
 import io.blipmq.api.Message;
+import io.blipmq.api.Units;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Failure;
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.port.Outcome;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -140,7 +145,8 @@ final class Redeliveries {
 
   private void keepFailure(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
     var failure =
-        new Failure(cause.text(), cause.detail(detail, unacked), subscription.services().millis());
+        new Failure(
+            cause.text(), describe(unacked, cause, detail), subscription.services().millis());
     if (subscription.attempts() != null) {
       cursor.requireAttempts().failed(unacked.attempts(), failure);
     } else if (subscription.named()) {
@@ -245,10 +251,10 @@ final class Redeliveries {
     }
     cursor.counters.deadLettered++;
     unacked.state = UnackedMessage.State.DEAD;
-    String why = cause.detail(detail, unacked);
+    String why = describe(unacked, cause, detail);
     subscription.failureLog().deadLetter(unacked, cause, why);
     if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
-      CompletableFuture<?> stored = subscription.sendDeadLetter(unacked, cause, why);
+      CompletableFuture<?> stored = DeadLetterWrite.start(unacked, cause, why);
       if (asker != null) {
         asker.awaitDeadLetter(stored);
       }
@@ -277,5 +283,26 @@ final class Redeliveries {
       cursor.counters.deadLettered--;
       waitFor(unacked, subscription.settings().retryBackoffMax().toNanos());
     }
+  }
+
+  /** Returns the worker's text, truncated, or else the broker's own description; may be empty. */
+  private String describe(UnackedMessage unacked, DeadLetters.Cause cause, String given) {
+    if (!given.isBlank()) {
+      int end = Math.min(given.length(), Consumer.MAX_REASON_LENGTH);
+      return given.substring(0, Character.isHighSurrogate(given.charAt(end - 1)) ? end - 1 : end);
+    }
+    return switch (cause) {
+      case DEADLINE ->
+          "the worker did not answer within "
+              + Units.text(
+                  Duration.ofMillis(
+                      (subscription.services().nanos() - unacked.sinceNanos) / 1_000_000));
+      case FAILED, REJECTED -> "";
+      case WORKER_LOST ->
+          Plural.of(unacked.attempts().losses, "worker")
+              + " died while holding this message, "
+              + unacked.attempts().blames
+              + " of them while it ran alone";
+    };
   }
 }

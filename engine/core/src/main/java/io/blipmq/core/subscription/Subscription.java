@@ -9,6 +9,9 @@ import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.AttemptTimes;
 import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.backlog.BacklogScheduler;
+import io.blipmq.core.context.SubscriptionContext;
+import io.blipmq.core.context.SubscriptionSettings;
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.filter.GroupFilter;
 import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.lock.DeferringLock;
@@ -34,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * DeferringLock#later} until the lock is free. {@link Dispatcher} decides which consumer to signal,
  * and {@link SettlementRecorder} writes settlements to the journal.
  */
-public final class Subscription {
+public final class Subscription implements SubscriptionContext {
   /** The memory charged for a cursor, without its unsettled messages, in bytes. */
   public static final long CURSOR_BYTES = 1_200;
 
@@ -44,7 +47,7 @@ public final class Subscription {
   private volatile Identity identity;
   private final boolean named;
   private final EngineServices services;
-  private final DeadLetterPublisher deadLetters;
+  final DeadLetterPublisher deadLetters;
   public final DeferringLock lock = new DeferringLock(this::flush);
   public final Dispatcher dispatcher = new Dispatcher(this);
   public final DeliveryAdmission admission = new DeliveryAdmission(this);
@@ -110,17 +113,17 @@ public final class Subscription {
     return identity.id();
   }
 
-  /** The topic or pattern. */
+  @Override
   public String pattern() {
     return identity.pattern();
   }
 
-  /** The group's name, or {@code #} and a number. */
+  @Override
   public String name() {
     return identity.group().orElse("#" + id());
   }
 
-  /** Returns whether this subscription is a group. */
+  @Override
   public boolean named() {
     return named;
   }
@@ -130,10 +133,17 @@ public final class Subscription {
     return journal.recorder != null;
   }
 
+  @Override
+  public DeferringLock lock() {
+    return lock;
+  }
+
+  @Override
   public EngineServices services() {
     return services;
   }
 
+  @Override
   public SubscriptionSettings settings() {
     return settings;
   }
@@ -167,7 +177,7 @@ public final class Subscription {
     return journal.attempts;
   }
 
-  /** Returns whether running jobs stay with their workers across a restart. */
+  @Override
   public boolean keepsLeases() {
     return keepsLeases;
   }
@@ -326,18 +336,6 @@ public final class Subscription {
         lock.later(listener::recorded);
       }
     });
-  }
-
-  /** Publishes a dead letter; completes once it is stored and the original is settled. */
-  CompletableFuture<?> sendDeadLetter(
-      UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
-    String owner = DeadLetters.owner(this);
-    Message letter =
-        DeadLetters.letter(unacked, owner, cause, detail, services.environment().wall().instant());
-    String topic = DeadLetters.topic(unacked.cursor.topic(), owner);
-    var sent = new DeadLetters.Sent(unacked, new CompletableFuture<>());
-    lock.later(() -> deadLetters.send(topic, letter, sent));
-    return sent.stored();
   }
 
   /** Restricts the topics that are added later to these partitions; an empty list means all. */

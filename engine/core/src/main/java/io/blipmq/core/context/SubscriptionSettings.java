@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.context;
 
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.OverflowPolicy;
@@ -113,7 +113,7 @@ public record SubscriptionSettings(
    *
    * @param random from 0 to 1
    */
-  long backoffNanos(int failures, double random) {
+  public long backoffNanos(int failures, double random) {
     double wait = (double) retryBackoff.toNanos() * Math.pow(2, Math.min(failures - 1, 62));
     return (long)
         (Math.min(wait, (double) Math.max(retryBackoffMax.toNanos(), retryBackoff.toNanos()))

@@ -1,23 +1,14 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.deadletter;
 
-import io.blipmq.api.BlipException;
-import io.blipmq.api.Durability;
-import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Headers;
 import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
-import io.blipmq.api.Units;
-import io.blipmq.api.internal.Plural;
-import io.blipmq.api.spi.Logger;
+import io.blipmq.core.context.SubscriptionContext;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
-import io.blipmq.core.topic.PublishListener;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * Builds dead letters: the messages that a subscription has given up on. They go to the topic
@@ -25,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
  * subscriptions of a topic share one dead-letter topic.
  */
 public final class DeadLetters {
-  private static final Logger LOG = Logger.of(DeadLetters.class);
 
   /** The prefix of dead-letter topics. */
   public static final String PREFIX = BrokerTopic.DEAD_LETTERS;
@@ -62,7 +52,7 @@ public final class DeadLetters {
   private DeadLetters() {}
 
   /** How an attempt ended. */
-  enum Cause {
+  public enum Cause {
     DEADLINE("deadline", "max-retries"),
     FAILED("failed", "max-retries"),
     REJECTED("rejected", "rejected"),
@@ -76,36 +66,14 @@ public final class DeadLetters {
       this.reason = reason;
     }
 
-    String text() {
+    public String text() {
       return text;
-    }
-
-    /** Returns the worker's text, truncated, or else the broker's own description; may be empty. */
-    String detail(String given, UnackedMessage unacked) {
-      if (!given.isBlank()) {
-        int end = Math.min(given.length(), io.blipmq.api.Consumer.MAX_REASON_LENGTH);
-        return given.substring(0, Character.isHighSurrogate(given.charAt(end - 1)) ? end - 1 : end);
-      }
-      return switch (this) {
-        case DEADLINE ->
-            "the worker did not answer within "
-                + Units.text(
-                    Duration.ofMillis(
-                        (unacked.cursor.subscription.services().nanos() - unacked.sinceNanos)
-                            / 1_000_000));
-        case FAILED, REJECTED -> "";
-        case WORKER_LOST ->
-            Plural.of(unacked.attempts().losses, "worker")
-                + " died while holding this message, "
-                + unacked.attempts().blames
-                + " of them while it ran alone";
-      };
     }
   }
 
   /** Returns the group name under which a subscription's dead letters are kept. */
-  public static String owner(Subscription subscription) {
-    return subscription.identity().group().orElse(UNNAMED);
+  public static String owner(SubscriptionContext subscription) {
+    return subscription.named() ? subscription.name() : UNNAMED;
   }
 
   /** The dead-letter topic of a subscription. */
@@ -121,34 +89,32 @@ public final class DeadLetters {
         + Integer.toHexString(group.hashCode());
   }
 
+  /** Where a message was given up on, and after how many deliveries. */
+  public record Origin(String topic, int partition, long offset, String group, int attempts) {}
+
   /** Returns the dead letter for a message; it has no TTL. */
-  static Message letter(
-      UnackedMessage unacked, String group, Cause cause, String detail, Instant now) {
-    Message message = unacked.message;
+  public static Message letter(
+      Message message, Origin origin, Cause cause, String detail, Instant now) {
     Headers headers =
         headers(
-            message.headers().without(JobId.HEADER),
-            REASON,
-            cause.reason,
-            TOPIC,
-            unacked.cursor.topic());
+            message.headers().without(JobId.HEADER), REASON, cause.reason, TOPIC, origin.topic());
     headers =
         headers(
             headers,
             PARTITION,
-            Integer.toString(unacked.cursor.partitionIndex()),
+            Integer.toString(origin.partition()),
             OFFSET,
-            Long.toString(unacked.offset));
-    headers = headers(headers, SUBSCRIPTION, group, ATTEMPTS, Integer.toString(unacked.attempt));
+            Long.toString(origin.offset()));
+    headers =
+        headers(
+            headers, SUBSCRIPTION, origin.group(), ATTEMPTS, Integer.toString(origin.attempts()));
     headers = detail.isEmpty() ? headers : headers(headers, DETAIL, detail);
     headers = headers(headers, TIME, now.toString(), CAUSE, cause.text);
     // Other ids follow from the letter's position headers.
     if (message.isDelayed() || message.headers().getOrNull(Publication.ONLY_FOR) != null) {
       headers =
           headers(
-              headers,
-              JobId.HEADER,
-              JobId.of(message, unacked.cursor.partitionIndex(), unacked.offset).text());
+              headers, JobId.HEADER, JobId.of(message, origin.partition(), origin.offset()).text());
     }
     return message.toBuilder().headers(headers).ttlMillis(0).delayMillis(0).build();
   }
@@ -195,37 +161,5 @@ public final class DeadLetters {
       }
     }
     return all;
-  }
-
-  /** Receives the outcome of publishing a dead letter, and settles or keeps the original. */
-  record Sent(UnackedMessage entry, CompletableFuture<Void> stored) implements PublishListener {
-    /** Unwraps the failure of {@link #stored}, or of a future that depends on it. */
-    static BlipException refusal(Throwable failure) {
-      return failure instanceof BlipException reason
-          ? reason
-          : refusal(Objects.requireNonNull(failure.getCause()));
-    }
-
-    @Override
-    public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-      entry.cursor.subscription.lock.run(() -> entry.cursor.redeliveries.deadLetterStored(entry));
-      stored.complete(null);
-    }
-
-    @Override
-    public void refused(ErrorCode code, String message) {
-      LOG.warn(
-          "event=dead_letter_refused topic={} subscription={} offset={} reason=\"{}\""
-              + " retrying later",
-          entry.cursor.topic(),
-          entry.cursor.subscription.name(),
-          entry.offset,
-          message);
-      entry.cursor.subscription.lock.run(() -> entry.cursor.redeliveries.deadLetterRefused(entry));
-      stored.completeExceptionally(
-          BlipException.of(
-              code,
-              "a dead letter could not be stored, so its message will be redelivered: " + message));
-    }
   }
 }
