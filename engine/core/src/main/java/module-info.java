@@ -63,6 +63,9 @@ module io.blipmq.core {
   exports io.blipmq.core.filter to
       io.blipmq.gateway,
       io.blipmq.server;
+  exports io.blipmq.core.flight to
+      io.blipmq.gateway,
+      io.blipmq.server;
   exports io.blipmq.core.lease to
       io.blipmq.gateway,
       io.blipmq.server;

@@ -1,7 +1,9 @@
 package io.blipmq.core.context;
 
+import io.blipmq.api.Message;
 import io.blipmq.core.lock.DeferringLock;
 import io.blipmq.core.topic.EngineServices;
+import org.jspecify.annotations.Nullable;
 
 /** The view of a subscription that its parts in other packages have. Any thread. */
 public interface SubscriptionContext {
@@ -24,4 +26,9 @@ public interface SubscriptionContext {
   DeferringLock lock();
 
   EngineServices services();
+
+  /** Returns the key that orders a message; only groups order by key. */
+  default @Nullable String laneKey(Message message) {
+    return named() ? message.keyOrNull() : null;
+  }
 }

@@ -5,9 +5,10 @@ import io.blipmq.api.Message;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Holder;
+import io.blipmq.core.flight.AckDeadlines;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.AckDeadlines;
 import io.blipmq.core.subscription.ConsumerRole;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.ConsumerState.Running;
@@ -137,7 +138,7 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
     }
     LeaseOwner owner = leases(holder.peer()).returningOwner(holder.owner());
     subscription.deliveries.unrecorded(() -> owner.restore(unacked));
-    AckDeadlines deadlines = owner.consumer.inFlight;
+    AckDeadlines<UnackedMessage> deadlines = owner.consumer.inFlight;
     deadlines.remove(unacked);
     unacked.sinceNanos = startNanos;
     unacked.ackDeadlineNanos = due;
@@ -279,7 +280,7 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
       return !cursor.isSettled(offset);
     }
     ConsumerRole.Owner last = unacked.consumer == null ? null : unacked.consumer.role.owner();
-    return unacked.state != UnackedMessage.State.IN_FLIGHT
+    return unacked.state != MessageEntry.State.IN_FLIGHT
         && (last == null || !last.name().equals(claim.owner()));
   }
 

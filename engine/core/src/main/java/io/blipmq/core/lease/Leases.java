@@ -4,10 +4,11 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.context.SubscriptionSettings;
+import io.blipmq.core.flight.Disposition;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliveryAdmission;
-import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Isolation;
 import io.blipmq.core.subscription.JobControl;
 import io.blipmq.core.subscription.Subscription;
@@ -321,8 +322,8 @@ public final class Leases {
         UnackedMessage unacked = lease.unacked;
         boolean latest =
             unacked != null
-                && unacked.state != UnackedMessage.State.SETTLED
-                && (unacked.state == UnackedMessage.State.DEFERRED
+                && unacked.state != MessageEntry.State.SETTLED
+                && (unacked.state == MessageEntry.State.DEFERRED
                         ? lease.cursor.taken.deliveries(lease.offset())
                         : unacked.attempt)
                     == lease.attempt();

@@ -5,6 +5,7 @@ import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.UnackedMessage;
@@ -96,7 +97,7 @@ public record ActiveJobs(Subscription group) {
     cursor
         .taken
         .deliveredInAnyOrder()
-        .filter(one -> (one.state == UnackedMessage.State.IN_FLIGHT) == (state == State.RUNNING))
+        .filter(one -> (one.state == MessageEntry.State.IN_FLIGHT) == (state == State.RUNNING))
         .forEach(one -> offsets.add(one.offset));
     if (rows != null) {
       offsets.addAll(rows.holders().keySet());

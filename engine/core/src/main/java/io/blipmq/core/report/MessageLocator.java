@@ -3,6 +3,7 @@ package io.blipmq.core.report;
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Holder;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.lease.KeptLeases;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.subscription.ConsumerState;
@@ -35,7 +36,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
 
   private MessageStatus find() {
     UnackedMessage unacked = cursor.taken.find(offset);
-    if (unacked != null && unacked.state != UnackedMessage.State.SETTLED) {
+    if (unacked != null && unacked.state != MessageEntry.State.SETTLED) {
       return taken(unacked);
     }
     if (cursor.isSettled(offset)) {
@@ -75,7 +76,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
   private MessageStatus taken(UnackedMessage unacked) {
     long now = cursor.subscription.services().nanos();
     long due =
-        unacked.state == UnackedMessage.State.IN_FLIGHT
+        unacked.state == MessageEntry.State.IN_FLIGHT
             ? Objects.requireNonNull(unacked.consumer).inFlight.dueNanos(unacked)
             : unacked.ackDeadlineNanos;
     Duration left = Duration.ofNanos(Math.max(0, due - now));
@@ -111,9 +112,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     if (lane != null && lane.firstOffset() < offset) {
       UnackedMessage first = cursor.taken.findDelivered(lane.firstOffset());
       String holder =
-          first != null && first.state == UnackedMessage.State.IN_FLIGHT
-              ? peer(first.consumer)
-              : "";
+          first != null && first.state == MessageEntry.State.IN_FLIGHT ? peer(first.consumer) : "";
       return new MessageStatus.BehindKey(lane.key, lane.firstOffset(), holder);
     }
     return new MessageStatus.Ready(

@@ -1,5 +1,6 @@
 package io.blipmq.core.report;
 
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeferredMessages;
 import io.blipmq.core.subscription.UnackedMessage;
@@ -28,7 +29,7 @@ public record Retries(long messages, int maxFailures, Duration next) {
         nextNanos = Math.min(nextNanos, Math.max(0, schedule.nextNanos() - nowNanos));
       }
       for (UnackedMessage unacked : cursor.taken.delivered()) {
-        if (unacked.state == UnackedMessage.State.WAITING && unacked.failures() > 0) {
+        if (unacked.state == MessageEntry.State.WAITING && unacked.failures() > 0) {
           messages++;
           maxFailures = Math.max(maxFailures, unacked.failures());
           nextNanos = Math.min(nextNanos, Math.max(0, unacked.ackDeadlineNanos - nowNanos));

@@ -113,7 +113,7 @@ public record SubscriptionReport(Subscription subscription) {
     }
     long inFlight = 0;
     for (ConsumerState consumer : consumers) {
-      inFlight += consumer.inFlight.count(topic);
+      inFlight += consumer.inFlight.count(unacked -> unacked.cursor.brokerTopic() == topic);
     }
     long age = oldest == 0 ? 0 : subscription.services().clock().ageMillis(oldest);
     return new SubscriptionStats(

@@ -3,6 +3,8 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.flight.AckDeadlines;
+import io.blipmq.core.flight.MessageEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class ConnectedConsumer implements ConsumerRole {
   private final ConsumerState consumer;
   private final Subscription subscription;
-  private final AckDeadlines inFlight;
+  private final AckDeadlines<UnackedMessage> inFlight;
 
   /** The deliveries that the broker has taken back. Guarded by the subscription's lock. */
   private final List<Revocation> revoked = new ArrayList<>(0);
@@ -226,7 +228,7 @@ final class ConnectedConsumer implements ConsumerRole {
   private void tellCanceled(UnackedMessage unacked) {
     ConsumerState.CancelListener listener = cancelListener;
     if (listener != null
-        && unacked.state == UnackedMessage.State.IN_FLIGHT
+        && unacked.state == MessageEntry.State.IN_FLIGHT
         && unacked.consumer == consumer) {
       int attempt = unacked.attempt;
       subscription.lock.later(() -> listener.canceled(unacked.cursor, unacked.offset, attempt));

@@ -10,6 +10,8 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.deadletter.DeadLetters;
+import io.blipmq.core.flight.AckDeadlines;
+import io.blipmq.core.flight.Disposition;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -46,7 +48,7 @@ public final class ConsumerState implements AutoCloseable {
   public final Subscription subscription;
   volatile QoS qos;
 
-  public final AckDeadlines inFlight = new AckDeadlines(this);
+  public final AckDeadlines<UnackedMessage> inFlight;
   final InFlightRuns runs = new InFlightRuns(this);
 
   /**
@@ -90,6 +92,7 @@ public final class ConsumerState implements AutoCloseable {
   /** Creates a consumer without credit. */
   ConsumerState(Subscription subscription, SubscribeOptions options, Runnable ready) {
     this.subscription = subscription;
+    this.inFlight = new AckDeadlines<>(new ConsumerDeadlines(this), subscription.services());
     this.qos = options.qos();
     this.poller = new Poller(this, options, ready);
     this.connection = new ConnectedConsumer(this);

@@ -7,8 +7,8 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.context.SubscriptionSettings;
-import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.filter.MessageFilter;
+import io.blipmq.core.flight.Disposition;
 import io.blipmq.core.lock.DeferringLock;
 import java.util.ArrayList;
 import java.util.List;
@@ -199,28 +199,6 @@ public final class Consumers {
     return lock.call(() -> {
       consumer.throwIfEnded();
       return Cursors.positions(subscription, cursors.all(), consumer.poller::reads);
-    });
-  }
-
-  void ackDeadlinePassed(ConsumerState consumer) {
-    lock.run(() -> {
-      long now = subscription.services().nanos();
-      UnackedMessage unacked = consumer.inFlight.overdue(now);
-      while (unacked != null) {
-        subscription.stalls.deadlinePassed(unacked);
-        if (unacked.started) {
-          consumer.wasOverdue = true;
-          if (consumer.isLostAtDeadline()) {
-            unacked.cursor.redeliveries.fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
-          } else {
-            unacked.cursor.redeliveries.fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
-          }
-        } else {
-          consumer.connection.bufferExpired(unacked);
-        }
-        unacked = consumer.inFlight.overdue(now);
-      }
-      consumer.inFlight.rewatch();
     });
   }
 }

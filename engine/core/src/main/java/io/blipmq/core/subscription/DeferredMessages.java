@@ -4,6 +4,8 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.MessageEntry;
+import io.blipmq.core.flight.UnackedMemory;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.waiting.OffsetSet;
@@ -147,7 +149,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
       }
       rows.keep(row);
     }
-    cursor.taken.forget(unacked, UnackedMessage.State.DEFERRED);
+    cursor.taken.forget(unacked, MessageEntry.State.DEFERRED);
   }
 
   // ---- ceasing to be one

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Cancellation;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 
 /** Cancels one message of a cursor, or ends its backoff. Requires the subscription's lock. */
@@ -17,12 +18,12 @@ public record JobControl(Cursor cursor, long offset) {
           "a member of the cluster cannot store canceled jobs; upgrade all members first");
     }
     UnackedMessage entry = cursor.taken.findDelivered(offset);
-    if (entry != null && entry.state == UnackedMessage.State.DEAD) {
+    if (entry != null && entry.state == MessageEntry.State.DEAD) {
       return Cancellation.ENDED;
     }
     Attempts row = cursor.storedAttempts(offset);
     boolean inFlight = false;
-    if (entry != null && entry.state == UnackedMessage.State.IN_FLIGHT) {
+    if (entry != null && entry.state == MessageEntry.State.IN_FLIGHT) {
       row = entry.attempts();
       row.deliveries = entry.attempt;
       inFlight = true;

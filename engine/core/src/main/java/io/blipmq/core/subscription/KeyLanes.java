@@ -1,6 +1,7 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.QoS;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.waiting.OffsetRuns;
 import java.util.ArrayList;
@@ -88,7 +89,7 @@ public final class KeyLanes {
   /** Returns the pending entry with the lowest offset that a consumer may take now, or null. */
   @Nullable UnackedMessage peek(ConsumerState consumer) {
     TreeSet<Lane> own = owned.get(consumer);
-    return UnackedMessage.lower(
+    return MessageEntry.lower(
         free.isEmpty() ? null : free.first().head, own == null ? null : own.first().head);
   }
 
@@ -96,7 +97,7 @@ public final class KeyLanes {
   void add(UnackedMessage unacked, String key) {
     Lane lane = detach(key);
     unacked.lane = lane;
-    unacked.state = UnackedMessage.State.PENDING;
+    unacked.state = MessageEntry.State.PENDING;
     lane.addPending(unacked);
     count(unacked, 1);
     attach(lane);
@@ -328,11 +329,11 @@ public final class KeyLanes {
 
     private void addPending(UnackedMessage unacked) {
       if (pending == null) {
-        pending = new TreeSet<>(UnackedMessage.BY_OFFSET);
+        pending = new TreeSet<>(MessageEntry.BY_OFFSET);
       }
       boolean added = pending.add(unacked);
       assert added : "offset pending twice: " + unacked.offset;
-      head = UnackedMessage.lower(head, unacked);
+      head = MessageEntry.lower(head, unacked);
     }
 
     private boolean removePending(UnackedMessage unacked) {

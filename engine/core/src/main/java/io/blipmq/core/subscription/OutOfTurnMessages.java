@@ -2,6 +2,7 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.util.Collection;
 import java.util.List;
@@ -53,7 +54,7 @@ public final class OutOfTurnMessages {
     if (unacked == null && unread && cursor.awaitsHolder(offset)) {
       // Neither its TTL nor a new filter ends a running job.
       unacked = enterAhead(offset, message);
-      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
+      if (unacked.state == MessageEntry.State.IN_FLIGHT) {
         return false;
       }
     }
@@ -75,12 +76,12 @@ public final class OutOfTurnMessages {
     }
     if (unacked == null) {
       unacked = enterAhead(offset, message);
-    } else if (unacked.state == UnackedMessage.State.WAITING) {
+    } else if (unacked.state == MessageEntry.State.WAITING) {
       taken.withdraw(unacked, false);
       unacked.lane = null;
     }
     boolean sent =
-        unacked.state != UnackedMessage.State.IN_FLIGHT
+        unacked.state != MessageEntry.State.IN_FLIGHT
             && cursor.pending.offer(unacked, consumer, sink);
     assert sent || !position : "a position was removed but not delivered: " + offset;
     return sent;
@@ -141,7 +142,7 @@ public final class OutOfTurnMessages {
     while (ahead != null && ahead.firstKey() < position) {
       UnackedMessage unacked = ahead.firstEntry().getValue();
       leaveAhead(unacked);
-      if (unacked.state == UnackedMessage.State.PENDING) {
+      if (unacked.state == MessageEntry.State.PENDING) {
         cursor.pending.queue(unacked);
       }
     }

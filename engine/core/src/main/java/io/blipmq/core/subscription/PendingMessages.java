@@ -3,6 +3,7 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -28,7 +29,7 @@ final class PendingMessages {
   private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
 
   private final PriorityQueue<UnackedMessage> returned =
-      new PriorityQueue<>(1, UnackedMessage.BY_OFFSET);
+      new PriorityQueue<>(1, MessageEntry.BY_OFFSET);
 
   PendingMessages(Cursor cursor) {
     this.cursor = cursor;
@@ -131,7 +132,7 @@ final class PendingMessages {
       taken.settle(unacked, Outcome.PURGED);
       return;
     }
-    unacked.state = UnackedMessage.State.PENDING;
+    unacked.state = MessageEntry.State.PENDING;
     if (cursor.outOfTurn.isAhead(unacked.offset)) {
       unacked.lane = null;
     } else {
@@ -196,7 +197,7 @@ final class PendingMessages {
     } else {
       lanes.leave(suspect, true);
     }
-    suspect.state = UnackedMessage.State.WAITING;
+    suspect.state = MessageEntry.State.WAITING;
     suspect.ackDeadlineNanos = subscription.services().nanos();
     suspect.sinceNanos = suspect.setAside ? suspect.sinceNanos : suspect.ackDeadlineNanos;
     suspect.setAside = true;
@@ -205,7 +206,7 @@ final class PendingMessages {
 
   private @Nullable UnackedMessage next(ConsumerState consumer) {
     while (true) {
-      UnackedMessage best = UnackedMessage.lower(returned.peek(), lanes.peek(consumer));
+      UnackedMessage best = MessageEntry.lower(returned.peek(), lanes.peek(consumer));
       UnackedMessage kept = held.peekFirst();
       if (kept != null && (best == null || kept.offset < best.offset)) {
         String key = subscription.laneKey(kept.message);
@@ -218,7 +219,7 @@ final class PendingMessages {
       if (best == null) {
         return null;
       }
-      boolean settled = best.state == UnackedMessage.State.SETTLED;
+      boolean settled = best.state == MessageEntry.State.SETTLED;
       if (!settled && (best.isCanceled() || isPurged(best))) {
         remove(best);
         taken.settle(best, Outcome.PURGED);

@@ -7,6 +7,7 @@ import io.blipmq.api.internal.Plural;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.deadletter.DeadLetters;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 import java.util.Objects;
@@ -44,7 +45,7 @@ final class Redeliveries {
 
   /** Takes an entry back at once if it is still in flight, without counting a failed attempt. */
   void giveBackIfInFlight(UnackedMessage unacked) {
-    if (unacked.state != UnackedMessage.State.IN_FLIGHT) {
+    if (unacked.state != MessageEntry.State.IN_FLIGHT) {
       return;
     }
     rewind(unacked);
@@ -67,9 +68,9 @@ final class Redeliveries {
   /** Makes all delivered messages pending at once, without counting a failed attempt. */
   void takeBack() {
     for (UnackedMessage unacked : taken.delivered()) {
-      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
+      if (unacked.state == MessageEntry.State.IN_FLIGHT) {
         giveBack(unacked);
-      } else if (unacked.state == UnackedMessage.State.WAITING) {
+      } else if (unacked.state == MessageEntry.State.WAITING) {
         taken.withdraw(unacked, false);
         cursor.pending.makePending(unacked);
       }
@@ -86,13 +87,13 @@ final class Redeliveries {
    */
   void fail(UnackedMessage unacked, DeadLetters.Cause cause, String detail, long delayNanos) {
     ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
-    assert unacked.state == UnackedMessage.State.IN_FLIGHT : unacked.state;
+    assert unacked.state == MessageEntry.State.IN_FLIGHT : unacked.state;
     boolean alone = consumer.isolation != null && consumer.isolation.failed(unacked, cause);
     subscription.stalls.failed();
     unacked.attemptEnded();
     rewind(unacked);
     taken.leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
-    unacked.state = UnackedMessage.State.WAITING;
+    unacked.state = MessageEntry.State.WAITING;
     if (cursor.pending.isPurged(unacked) || unacked.isCanceled()) {
       backoffOver(unacked);
       return;
@@ -130,7 +131,7 @@ final class Redeliveries {
     subscription.answered();
     rewind(unacked);
     taken.leaveFlight(unacked, true, true);
-    unacked.state = UnackedMessage.State.WAITING;
+    unacked.state = MessageEntry.State.WAITING;
     boolean ends = cursor.pending.isPurged(unacked) || unacked.isCanceled();
     if (!ends) {
       unacked.leaseEnded(false);
@@ -181,7 +182,7 @@ final class Redeliveries {
       lanes.await(unacked, key);
     }
     long waitMillis = row.waitMillis(subscription.services().clock());
-    unacked.state = UnackedMessage.State.WAITING;
+    unacked.state = MessageEntry.State.WAITING;
     if (hasKilledTooMany(unacked)) {
       bury(unacked, DeadLetters.Cause.WORKER_LOST, "", null);
     } else if (waitMillis > 0) {
@@ -193,7 +194,7 @@ final class Redeliveries {
   }
 
   private void waitFor(UnackedMessage unacked, long delayNanos) {
-    unacked.state = UnackedMessage.State.WAITING;
+    unacked.state = MessageEntry.State.WAITING;
     unacked.ackDeadlineNanos = subscription.services().nanos() + delayNanos;
     boolean readable =
         taken.mayDefer(unacked.message)
@@ -211,7 +212,7 @@ final class Redeliveries {
 
   /** Makes an entry pending after its backoff, unless it has been settled meanwhile. */
   void backoffOver(UnackedMessage unacked) {
-    if (unacked.state == UnackedMessage.State.WAITING) {
+    if (unacked.state == MessageEntry.State.WAITING) {
       waitOver(unacked);
       cursor.pending.makePending(unacked);
     }
@@ -245,12 +246,12 @@ final class Redeliveries {
       String detail,
       @Nullable ConsumerState asker) {
     if (unacked.isCanceled()) {
-      unacked.state = UnackedMessage.State.WAITING;
+      unacked.state = MessageEntry.State.WAITING;
       backoffOver(unacked);
       return;
     }
     cursor.counters.deadLettered++;
-    unacked.state = UnackedMessage.State.DEAD;
+    unacked.state = MessageEntry.State.DEAD;
     String why = describe(unacked, cause, detail);
     subscription.failureLog().deadLetter(unacked, cause, why);
     if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
@@ -264,7 +265,7 @@ final class Redeliveries {
   }
 
   void deadLetterStored(UnackedMessage unacked) {
-    if (unacked.state == UnackedMessage.State.DEAD) {
+    if (unacked.state == MessageEntry.State.DEAD) {
       waitOver(unacked);
       settleDead(unacked);
     }
@@ -279,7 +280,7 @@ final class Redeliveries {
 
   /** Keeps an entry for another attempt, because the dead-letter topic has refused it. */
   void deadLetterRefused(UnackedMessage unacked) {
-    if (unacked.state == UnackedMessage.State.DEAD) {
+    if (unacked.state == MessageEntry.State.DEAD) {
       cursor.counters.deadLettered--;
       waitFor(unacked, subscription.settings().retryBackoffMax().toNanos());
     }

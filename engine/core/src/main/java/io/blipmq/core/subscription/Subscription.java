@@ -314,11 +314,6 @@ public final class Subscription implements SubscriptionContext {
     return settings.backoffNanos(failures, services.environment().random().nextDouble());
   }
 
-  /** Returns the key that orders a message; only groups order by key. */
-  @Nullable String laneKey(Message message) {
-    return named() ? message.keyOrNull() : null;
-  }
-
   public boolean wants(Cursor cursor, Message message) {
     if (message.headers().size() > 0) {
       String only = message.headers().getOrNull(Publication.ONLY_FOR);

@@ -3,6 +3,9 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.MessageEntry;
+import io.blipmq.core.flight.OffsetMap;
+import io.blipmq.core.flight.UnackedMemory;
 import io.blipmq.core.port.Outcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +33,8 @@ public final class UnackedMessages {
 
   private final Cursor cursor;
   private final Subscription subscription;
-  final OffsetMap unsettled = new OffsetMap();
-  private final OffsetMap undelivered = new OffsetMap();
+  final OffsetMap<UnackedMessage> unsettled = new OffsetMap<>();
+  private final OffsetMap<UnackedMessage> undelivered = new OffsetMap<>();
   final KeyLanes lanes;
   final UnackedMemory memory;
 
@@ -85,7 +88,7 @@ public final class UnackedMessages {
   }
 
   /** Returns the delivered entries, after creating one for each message in {@link InFlightRuns}. */
-  private OffsetMap expanded() {
+  private OffsetMap<UnackedMessage> expanded() {
     if (inRuns > 0) {
       subscription.consumers.expandRuns();
     }
@@ -188,15 +191,15 @@ public final class UnackedMessages {
 
   public void markInFlight(UnackedMessage unacked, ConsumerState consumer) {
     assert subscription.lock.isHeld() && consumer.ended == null;
-    assert unacked.state == UnackedMessage.State.PENDING
-            || unacked.state == UnackedMessage.State.WAITING
+    assert unacked.state == MessageEntry.State.PENDING
+            || unacked.state == MessageEntry.State.WAITING
         : unacked.state;
     unacked.attempt++;
     unacked.setAside = false;
     if (!unacked.delivered) {
       enter(unacked);
     }
-    unacked.state = UnackedMessage.State.IN_FLIGHT;
+    unacked.state = MessageEntry.State.IN_FLIGHT;
     unacked.consumer = consumer;
     String key = subscription.laneKey(unacked.message);
     if (key != null) {
@@ -235,7 +238,7 @@ public final class UnackedMessages {
     consumer.runs.expand();
     UnackedMessage unacked = unsettled.get(offset);
     return unacked != null
-        && unacked.state == UnackedMessage.State.IN_FLIGHT
+        && unacked.state == MessageEntry.State.IN_FLIGHT
         && unacked.consumer == consumer
         && unacked.attempt == attempt;
   }
@@ -264,8 +267,8 @@ public final class UnackedMessages {
   }
 
   /** Removes an entry that is in no queue, and releases its memory. */
-  void forget(UnackedMessage unacked, UnackedMessage.State state) {
-    OffsetMap entries = unacked.delivered ? unsettled : undelivered;
+  void forget(UnackedMessage unacked, MessageEntry.State state) {
+    OffsetMap<UnackedMessage> entries = unacked.delivered ? unsettled : undelivered;
     assert entries.get(unacked.offset) == unacked : "entry removed twice: " + unacked.offset;
     entries.remove(unacked.offset);
     memory.release(unacked);
@@ -275,7 +278,7 @@ public final class UnackedMessages {
   void settle(UnackedMessage unacked, Outcome reported) {
     // A handler that has heard of a cancellation may return without having done its work.
     Outcome outcome = unacked.isCanceled() ? Outcome.CANCELED : reported;
-    forget(unacked, UnackedMessage.State.SETTLED);
+    forget(unacked, MessageEntry.State.SETTLED);
     if (cursor.outOfTurn.leaveAhead(unacked)) {
       cursor.settleAhead(unacked.offset, unacked.offset + 1, outcome);
     } else {
@@ -306,8 +309,8 @@ public final class UnackedMessages {
    */
   void settleBefore(long offset, boolean inFlight, Outcome outcome) {
     for (UnackedMessage unacked : expanded().between(Long.MIN_VALUE, offset - 1)) {
-      boolean delivered = unacked.state == UnackedMessage.State.IN_FLIGHT;
-      if (unacked.state != UnackedMessage.State.DEAD && (inFlight || !delivered)) {
+      boolean delivered = unacked.state == MessageEntry.State.IN_FLIGHT;
+      if (unacked.state != MessageEntry.State.DEAD && (inFlight || !delivered)) {
         withdraw(unacked, false);
         settle(unacked, outcome);
       }
@@ -333,8 +336,7 @@ public final class UnackedMessages {
     }
     found.addAll(cursor.outOfTurn.between(from, to));
     for (UnackedMessage unacked : found) {
-      if (unacked.state != UnackedMessage.State.SETTLED
-          && unacked.state != UnackedMessage.State.DEAD) {
+      if (unacked.state != MessageEntry.State.SETTLED && unacked.state != MessageEntry.State.DEAD) {
         if (!cursor.pending.removeHeld(unacked)) {
           withdraw(unacked, false);
         }
@@ -359,14 +361,14 @@ public final class UnackedMessages {
   /** Forgets all entries, and releases their memory. */
   void clear() {
     for (UnackedMessage unacked : delivered()) {
-      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
+      if (unacked.state == MessageEntry.State.IN_FLIGHT) {
         Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, false);
       } else {
         cursor.redeliveries.stopWaiting(unacked);
       }
-      forget(unacked, UnackedMessage.State.SETTLED);
+      forget(unacked, MessageEntry.State.SETTLED);
     }
-    all().toList().forEach(unacked -> forget(unacked, UnackedMessage.State.SETTLED));
+    all().toList().forEach(unacked -> forget(unacked, MessageEntry.State.SETTLED));
     if (deferred != null) {
       deferred.close();
       deferred = null;

@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.flight;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -11,20 +11,20 @@ import org.jspecify.annotations.Nullable;
  * Entries by offset: open addressing with linear probing, without boxing. Guarded by the
  * subscription's lock.
  */
-final class OffsetMap {
+public final class OffsetMap<E extends MessageEntry> {
   private static final int SMALLEST = 4;
 
-  private @Nullable UnackedMessage[] table = new @Nullable UnackedMessage[SMALLEST];
+  private @Nullable E[] table = newTable(SMALLEST);
   private int size;
 
-  int size() {
+  public int size() {
     return size;
   }
 
-  @Nullable UnackedMessage get(long offset) {
+  public @Nullable E get(long offset) {
     int mask = table.length - 1;
     int at = slot(offset, mask);
-    UnackedMessage unacked = table[at];
+    E unacked = table[at];
     while (unacked != null && unacked.offset != offset) {
       at = (at + 1) & mask;
       unacked = table[at];
@@ -33,7 +33,7 @@ final class OffsetMap {
   }
 
   /** Adds an entry whose offset is not in the map. */
-  void add(UnackedMessage unacked) {
+  public void add(E unacked) {
     if (2 * (size + 1) > table.length) {
       resize(table.length * 2);
     }
@@ -42,10 +42,10 @@ final class OffsetMap {
   }
 
   /** Removes the entry of an offset, if it is there. */
-  void remove(long offset) {
+  public void remove(long offset) {
     int mask = table.length - 1;
     int at = slot(offset, mask);
-    UnackedMessage unacked = table[at];
+    E unacked = table[at];
     while (unacked != null && unacked.offset != offset) {
       at = (at + 1) & mask;
       unacked = table[at];
@@ -61,14 +61,14 @@ final class OffsetMap {
   }
 
   /** Returns the entries, in no particular order. */
-  Stream<UnackedMessage> stream() {
+  public Stream<E> stream() {
     return Arrays.stream(table).flatMap(Stream::ofNullable);
   }
 
   /** Returns a copy of the entries in an inclusive range, in offset order. */
-  List<UnackedMessage> between(long from, long to) {
-    List<UnackedMessage> entries = new ArrayList<>();
-    for (UnackedMessage unacked : table) {
+  public List<E> between(long from, long to) {
+    List<E> entries = new ArrayList<>();
+    for (E unacked : table) {
       if (unacked != null && unacked.offset >= from && unacked.offset <= to) {
         entries.add(unacked);
       }
@@ -83,7 +83,7 @@ final class OffsetMap {
     int at = removed;
     while (true) {
       at = (at + 1) & mask;
-      UnackedMessage unacked = table[at];
+      E unacked = table[at];
       if (unacked == null) {
         break;
       }
@@ -96,7 +96,7 @@ final class OffsetMap {
     table[gap] = null;
   }
 
-  private void insert(UnackedMessage unacked) {
+  private void insert(E unacked) {
     int mask = table.length - 1;
     int at = slot(unacked.offset, mask);
     while (table[at] != null) {
@@ -106,9 +106,9 @@ final class OffsetMap {
   }
 
   private void resize(int length) {
-    @Nullable UnackedMessage[] old = table;
-    table = new @Nullable UnackedMessage[length];
-    for (UnackedMessage unacked : old) {
+    @Nullable E[] old = table;
+    table = newTable(length);
+    for (E unacked : old) {
       if (unacked != null) {
         insert(unacked);
       }
@@ -121,5 +121,11 @@ final class OffsetMap {
    */
   private static int slot(long offset, int mask) {
     return (int) ((offset * 0x9E37_79B9_7F4A_7C15L) >>> Long.numberOfLeadingZeros(mask));
+  }
+
+  @SuppressWarnings(
+      "unchecked") // the array holds only entries of type E, and never leaves this class
+  private @Nullable E[] newTable(int length) {
+    return (@Nullable E[]) new @Nullable MessageEntry[length];
   }
 }

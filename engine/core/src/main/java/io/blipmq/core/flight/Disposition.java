@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.flight;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.Reasons;

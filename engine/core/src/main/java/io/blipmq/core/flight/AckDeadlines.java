@@ -1,10 +1,11 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.flight;
 
 import io.blipmq.core.timer.Timeout;
-import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.EngineServices;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,10 +13,28 @@ import org.jspecify.annotations.Nullable;
  * timer, set for the first, serves them all. Guarded by the subscription's lock.
  *
  * <p>Extending a deadline only changes a field. The next check computes the real deadline ({@link
- * #dueNanos}) and puts the message back into the list. The consumer's {@link InFlightRuns} count as
- * the end of the list, and are expanded before anything reads it or adds to it.
+ * #dueNanos}) and puts the message back into the list. The consumer's runs count as the end of the
+ * list, and are expanded before anything reads it or adds to it.
  */
-public final class AckDeadlines extends Timeout {
+public final class AckDeadlines<E extends MessageEntry> extends Timeout {
+  /** The consumer that holds the messages. */
+  public interface Owner {
+    /** Returns how many further messages are in flight in runs, and so have no entry yet. */
+    int inRuns();
+
+    /** Creates an entry for each message in a run, and adds it to the list. */
+    void expandRuns();
+
+    /** Returns the ack deadline that was set on the group; null if it has none of its own. */
+    @Nullable Duration groupDeadline();
+
+    /** Returns the ack deadline for a group that has none of its own. */
+    Duration defaultDeadline();
+
+    /** Takes back the messages that are overdue. Called without the lock. */
+    void deadlinePassed();
+  }
+
   /** The deadline of a consumer that has none. */
   private static final long NEVER_NANOS = Duration.ofDays(3_650).toNanos();
 
@@ -28,68 +47,65 @@ public final class AckDeadlines extends Timeout {
   /** The least time that a client gets to report that it has started on a message. */
   private static final long MIN_BUFFER_NANOS = 1_000_000_000;
 
-  private final ConsumerState consumer;
+  private final Owner consumer;
+  private final EngineServices services;
 
   /** Whether the broker's default deadline is disabled; one set on the group still applies. */
-  boolean disabled;
+  public boolean disabled;
 
   /** Whether the consumer reports when it starts on a message, and sends heartbeats. */
-  boolean reported;
+  public boolean reported;
 
   /** How long the deadline of a started message is extended automatically; 0 for not at all. */
-  long extendUpToNanos;
+  public long extendUpToNanos;
 
   /** Whether a listener has missed its heartbeats and a deadline. It then gets no messages. */
-  boolean silent;
+  public boolean silent;
 
-  long lastStartNanos = Long.MIN_VALUE;
-  long lastReportNanos = Long.MIN_VALUE;
+  public long lastStartNanos = Long.MIN_VALUE;
+  public long lastReportNanos = Long.MIN_VALUE;
 
-  private @Nullable UnackedMessage oldest;
-  private @Nullable UnackedMessage youngest;
+  private @Nullable E oldest;
+  private @Nullable E youngest;
   private int size;
   private boolean timed;
   private long timerNanos;
 
-  AckDeadlines(ConsumerState consumer) {
+  public AckDeadlines(Owner consumer, EngineServices services) {
     this.consumer = consumer;
+    this.services = services;
   }
 
-  public int size() {
-    return size + consumer.runs.size();
-  }
-
-  /** Returns how many of the messages belong to a topic. */
-  public long count(BrokerTopic topic) {
-    consumer.runs.expand();
+  /** Returns how many of the messages pass a test. */
+  public long count(Predicate<E> test) {
+    consumer.expandRuns();
     long count = 0;
-    for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
-      count += unacked.cursor.brokerTopic() == topic ? 1 : 0;
+    for (E unacked = oldest; unacked != null; unacked = link(unacked.younger)) {
+      count += test.test(unacked) ? 1 : 0;
     }
     return count;
   }
 
-  @Nullable UnackedMessage youngest() {
-    consumer.runs.expand();
+  public int size() {
+    return size + consumer.inRuns();
+  }
+
+  public @Nullable E youngest() {
+    consumer.expandRuns();
     return youngest;
   }
 
   /** Returns the ack deadline that applies to this consumer. */
-  long deadlineNanos() {
-    if (!consumer.subscription.hasOwnDeadline()) {
-
-      if (disabled) {
-        return NEVER_NANOS;
-      }
-      if (!consumer.role.defaultDeadline().isZero()) {
-        return consumer.role.defaultDeadline().toNanos();
-      }
+  public long deadlineNanos() {
+    Duration own = consumer.groupDeadline();
+    if (own != null) {
+      return own.toNanos();
     }
-    return consumer.subscription.settings().ackDeadline().toNanos();
+    return disabled ? NEVER_NANOS : consumer.defaultDeadline().toNanos();
   }
 
   /** Returns when a message will be taken back, unless its deadline is extended. */
-  public long dueNanos(UnackedMessage unacked) {
+  public long dueNanos(E unacked) {
     long deadline = deadlineNanos();
     if (!unacked.started) {
       // Prefetched messages do not expire while the consumer keeps starting on new ones.
@@ -105,9 +121,9 @@ public final class AckDeadlines extends Timeout {
   }
 
   /** Returns the next message whose deadline has passed, or null. The caller removes it. */
-  @Nullable UnackedMessage overdue(long now) {
-    consumer.runs.expand();
-    UnackedMessage unacked = oldest;
+  public @Nullable E overdue(long now) {
+    consumer.expandRuns();
+    E unacked = oldest;
     while (unacked != null && unacked.ackDeadlineNanos <= now) {
       long due = dueNanos(unacked);
       if (due <= now) {
@@ -123,22 +139,22 @@ public final class AckDeadlines extends Timeout {
   }
 
   /** Returns a copy of the messages, in the order of their checks. */
-  public List<UnackedMessage> all() {
-    consumer.runs.expand();
-    List<UnackedMessage> all = new ArrayList<>(size);
-    for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
+  public List<E> all() {
+    consumer.expandRuns();
+    List<E> all = new ArrayList<>(size);
+    for (E unacked = oldest; unacked != null; unacked = link(unacked.younger)) {
       all.add(unacked);
     }
     return all;
   }
 
-  public void add(UnackedMessage unacked) {
-    consumer.runs.expand();
-    UnackedMessage before = youngest;
-    UnackedMessage after = null;
+  public void add(E unacked) {
+    consumer.expandRuns();
+    E before = youngest;
+    E after = null;
     while (before != null && before.ackDeadlineNanos > unacked.ackDeadlineNanos) {
       after = before;
-      before = before.older;
+      before = link(before.older);
     }
     unacked.older = before;
     unacked.younger = after;
@@ -157,17 +173,17 @@ public final class AckDeadlines extends Timeout {
   }
 
   /** Sets the timer, unless it fires earlier anyway. */
-  void checkAt(long nanos) {
+  public void checkAt(long nanos) {
     if (!timed || nanos < timerNanos) {
       timed = true;
       timerNanos = nanos;
-      consumer.subscription.services().timers().schedule(this, nanos);
+      services.timers().schedule(this, nanos);
     }
   }
 
-  public void remove(UnackedMessage unacked) {
-    UnackedMessage before = unacked.older;
-    UnackedMessage after = unacked.younger;
+  public void remove(E unacked) {
+    E before = link(unacked.older);
+    E after = link(unacked.younger);
     if (before == null) {
       oldest = after;
     } else {
@@ -187,9 +203,9 @@ public final class AckDeadlines extends Timeout {
    * Sets the timer for the oldest message. Settlements leave the timer alone, which keeps them
    * cheap; the timer finds the oldest message again when it fires.
    */
-  void rewatch() {
+  public void rewatch() {
     timed = false;
-    UnackedMessage unacked = oldest;
+    E unacked = oldest;
     if (unacked != null) {
       checkAt(unacked.ackDeadlineNanos);
     }
@@ -197,6 +213,11 @@ public final class AckDeadlines extends Timeout {
 
   @Override
   protected void fire() {
-    consumer.subscription.consumers.ackDeadlinePassed(consumer);
+    consumer.deadlinePassed();
+  }
+
+  @SuppressWarnings("unchecked") // only this list links entries, and all of its entries have type E
+  private @Nullable E link(@Nullable MessageEntry entry) {
+    return (E) entry;
   }
 }

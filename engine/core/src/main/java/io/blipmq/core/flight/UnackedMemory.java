@@ -1,8 +1,9 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.flight;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Failure;
+import io.blipmq.core.context.SubscriptionContext;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
 
@@ -10,10 +11,10 @@ import io.blipmq.core.topic.MemoryPressure;
  * Charges the memory of one cursor's unsettled messages, which stay alive after their chunk is
  * gone. Guarded by the subscription's lock.
  *
- * <p>The messages of a run (see {@link InFlightRuns}) are charged together when the poll ends. That
- * is allowed only while they cannot make memory short, so it changes no decision.
+ * <p>The messages of a run (consecutive deliveries without entries) are charged together when the
+ * poll ends. That is allowed only while they cannot make memory short, so it changes no decision.
  */
-final class UnackedMemory {
+public final class UnackedMemory {
   /** The memory of an entry without its message, and of a key's lane, in bytes. */
   private static final int ENTRY_BYTES = 112;
 
@@ -28,11 +29,11 @@ final class UnackedMemory {
   /** Positions cannot shrink any further, so they may take this many times a cursor's share. */
   private static final int POSITION_SHARES = 4;
 
-  private final Subscription subscription;
+  private final SubscriptionContext subscription;
   private long heldBytes;
   private boolean beyondShare;
 
-  /** The memory of {@link DeferredMessages}, and of its retries, which their table charges. */
+  /** The memory of the cursor's positions, and of their retries, which their table charges. */
   private long positionBytes;
 
   private long retryBytes;
@@ -42,11 +43,11 @@ final class UnackedMemory {
 
   private int maxUnchargedBytes;
 
-  UnackedMemory(Subscription subscription) {
+  public UnackedMemory(SubscriptionContext subscription) {
     this.subscription = subscription;
   }
 
-  long heldBytes() {
+  public long heldBytes() {
     return heldBytes + positionBytes + retryBytes;
   }
 
@@ -55,7 +56,7 @@ final class UnackedMemory {
   }
 
   /** Sets the memory of the cursor's positions. */
-  void chargePositions(long bytes, int retries) {
+  public void chargePositions(long bytes, int retries) {
     long more = bytes - positionBytes;
     positionBytes = bytes;
     retryBytes = (long) retries * Attempts.BYTES;
@@ -63,42 +64,42 @@ final class UnackedMemory {
   }
 
   /** Returns whether messages that wait should leave their payloads in the journal. */
-  boolean isCrowded() {
+  public boolean isCrowded() {
     long most = budget().limitBytes() / IDLE_DIVISOR;
     return heldBytes > (budget().pressure() == MemoryPressure.NONE ? most : most / IDLE_DIVISOR);
   }
 
   /** Returns whether a position may become an entry. Positions must not keep each other waiting. */
-  boolean mayReadBack() {
+  public boolean mayReadBack() {
     return budget().isWithinShare(heldBytes);
   }
 
   /** Like {@link #mayReadBack}, for a position that no consumer needs yet. */
-  boolean mayReadAhead() {
+  public boolean mayReadAhead() {
     return heldBytes < 2 * budget().limitBytes() / IDLE_DIVISOR && mayReadBack();
   }
 
   /** Keeps the last error of an entry in memory. */
-  void keepFailure(UnackedMessage unacked, Failure failure) {
+  public void keepFailure(MessageEntry unacked, Failure failure) {
     release(unacked);
     unacked.failure = failure;
     charge(unacked);
   }
 
   /** Returns whether the cursor held more than its share of memory at the last check. */
-  boolean wasBeyondShare() {
+  public boolean wasBeyondShare() {
     return beyondShare;
   }
 
   /** Returns whether the cursor still holds more than its share of memory. */
-  boolean isBeyondShare() {
+  public boolean isBeyondShare() {
     if (beyondShare) {
       beyondShare = !budget().isWithinShare(sharedBytes());
     }
     return beyondShare;
   }
 
-  void charge(UnackedMessage unacked) {
+  public void charge(MessageEntry unacked) {
     if (!unacked.charged) {
       chargeRuns();
       unacked.charged = true;
@@ -109,7 +110,7 @@ final class UnackedMemory {
     }
   }
 
-  void release(UnackedMessage unacked) {
+  public void release(MessageEntry unacked) {
     if (unacked.charged) {
       unacked.charged = false;
       int overhead = overhead(unacked);
@@ -120,12 +121,12 @@ final class UnackedMemory {
   }
 
   /** Returns whether the current poll has deferred a charge. */
-  boolean hasUnchargedRuns() {
+  public boolean hasUnchargedRuns() {
     return unchargedBytes > 0;
   }
 
   /** Defers a message's charge until {@link #chargeRuns}; false if it cannot join a run. */
-  boolean addToRun(Message message) {
+  public boolean addToRun(Message message) {
     if (MemoryBudget.isChargedOnce(message)) {
       return false;
     }
@@ -142,7 +143,7 @@ final class UnackedMemory {
     return true;
   }
 
-  void chargeRuns() {
+  public void chargeRuns() {
     if (unchargedBytes > 0) {
       heldBytes += unchargedBytes;
       beyondShare = !budget().takeShared(unchargedBytes, sharedBytes());
@@ -152,13 +153,13 @@ final class UnackedMemory {
   }
 
   /** Releases messages of a run, given their number and the sum of their own memory. */
-  void releaseRun(long count, long messageBytes) {
+  public void releaseRun(long count, long messageBytes) {
     long bytes = count * ENTRY_BYTES + messageBytes;
     heldBytes -= bytes;
     budget().release(bytes);
   }
 
-  private int overhead(UnackedMessage unacked) {
+  private int overhead(MessageEntry unacked) {
     return ENTRY_BYTES
         + (subscription.laneKey(unacked.message) == null ? 0 : LANE_BYTES)
         + (unacked.failure == null

@@ -1,0 +1,124 @@
+package io.blipmq.core.flight;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Failure;
+import io.blipmq.core.timer.Timeout;
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a message that a subscription has read and not settled. The subclass ties it to a
+ * cursor and a consumer. Guarded by the subscription's lock.
+ */
+public abstract class MessageEntry extends Timeout {
+  /** The state of an entry; see the diagram in the package's documentation. */
+  public enum State {
+    /** A consumer holds the message. */
+    IN_FLIGHT,
+    /** The message waits for its backoff to end. */
+    WAITING,
+    /** The message goes to the next consumer that may take it. */
+    PENDING,
+    /** The message's dead letter is being stored. */
+    DEAD,
+    /** The entry is no longer used: the message waits as a position. */
+    DEFERRED,
+    SETTLED
+  }
+
+  public static final Comparator<MessageEntry> BY_OFFSET =
+      (a, b) -> Long.compare(a.offset, b.offset);
+
+  public final long offset;
+
+  public final Message message;
+
+  public final long deadlineNanos;
+
+  public State state = State.PENDING;
+
+  /** Whether the message's memory has been charged to the budget. */
+  public boolean charged;
+
+  /** How many times the message has been delivered. */
+  public int attempt;
+
+  /** Whether the message was ever delivered, and so is among its cursor's unsettled messages. */
+  public boolean delivered;
+
+  /** Whether the consumer returned it unstarted, so that its next delivery is not counted. */
+  public boolean released;
+
+  /** Whether the consumer is working on the message; false while it is only prefetched. */
+  public boolean started;
+
+  /** When the message was delivered, or when its consumer started on it. */
+  public long sinceNanos;
+
+  /** Null until the message comes back from a consumer. */
+  public @Nullable Attempts history;
+
+  /** The last error, on a broker without a journal. */
+  public @Nullable Failure failure;
+
+  /** The end of the extension that a consumer asked for, on the monotonic clock; null if none. */
+  public @Nullable Long extendedToNanos;
+
+  /** Whether it is a suspect that has waited for an idle worker since {@link #sinceNanos}. */
+  public boolean setAside;
+
+  /** When the ack deadline is checked next, or when the backoff ends. */
+  public long ackDeadlineNanos;
+
+  @Nullable MessageEntry older;
+
+  @Nullable MessageEntry younger;
+
+  protected MessageEntry(long offset, Message message, long deadlineNanos) {
+    this.offset = offset;
+    this.message = message;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  public Attempts attempts() {
+    if (history == null) {
+      history = new Attempts(offset);
+    }
+    return history;
+  }
+
+  /** Returns the entry with the lower offset; null if both are null. */
+  public static <E extends MessageEntry> @Nullable E lower(@Nullable E a, @Nullable E b) {
+    return a == null || (b != null && b.offset < a.offset) ? b : a;
+  }
+
+  /** Continues a history from before a restart, or from the message's time as a position. */
+  public void resume(Attempts row) {
+    history = row;
+    attempt = row.deliveries;
+    released = row.released;
+  }
+
+  public int failures() {
+    return history == null ? 0 : history.failures;
+  }
+
+  /** Whether the message waits for a consumer or for its backoff. */
+  public boolean isWaiting() {
+    return state == State.PENDING || state == State.WAITING;
+  }
+
+  /** Whether the message was canceled while a worker held it. */
+  public boolean isCanceled() {
+    return history != null && history.canceled;
+  }
+
+  public boolean isSuspect() {
+    return history != null && history.isSuspect();
+  }
+
+  public boolean expired(long nowNanos) {
+    return deadlineNanos != 0 && nowNanos >= deadlineNanos;
+  }
+}

@@ -1,0 +1,24 @@
+/**
+ * The messages that a subscription has read and not settled: their entries, and the structures that
+ * hold them. The subscription moves entries between states; nothing here knows a cursor.
+ *
+ * <pre>
+ *   MessageEntry     the state and the counts of one message
+ *   OffsetMap        a cursor's entries, by offset
+ *   AckDeadlines     a consumer's entries in flight, by deadline
+ *   UnackedMemory    the memory that a cursor's entries are charged
+ *   Disposition      a consumer's answer to a delivery
+ *
+ *            deliver              accept / reject to dead letters
+ *   unread ─────────▶ IN_FLIGHT ────────────────────────────────▶ SETTLED
+ *                      ▲    │ retry, ack deadline, consumer's end     ▲
+ *                      │    ▼                                         │ accept, TTL
+ *                     PENDING ◀──backoff──  WAITING ──────────────────┘
+ * </pre>
+ *
+ * <p>The subscription's lock guards everything here.
+ */
+@NullMarked
+package io.blipmq.core.flight;
+
+import org.jspecify.annotations.NullMarked;
