@@ -68,6 +68,9 @@ public abstract class MessageEntry extends Timeout {
   /** Whether it is a suspect that has waited for an idle worker since {@link #sinceNanos}. */
   public boolean setAside;
 
+  /** The queue of unsettled messages with the same key; null if the message has none. */
+  public KeyLanes.@Nullable Lane lane;
+
   /** When the ack deadline is checked next, or when the backoff ends. */
   public long ackDeadlineNanos;
 
@@ -80,6 +83,9 @@ public abstract class MessageEntry extends Timeout {
     this.message = message;
     this.deadlineNanos = deadlineNanos;
   }
+
+  /** Returns the consumer that holds the message, or held it last. */
+  protected abstract @Nullable Object holder();
 
   public Attempts attempts() {
     if (history == null) {

@@ -5,6 +5,7 @@
  * <pre>
  *   MessageEntry     the state and the counts of one message
  *   OffsetMap        a cursor's entries, by offset
+ *   KeyLanes         a cursor's entries, by key; keeps the order of each key
  *   AckDeadlines     a consumer's entries in flight, by deadline
  *   UnackedMemory    the memory that a cursor's entries are charged
  *   Disposition      a consumer's answer to a delivery

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.KeyLanes;
 import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.flight.UnackedMemory;
 import io.blipmq.core.port.Outcome;
@@ -38,7 +39,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
 
   private final Cursor cursor;
   private final Subscription subscription;
-  private final KeyLanes lanes;
+  private final KeyLanes<UnackedMessage, ConsumerState> lanes;
   private final UnackedMemory memory;
   private final AttemptTable rows;
   private final PositionReader reader;
@@ -54,7 +55,8 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
   /** The retention has been applied to the positions before this offset. */
   private long retiredTo;
 
-  DeferredMessages(Cursor cursor, KeyLanes lanes, UnackedMemory memory) {
+  DeferredMessages(
+      Cursor cursor, KeyLanes<UnackedMessage, ConsumerState> lanes, UnackedMemory memory) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
     this.lanes = lanes;
@@ -125,7 +127,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     if (lane != null) {
       retry.key = lane.key;
       lanes.countDeferredWait(lane, 1);
-      for (UnackedMessage behind : lane.pending().reversed()) {
+      for (UnackedMessage behind : lanes.pending(lane).reversed()) {
         if (cursor.taken.mayDefer(behind.message) && !cursor.isSettled(behind.offset)) {
           park(behind);
         }

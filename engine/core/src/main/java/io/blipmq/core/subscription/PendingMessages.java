@@ -3,6 +3,7 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.KeyLanes;
 import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.util.ArrayDeque;
@@ -25,7 +26,7 @@ final class PendingMessages {
   private final Cursor cursor;
   private final Subscription subscription;
   private final UnackedMessages taken;
-  private final KeyLanes lanes;
+  private final KeyLanes<UnackedMessage, ConsumerState> lanes;
   private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
 
   private final PriorityQueue<UnackedMessage> returned =

@@ -7,6 +7,7 @@ import io.blipmq.api.internal.Plural;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.deadletter.DeadLetters;
+import io.blipmq.core.flight.KeyLanes;
 import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
@@ -26,7 +27,7 @@ final class Redeliveries {
   private final Cursor cursor;
   private final Subscription subscription;
   private final UnackedMessages taken;
-  private final KeyLanes lanes;
+  private final KeyLanes<UnackedMessage, ConsumerState> lanes;
 
   /** How many entries have a timer for their backoff. */
   private int retrying;

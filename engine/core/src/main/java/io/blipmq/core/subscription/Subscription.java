@@ -278,11 +278,6 @@ public final class Subscription implements SubscriptionContext {
     stalls.polled = byRequests;
   }
 
-  /** Notes that a cursor has messages whose key binds them to this consumer. */
-  void owes(ConsumerState consumer, Cursor cursor) {
-    dispatcher.owes(consumer, cursor);
-  }
-
   BacklogScheduler backlogs() {
     return backlogs;
   }

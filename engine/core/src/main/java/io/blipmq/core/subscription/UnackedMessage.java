@@ -29,9 +29,6 @@ public final class UnackedMessage extends MessageEntry {
   /** The state that the holder's {@link ConsumerRole} keeps for this delivery, such as a lease. */
   public @Nullable Object attachment;
 
-  /** The queue of unsettled messages with the same key; null if the message has none. */
-  public KeyLanes.@Nullable Lane lane;
-
   UnackedMessage(Cursor cursor, long offset, Message message, long deadlineNanos) {
     super(offset, message, deadlineNanos);
     this.cursor = cursor;
@@ -65,6 +62,11 @@ public final class UnackedMessage extends MessageEntry {
     if (times != null && times.ended(sinceNanos, 1)) {
       times.measure(message, sinceNanos, attempt == 1, 1);
     }
+  }
+
+  @Override
+  protected @Nullable Object holder() {
+    return consumer;
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.flight.KeyLanes;
 import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.flight.OffsetMap;
 import io.blipmq.core.flight.UnackedMemory;
@@ -29,13 +30,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A message that waits long becomes a position in {@link DeferredMessages}, so the number of
  * entries does not grow with the number of waiting messages.
  */
-public final class UnackedMessages {
+public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
 
   private final Cursor cursor;
   private final Subscription subscription;
   final OffsetMap<UnackedMessage> unsettled = new OffsetMap<>();
   private final OffsetMap<UnackedMessage> undelivered = new OffsetMap<>();
-  final KeyLanes lanes;
+  final KeyLanes<UnackedMessage, ConsumerState> lanes;
   final UnackedMemory memory;
 
   /** Null until a message becomes a position. */
@@ -47,7 +48,7 @@ public final class UnackedMessages {
   UnackedMessages(Cursor cursor, Subscription subscription) {
     this.cursor = cursor;
     this.subscription = subscription;
-    this.lanes = new KeyLanes(cursor);
+    this.lanes = new KeyLanes<>(this);
     this.memory = new UnackedMemory(subscription);
   }
 
@@ -144,6 +145,24 @@ public final class UnackedMessages {
 
   public long heldBytes() {
     return memory.heldBytes();
+  }
+
+  // ---- called by the lanes
+
+  /** Under a limit, a message that waited for its key at a consumer would waste a slot. */
+  @Override
+  public boolean pipelines() {
+    return !subscription.admission.isLimited();
+  }
+
+  @Override
+  public void needsPosition() {
+    readDeferred();
+  }
+
+  @Override
+  public void owes(ConsumerState consumer) {
+    subscription.dispatcher.owes(consumer, cursor);
   }
 
   // ---- positions

@@ -1,7 +1,6 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.flight;
 
 import io.blipmq.api.QoS;
-import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.waiting.OffsetRuns;
 import java.util.ArrayList;
@@ -19,16 +18,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps key order within a cursor. Each key with unsettled messages has a <i>lane</i>, in which its
- * later messages wait: as pending entries, or as positions of {@link DeferredMessages}. Guarded by
- * the subscription's lock.
+ * later messages wait: as pending entries, or as positions. Guarded by the subscription's lock.
  *
  * <p>Invariant: a lane with such messages is in at most one place. It is in {@code unread} if the
  * next of them is a position. Otherwise it is in {@code free} if any consumer may take them, and in
  * {@code owned} if a consumer has messages of the key in flight. It is in none while it waits for a
  * backoff, or while a transfer has divided it among consumers. Every change takes the lane out,
  * changes it and puts it back where it belongs.
+ *
+ * @param <E> the type of the entries
+ * @param <C> the type of their {@link MessageEntry#holder}
  */
-public final class KeyLanes {
+public final class KeyLanes<E extends MessageEntry, C> {
+  /** The cursor whose messages these are. */
+  public interface Listener<C> {
+    /** Returns whether a consumer may hold several messages of one key. */
+    boolean pipelines();
+
+    /** Notes that a lane cannot go on until a position has been read. */
+    void needsPosition();
+
+    /** Notes that a lane has a message that only this consumer may take. */
+    void owes(C consumer);
+  }
+
   /** The memory of a lane without entries, apart from its key and its positions. */
   private static final int BARE_LANE_BYTES = 104;
 
@@ -36,65 +49,70 @@ public final class KeyLanes {
 
   private final Map<String, Lane> lanes = new HashMap<>();
   private final TreeSet<Lane> free = new TreeSet<>(ORDER);
-  private final Map<ConsumerState, TreeSet<Lane>> owned = new HashMap<>();
+  private final Map<Object, TreeSet<Lane>> owned = new HashMap<>();
   private final TreeMap<Long, Lane> unread = new TreeMap<>();
-  private final Cursor cursor;
+  private final Listener<C> cursor;
   private int pending;
   private int pendingAtMostOnce;
   private long deferredBytes;
 
-  KeyLanes(Cursor cursor) {
+  public KeyLanes(Listener<C> cursor) {
     this.cursor = cursor;
   }
 
   /** Returns how many entries are pending. */
-  int pending() {
+  public int pending() {
     return pending;
   }
 
+  /** Returns a copy of a lane's pending entries, lowest offset first. */
+  public List<E> pending(Lane lane) {
+    return lane.pending == null
+        ? List.of()
+        : lane.pending.stream().<E>map(KeyLanes::typed).toList();
+  }
+
   /** Returns how many pending entries have QoS 0, and so cannot become positions. */
-  int pendingAtMostOnce() {
+  public int pendingAtMostOnce() {
     return pendingAtMostOnce;
   }
 
   /** Returns how many lanes have an entry that any consumer may take. */
-  int free() {
+  public int free() {
     return free.size();
   }
 
   /** Returns the memory of the lanes that have positions. */
-  long deferredBytes() {
+  public long deferredBytes() {
     return deferredBytes;
   }
 
-  boolean hasOwned(ConsumerState consumer) {
+  public boolean hasOwned(C consumer) {
     return owned.containsKey(consumer);
   }
 
-  @Nullable Lane find(@Nullable String key) {
+  public @Nullable Lane find(@Nullable String key) {
     return key == null ? null : lanes.get(key);
   }
 
   /** Whether a new message with this key may be delivered to the consumer at once. */
-  boolean passes(String key, ConsumerState consumer) {
+  public boolean passes(String key, C consumer) {
     Lane lane = lanes.get(key);
-    return lane == null || (lane.passes(consumer) && (lane.inFlight.isEmpty() || pipelines()));
-  }
-
-  /** Under a limit, a message that waited for its key at a consumer would waste a slot. */
-  private boolean pipelines() {
-    return !cursor.subscription.admission.isLimited();
+    return lane == null
+        || (lane.passes(consumer) && (lane.inFlight.isEmpty() || cursor.pipelines()));
   }
 
   /** Returns the pending entry with the lowest offset that a consumer may take now, or null. */
-  @Nullable UnackedMessage peek(ConsumerState consumer) {
+  public @Nullable E peek(C consumer) {
     TreeSet<Lane> own = owned.get(consumer);
-    return MessageEntry.lower(
-        free.isEmpty() ? null : free.first().head, own == null ? null : own.first().head);
+    MessageEntry first =
+        MessageEntry.lower(
+            free.isEmpty() ? null : free.first().head, own == null ? null : own.first().head);
+    return first == null ? null : typed(first);
   }
 
   /** Adds a pending entry to the lane of its key. */
-  void add(UnackedMessage unacked, String key) {
+  public void add(E unacked, String key) {
     Lane lane = detach(key);
     unacked.lane = lane;
     unacked.state = MessageEntry.State.PENDING;
@@ -104,7 +122,7 @@ public final class KeyLanes {
   }
 
   /** Notes the delivery of an entry that is not pending in its lane. */
-  void deliver(UnackedMessage unacked, String key, ConsumerState consumer) {
+  public void deliver(E unacked, String key, C consumer) {
     Lane lane = detach(key);
     unacked.lane = lane;
     if (lane.inFlight.isEmpty()) {
@@ -118,20 +136,23 @@ public final class KeyLanes {
   }
 
   /** Notes that an in-flight entry was transferred to another consumer. */
-  void transferred(UnackedMessage unacked) {
+  public void transferred(E unacked) {
     Lane lane = detach(Objects.requireNonNull(unacked.lane));
     lane.owner = null;
     attach(lane);
   }
 
   /** Returns the later in-flight entries with the same key, which must be taken back with it. */
-  List<UnackedMessage> rewind(UnackedMessage unacked) {
+  public List<E> rewind(E unacked) {
     Lane lane = Objects.requireNonNull(unacked.lane);
-    return lane.inFlight.stream().filter(other -> other.offset > unacked.offset).toList();
+    return lane.inFlight.stream()
+        .filter(other -> other.offset > unacked.offset)
+        .<E>map(KeyLanes::typed)
+        .toList();
   }
 
   /** Removes a pending or in-flight entry from its lane; if it {@code waits}, it blocks the key. */
-  void leave(UnackedMessage unacked, boolean waits) {
+  public void leave(E unacked, boolean waits) {
     Lane lane = detach(Objects.requireNonNull(unacked.lane));
     if (lane.removePending(unacked)) {
       count(unacked, -1);
@@ -146,13 +167,13 @@ public final class KeyLanes {
   }
 
   /** Blocks a key for an entry that waits without having been in flight. */
-  void await(UnackedMessage unacked, String key) {
+  public void await(E unacked, String key) {
     unacked.lane = lanes.computeIfAbsent(key, Lane::new);
     leave(unacked, true);
   }
 
   /** Ends the wait of an offset, which may unblock its key. */
-  void waitOver(Lane lane, long offset) {
+  public void waitOver(Lane lane, long offset) {
     detach(lane);
     long[] others = Arrays.stream(lane.waits).filter(other -> other != offset).toArray();
     assert others.length == lane.waits.length - 1 : "offset did not block its key: " + offset;
@@ -163,14 +184,14 @@ public final class KeyLanes {
   // ---- positions
 
   /** Notes that a message that blocks a lane has become a position (1), or is one no more (-1). */
-  void countDeferredWait(Lane lane, int change) {
+  public void countDeferredWait(Lane lane, int change) {
     detach(lane).deferredWaits += change;
     assert lane.deferredWaits >= 0 && lane.deferredWaits <= lane.waits.length;
     attach(lane);
   }
 
   /** Queues a position behind its key. */
-  void park(String key, long offset) {
+  public void park(String key, long offset) {
     Lane lane = detach(key);
     if (lane.parked == null) {
       lane.parked = new OffsetRuns();
@@ -180,7 +201,7 @@ public final class KeyLanes {
   }
 
   /** Removes a lane's first positions, up to one that is still parked. */
-  void trim(Lane lane, LongPredicate isParked) {
+  public void trim(Lane lane, LongPredicate isParked) {
     OffsetRuns runs = detach(lane).parked;
     while (runs != null && !runs.isEmpty() && !isParked.test(runs.first())) {
       runs.removeFirst();
@@ -190,12 +211,12 @@ public final class KeyLanes {
   }
 
   /** Returns the first lane that needs a position at or after this offset to go on, or null. */
-  @Nullable Lane nextUnread(long offset) {
+  public @Nullable Lane nextUnread(long offset) {
     Map.Entry<Long, Lane> next = unread.ceilingEntry(offset);
     return next == null ? null : next.getValue();
   }
 
-  void clear() {
+  public void clear() {
     lanes.clear();
     free.clear();
     owned.clear();
@@ -205,7 +226,15 @@ public final class KeyLanes {
     deferredBytes = 0;
   }
 
-  private void count(UnackedMessage unacked, int change) {
+  @SuppressWarnings({
+    "unchecked",
+    "TypeParameterUnusedInFormals"
+  }) // lanes hold only what was passed as E or C
+  private static <T> T typed(Object value) {
+    return (T) value;
+  }
+
+  private void count(E unacked, int change) {
     pending += change;
     pendingAtMostOnce += unacked.message.qos() == QoS.AT_MOST_ONCE ? change : 0;
   }
@@ -234,15 +263,15 @@ public final class KeyLanes {
     if (!lane.findOwner() || lane.isBlocked()) {
       return;
     }
-    ConsumerState owner = lane.owner;
+    Object owner = lane.owner;
     if (lane.firstParked() < lane.headOffset()) {
       unread.put(lane.firstParked(), lane);
-      cursor.taken.readDeferred();
+      cursor.needsPosition();
     } else if (lane.head != null && owner == null) {
       free.add(lane);
-    } else if (lane.head != null && owner != null && pipelines()) {
+    } else if (lane.head != null && owner != null && cursor.pipelines()) {
       owned.computeIfAbsent(owner, key -> new TreeSet<>(ORDER)).add(lane);
-      cursor.subscription.owes(owner, cursor);
+      cursor.owes(typed(owner));
     } else if (owner == null) {
       lanes.remove(lane.key, lane);
     }
@@ -258,9 +287,9 @@ public final class KeyLanes {
     public final String key;
 
     /** The pending entries, and the one with the lowest offset; null if there are none. */
-    private @Nullable TreeSet<UnackedMessage> pending;
+    private @Nullable TreeSet<MessageEntry> pending;
 
-    private @Nullable UnackedMessage head;
+    private @Nullable MessageEntry head;
 
     /**
      * The positions, including any that were settled or taken meanwhile; null if there are none.
@@ -268,10 +297,10 @@ public final class KeyLanes {
     private @Nullable OffsetRuns parked;
 
     /** The messages in flight, in the order of their deliveries. */
-    private List<UnackedMessage> inFlight = List.of();
+    private List<MessageEntry> inFlight = List.of();
 
     /** The consumer that holds all in-flight messages; null if no consumer or several hold some. */
-    private @Nullable ConsumerState owner;
+    private @Nullable Object owner;
 
     /** The offsets that wait for their backoff, or for their dead letter to be stored. */
     private long[] waits = NO_WAITS;
@@ -283,31 +312,26 @@ public final class KeyLanes {
       this.key = key;
     }
 
-    boolean isBlocked() {
+    public boolean isBlocked() {
       return waits.length > 0;
     }
 
     /** Whether the lane waits for a retry that has become a position, and so probably for long. */
-    boolean waitsLong() {
+    public boolean waitsLong() {
       return deferredWaits > 0;
     }
 
     /** Returns the first position; {@code Long.MAX_VALUE} if there is none. */
-    long firstParked() {
+    public long firstParked() {
       return parked == null ? Long.MAX_VALUE : parked.first();
     }
 
-    long nextParked(long offset) {
+    public long nextParked(long offset) {
       return parked == null ? Long.MAX_VALUE : parked.ceiling(offset);
     }
 
-    int pendingCount() {
+    public int pendingCount() {
       return pending == null ? 0 : pending.size();
-    }
-
-    /** Returns a copy of the pending entries, lowest offset first. */
-    List<UnackedMessage> pending() {
-      return pending == null ? List.of() : List.copyOf(pending);
     }
 
     /** Returns the lowest offset in any state. */
@@ -316,7 +340,7 @@ public final class KeyLanes {
           .reduce(Math.min(headOffset(), firstParked()), Math::min);
     }
 
-    private boolean passes(ConsumerState consumer) {
+    private boolean passes(Object consumer) {
       return !isBlocked()
           && head == null
           && parked == null
@@ -327,7 +351,7 @@ public final class KeyLanes {
       return head == null ? Long.MAX_VALUE : head.offset;
     }
 
-    private void addPending(UnackedMessage unacked) {
+    private void addPending(MessageEntry unacked) {
       if (pending == null) {
         pending = new TreeSet<>(MessageEntry.BY_OFFSET);
       }
@@ -336,7 +360,7 @@ public final class KeyLanes {
       head = MessageEntry.lower(head, unacked);
     }
 
-    private boolean removePending(UnackedMessage unacked) {
+    private boolean removePending(MessageEntry unacked) {
       if (pending == null || unacked.offset < headOffset() || !pending.remove(unacked)) {
         return false;
       }
@@ -351,8 +375,8 @@ public final class KeyLanes {
         inFlight = List.of();
         owner = null;
       } else if (owner == null) {
-        ConsumerState first = inFlight.getFirst().consumer;
-        owner = inFlight.stream().allMatch(unacked -> unacked.consumer == first) ? first : null;
+        Object first = inFlight.getFirst().holder();
+        owner = inFlight.stream().allMatch(unacked -> unacked.holder() == first) ? first : null;
       }
       return inFlight.isEmpty() || owner != null;
     }
