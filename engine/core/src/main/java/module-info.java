@@ -81,6 +81,9 @@ module io.blipmq.core {
   exports io.blipmq.core.waiting to
       io.blipmq.gateway,
       io.blipmq.server;
+  exports io.blipmq.core.worker to
+      io.blipmq.gateway,
+      io.blipmq.server;
 
   uses io.blipmq.core.port.MessageLogProvider;
 

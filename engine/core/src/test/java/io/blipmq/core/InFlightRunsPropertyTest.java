@@ -11,7 +11,7 @@ import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
 import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.subscription.Worker;
+import io.blipmq.core.worker.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -22,7 +22,7 @@ import io.blipmq.core.port.Outcome;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.JobControl;
 import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.subscription.Worker;
+import io.blipmq.core.worker.Worker;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.time.Duration;

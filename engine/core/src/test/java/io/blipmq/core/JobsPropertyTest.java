@@ -10,7 +10,7 @@ import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
-import io.blipmq.core.subscription.Worker;
+import io.blipmq.core.worker.Worker;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -15,7 +15,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.deadletter.DeadLetters;
-import io.blipmq.core.subscription.Worker;
+import io.blipmq.core.worker.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

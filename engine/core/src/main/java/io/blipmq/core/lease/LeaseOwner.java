@@ -7,11 +7,11 @@ import io.blipmq.core.subscription.ConsumerRole;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
-import io.blipmq.core.subscription.Isolation;
 import io.blipmq.core.subscription.Poller;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.UnackedMessage;
 import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.worker.Isolation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,7 +63,7 @@ final class LeaseOwner implements ConsumerRole {
   /** Makes this request part of a worker, which counts as lost when a lease expires. */
   void join(String processName, Isolation worker) {
     process = processName;
-    worker.join(consumer);
+    consumer.isolate(worker);
     budget().take(MemoryBudget.textBytes(process));
   }
 

@@ -5,6 +5,9 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.flight.AckDeadlines;
 import io.blipmq.core.flight.MessageEntry;
+import io.blipmq.core.worker.Isolation;
+import io.blipmq.core.worker.Pace;
+import io.blipmq.core.worker.Worker;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -17,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * broker is embedded: it has credit, and hears about revoked deliveries. Guarded by the
  * subscription's lock.
  */
-final class ConnectedConsumer implements ConsumerRole {
+final class ConnectedConsumer implements ConsumerRole, Pace.Owner {
   private final ConsumerState consumer;
   private final Subscription subscription;
   private final AckDeadlines<UnackedMessage> inFlight;
@@ -76,7 +79,7 @@ final class ConnectedConsumer implements ConsumerRole {
 
   void join(Worker whose) {
     worker = whose;
-    new Isolation(subscription, whose).join(consumer);
+    consumer.isolate(new Isolation(subscription, whose));
     if (whose.isEmbedded()) {
       subscription.journal().embeddedAttached();
     }
@@ -133,6 +136,21 @@ final class ConnectedConsumer implements ConsumerRole {
       pace.offered(inFlight.size());
       throttled |= !pace.admits(inFlight.size());
     }
+  }
+
+  @Override
+  public boolean hasEnded() {
+    return consumer.ended != null;
+  }
+
+  @Override
+  public long lagPerConsumer() {
+    return subscription.lag() / Math.max(1, subscription.consumers.all().size());
+  }
+
+  @Override
+  public void widened() {
+    subscription.dispatcher.await(consumer.poller);
   }
 
   long usableCredit() {

@@ -12,6 +12,9 @@ import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.flight.AckDeadlines;
 import io.blipmq.core.flight.Disposition;
+import io.blipmq.core.worker.Isolation;
+import io.blipmq.core.worker.Pace;
+import io.blipmq.core.worker.Worker;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -37,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * that is not in flight with this consumer is skipped and counted. A message that was taken back
  * from this consumer can still be acknowledged until another consumer gets it.
  */
-public final class ConsumerState implements AutoCloseable {
+public final class ConsumerState implements AutoCloseable, Isolation.Member {
   /** A shared instance, never thrown. Every HTTP request closes a consumer, so it must be cheap. */
   @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final BlipException CLOSED =
@@ -153,7 +156,7 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Limits the messages in flight by how quickly this consumer answers; see {@link Pace}. */
   public void pace(boolean strict) {
-    subscription.lock.run(() -> connection.pace = new Pace(this, subscription, strict));
+    subscription.lock.run(() -> connection.pace = new Pace(connection, subscription, strict));
   }
 
   /**
@@ -462,7 +465,19 @@ public final class ConsumerState implements AutoCloseable {
     return new Status(peer(), workerName, credit, inFlight.size(), since, lossUncounted);
   }
 
-  void signalPollers() {
+  /** Applies a worker's rule for suspects to this consumer. Requires the subscription's lock. */
+  public void isolate(Isolation worker) {
+    worker.join(this);
+    isolation = worker;
+  }
+
+  @Override
+  public AckDeadlines<UnackedMessage> inFlight() {
+    return inFlight;
+  }
+
+  @Override
+  public void signalPollers() {
     role.pollers().forEach(Poller::signal);
   }
 

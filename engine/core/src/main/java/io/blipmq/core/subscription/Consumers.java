@@ -157,11 +157,6 @@ public final class Consumers {
     return ++lastConsumerNumber;
   }
 
-  /** Returns the lag divided by the number of consumers. Requires the lock. */
-  long lagPerConsumer() {
-    return subscription.lag() / Math.max(1, consumers.size());
-  }
-
   /**
    * Settles an inclusive range of offsets; returns how many the consumer did not have in flight.
    */

@@ -7,6 +7,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.waiting.DeliveryRate;
+import io.blipmq.core.worker.Isolation;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;

@@ -89,7 +89,9 @@ final class Redeliveries {
   void fail(UnackedMessage unacked, DeadLetters.Cause cause, String detail, long delayNanos) {
     ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
     assert unacked.state == MessageEntry.State.IN_FLIGHT : unacked.state;
-    boolean alone = consumer.isolation != null && consumer.isolation.failed(unacked, cause);
+    boolean alone =
+        consumer.isolation != null
+            && consumer.isolation.failed(unacked, cause == DeadLetters.Cause.DEADLINE);
     subscription.stalls.failed();
     unacked.attemptEnded();
     rewind(unacked);

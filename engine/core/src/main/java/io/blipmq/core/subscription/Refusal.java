@@ -18,7 +18,7 @@ public enum Refusal {
   SUSPECT,
   /** The worker runs a suspect, and gets nothing else. */
   ISOLATED,
-  /** The consumer has no credit, or has filled its {@link Pace}. */
+  /** The consumer has no credit, or has filled its pace. */
   NO_CREDIT,
   /** An earlier message with the same key is not settled. */
   KEY_BUSY,

@@ -1,5 +1,7 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.worker;
 
+import io.blipmq.core.context.SubscriptionContext;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.timer.Timeout;
 
 /**
@@ -14,7 +16,18 @@ import io.blipmq.core.timer.Timeout;
  * also grows with each second of silence while messages wait, until the consumer has shown that it
  * works through its messages one by one. A <i>strict</i> window never grows during silence.
  */
-final class Pace extends Timeout {
+public final class Pace extends Timeout {
+  /** The consumer that is paced. */
+  public interface Owner {
+    boolean hasEnded();
+
+    /** Returns the group's lag, divided by the number of its consumers. */
+    long lagPerConsumer();
+
+    /** Notes that the window has grown without an answer. */
+    void widened();
+  }
+
   private static final long QUICK_NANOS = 250_000_000;
 
   /** Answers that follow each other within this time belong to one batch. */
@@ -26,8 +39,8 @@ final class Pace extends Timeout {
   /** A second of silence widens the window by one, plus the window divided by this. */
   private static final int GROWTH_DIVISOR = 32;
 
-  private final ConsumerState consumer;
-  private final Subscription subscription;
+  private final Owner consumer;
+  private final SubscriptionContext subscription;
   private final boolean strict;
   private int window = 1;
   private int inFlight;
@@ -43,7 +56,7 @@ final class Pace extends Timeout {
     IN_BATCHES
   }
 
-  Pace(ConsumerState consumer, Subscription subscription, boolean strict) {
+  public Pace(Owner consumer, SubscriptionContext subscription, boolean strict) {
     this.strict = strict;
     this.consumer = consumer;
     this.subscription = subscription;
@@ -51,12 +64,12 @@ final class Pace extends Timeout {
   }
 
   /** Returns whether a consumer with this many messages in flight may take another. */
-  boolean admits(int inFlight) {
+  public boolean admits(int inFlight) {
     return inFlight < window;
   }
 
   /** Notes that a message is there for a consumer with this many in flight. */
-  void offered(int inFlight) {
+  public void offered(int inFlight) {
     this.inFlight = inFlight;
     if (inFlight == 0 && window > 1 && habit != Habit.IN_BATCHES && silentNanos() > IDLE_NANOS) {
       window = 1;
@@ -69,7 +82,7 @@ final class Pace extends Timeout {
   }
 
   /** Adjusts the window after the consumer has settled or returned a delivery. */
-  void answered(UnackedMessage unacked, int inFlight) {
+  public void answered(MessageEntry unacked, int inFlight) {
     this.inFlight = inFlight;
     boolean inBurst = silentNanos() < BURST_NANOS;
     answeredNanos = subscription.services().nanos();
@@ -79,7 +92,7 @@ final class Pace extends Timeout {
     } else if (slow && inFlight > 0) {
       habit = Habit.ONE_BY_ONE;
     }
-    if (slow && !inBurst && subscription.consumers.lagPerConsumer() < (long) PLENTY * window) {
+    if (slow && !inBurst && consumer.lagPerConsumer() < (long) PLENTY * window) {
       window = Math.max(1, window / 2);
     } else if (limiting) {
       window++;
@@ -100,17 +113,19 @@ final class Pace extends Timeout {
 
   @Override
   protected void fire() {
-    subscription.lock.run(() -> {
-      timed = false;
-      if (consumer.ended != null || inFlight < window || habit == Habit.ONE_BY_ONE) {
-        return;
-      }
-      if (silentNanos() >= IDLE_NANOS) {
-        window += 1 + window / GROWTH_DIVISOR;
-        subscription.dispatcher.await(consumer.poller);
-      } else {
-        watch();
-      }
-    });
+    subscription
+        .lock()
+        .run(() -> {
+          timed = false;
+          if (consumer.hasEnded() || inFlight < window || habit == Habit.ONE_BY_ONE) {
+            return;
+          }
+          if (silentNanos() >= IDLE_NANOS) {
+            window += 1 + window / GROWTH_DIVISOR;
+            consumer.widened();
+          } else {
+            watch();
+          }
+        });
   }
 }

@@ -1,7 +1,9 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.worker;
 
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.deadletter.DeadLetters;
+import io.blipmq.core.context.SubscriptionContext;
+import io.blipmq.core.flight.AckDeadlines;
+import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.timer.Timeout;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -20,17 +22,25 @@ import org.jspecify.annotations.Nullable;
  * and the next run is strictly alone.
  */
 public final class Isolation extends Timeout {
+  /** One of the worker's consumers. */
+  public interface Member {
+    AckDeadlines<?> inFlight();
+
+    /** Signals the clients that poll for the consumer. */
+    void signalPollers();
+  }
+
   private static final long TRIAL_NANOS = 3_000_000_000L;
 
-  private final Subscription subscription;
+  private final SubscriptionContext subscription;
   private final Worker worker;
-  private final Set<ConsumerState> consumers = new LinkedHashSet<>();
+  private final Set<Member> consumers = new LinkedHashSet<>();
 
   /** The suspect that keeps other messages away. */
-  private @Nullable UnackedMessage isolated;
+  private @Nullable MessageEntry isolated;
 
   /** The suspect that has been the worker's only message since its delivery. */
-  private @Nullable UnackedMessage alone;
+  private @Nullable MessageEntry alone;
 
   /** Whether a message was refused, so that the consumers need a signal. */
   private boolean blocked;
@@ -38,18 +48,17 @@ public final class Isolation extends Timeout {
   /** Whether a suspect expired, which suggests that the consumer waits for a whole batch. */
   private boolean answersInBatches;
 
-  public Isolation(Subscription subscription, Worker worker) {
+  public Isolation(SubscriptionContext subscription, Worker worker) {
     this.subscription = subscription;
     this.worker = worker;
   }
 
-  public void join(ConsumerState consumer) {
+  public void join(Member consumer) {
     consumers.add(consumer);
-    consumer.isolation = this;
   }
 
   /** Removes a consumer that holds nothing any more. */
-  void leave(ConsumerState consumer) {
+  public void leave(Member consumer) {
     consumers.remove(consumer);
     if (consumers.isEmpty()) {
       assert isolated == null : "a suspect has outlived its worker";
@@ -64,17 +73,17 @@ public final class Isolation extends Timeout {
     return !consumers.isEmpty();
   }
 
-  boolean holdsNothing() {
-    return consumers.stream().allMatch(consumer -> consumer.inFlight.size() == 0);
+  public boolean holdsNothing() {
+    return consumers.stream().allMatch(consumer -> consumer.inFlight().size() == 0);
   }
 
   /** Returns whether the consumers will be signalled when the worker could take a suspect. */
-  boolean isBlocked() {
+  public boolean isBlocked() {
     return blocked;
   }
 
   /** Returns whether a suspect keeps all other messages away. */
-  boolean refusesOthers() {
+  public boolean refusesOthers() {
     if (isolated == null) {
       return false;
     }
@@ -83,7 +92,7 @@ public final class Isolation extends Timeout {
   }
 
   /** Reserves the worker for a suspect; returns false if it cannot take one now. */
-  boolean reserve(UnackedMessage suspect) {
+  public boolean reserve(MessageEntry suspect) {
     assert isolated == null : "a worker runs two suspects";
     if (answersInBatches) {
       return true;
@@ -100,14 +109,14 @@ public final class Isolation extends Timeout {
   }
 
   /** Ends a reservation, if there is one, because the message was not delivered. */
-  void cancel() {
+  public void cancel() {
     if (isolated != null) {
       alone = alone == isolated ? null : alone;
       release();
     }
   }
 
-  private boolean isTrial(UnackedMessage suspect) {
+  private boolean isTrial(MessageEntry suspect) {
     // After a crash, an embedded broker could not tell whether the suspect had company.
     return subscription.keepsLeases() && !worker.isEmbedded() && suspect.attempts().isNewSuspect();
   }
@@ -118,8 +127,8 @@ public final class Isolation extends Timeout {
   }
 
   /** A suspect endangers ordinary messages, so idle workers get the first chance to take it. */
-  private boolean mayJoin(UnackedMessage suspect) {
-    return held().allMatch(UnackedMessage::isSuspect)
+  private boolean mayJoin(MessageEntry suspect) {
+    return held().allMatch(MessageEntry::isSuspect)
         || isOver(suspect.setAside ? suspect.sinceNanos : subscription.services().nanos());
   }
 
@@ -132,30 +141,30 @@ public final class Isolation extends Timeout {
     return false;
   }
 
-  private Stream<UnackedMessage> held() {
-    return consumers.stream().flatMap(consumer -> consumer.inFlight.all().stream());
+  private Stream<MessageEntry> held() {
+    return consumers.stream().flatMap(consumer -> consumer.inFlight().all().stream());
   }
 
   /** Notes that a message is now in flight with the worker. */
-  void added(UnackedMessage unacked) {
+  public void added(MessageEntry unacked) {
     alone = alone == unacked ? unacked : null;
     if (unacked == isolated && isTrial(unacked)) {
       subscription.services().timers().schedule(this, unacked.sinceNanos + TRIAL_NANOS);
     }
   }
 
-  boolean runsAlone(UnackedMessage unacked) {
+  public boolean runsAlone(MessageEntry unacked) {
     return unacked == alone;
   }
 
   /** Notes that an attempt has failed; returns whether the message ran alone, as a suspect. */
-  boolean failed(UnackedMessage unacked, DeadLetters.Cause cause) {
-    answersInBatches |= unacked == alone && cause == DeadLetters.Cause.DEADLINE;
+  public boolean failed(MessageEntry unacked, boolean missedDeadline) {
+    answersInBatches |= unacked == alone && missedDeadline;
     return unacked == alone;
   }
 
   /** Notes that a message has left the worker; null for messages of a run. */
-  void removed(@Nullable UnackedMessage unacked) {
+  public void removed(@Nullable MessageEntry unacked) {
     alone = alone == unacked ? null : alone;
     if (unacked != null && unacked == isolated) {
       release();
@@ -168,26 +177,28 @@ public final class Isolation extends Timeout {
   private void release() {
     isolated = null;
     for (Isolation other : worker.suspectLeft()) {
-      subscription.lock.later(() -> other.subscription.lock.run(other::wake));
+      subscription.lock().later(() -> other.subscription.lock().run(other::wake));
     }
   }
 
   /** Signals the consumers if a message was refused. */
-  void wake() {
+  public void wake() {
     if (blocked) {
       blocked = false;
-      consumers.forEach(ConsumerState::signalPollers);
+      consumers.forEach(Member::signalPollers);
     }
   }
 
   @Override
   protected void fire() {
-    subscription.lock.run(() -> {
-      UnackedMessage suspect = isolated;
-      if (suspect != null && isTrial(suspect) && isQuiet()) {
-        release();
-      }
-      wake();
-    });
+    subscription
+        .lock()
+        .run(() -> {
+          MessageEntry suspect = isolated;
+          if (suspect != null && isTrial(suspect) && isQuiet()) {
+            release();
+          }
+          wake();
+        });
   }
 }

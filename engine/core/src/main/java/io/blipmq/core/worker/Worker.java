@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.worker;
 
 import java.util.HashSet;
 import java.util.List;
@@ -34,11 +34,11 @@ public final class Worker {
     lost = true;
   }
 
-  boolean isLost() {
+  public boolean isLost() {
     return lost;
   }
 
-  boolean isEmbedded() {
+  public boolean isEmbedded() {
     return embedded;
   }
 
