@@ -75,6 +75,9 @@ module io.blipmq.core {
   exports io.blipmq.core.outcome to
       io.blipmq.gateway,
       io.blipmq.server;
+  exports io.blipmq.core.progress to
+      io.blipmq.gateway,
+      io.blipmq.server;
   exports io.blipmq.core.report to
       io.blipmq.gateway,
       io.blipmq.server;

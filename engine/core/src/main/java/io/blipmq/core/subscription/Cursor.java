@@ -13,6 +13,7 @@ import io.blipmq.core.outcome.Outcomes;
 import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.progress.CursorCounters;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
@@ -37,7 +38,7 @@ public final class Cursor extends PartitionReader {
   private static final int RANGES_COUNTED_TOGETHER = 256;
 
   public final Subscription subscription;
-  public final CursorCounters counters = new CursorCounters(this);
+  public final CursorCounters counters;
   public final UnackedMessages taken;
   final PendingMessages pending;
   final Redeliveries redeliveries;
@@ -110,6 +111,7 @@ public final class Cursor extends PartitionReader {
     this.deadLetters = topic.hasDeadLetters();
     this.keepsSettled = subscription.durable() || isDeadLetterDesk();
     this.id = id;
+    this.counters = new CursorCounters(subscription, subscription.stalls, partition);
     this.backlog = new Backlog(this, partition);
     this.taken = new UnackedMessages(this, subscription);
     this.pending = new PendingMessages(this);

@@ -65,6 +65,10 @@ public final class Cursors {
     return Optional.empty();
   }
 
+  long lag() {
+    return cursors.stream().mapToLong(Cursor::lag).sum();
+  }
+
   /** Returns whether no cursor has unread messages. */
   boolean areCaughtUp() {
     return merge != null

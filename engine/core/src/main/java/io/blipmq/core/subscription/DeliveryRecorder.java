@@ -66,7 +66,7 @@ public final class DeliveryRecorder {
                 ? 0
                 : subscription.services().millis() + TimeUnit.NANOSECONDS.toMillis(extension));
     if (!unacked.storeDelivery(holder)) {
-      subscription.failureLog().leaseNotRecorded(unacked);
+      subscription.failureLog().leaseNotRecorded(unacked.cursor.topic(), unacked.offset);
     }
   }
 

@@ -256,7 +256,7 @@ final class Redeliveries {
     cursor.counters.deadLettered++;
     unacked.state = MessageEntry.State.DEAD;
     String why = describe(unacked, cause, detail);
-    subscription.failureLog().deadLetter(unacked, cause, why);
+    subscription.failureLog().deadLetter(cursor.topic(), unacked, cause, why);
     if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
       CompletableFuture<?> stored = DeadLetterWrite.start(unacked, cause, why);
       if (asker != null) {

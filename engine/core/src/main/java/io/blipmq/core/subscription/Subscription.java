@@ -16,6 +16,9 @@ import io.blipmq.core.filter.GroupFilter;
 import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.lock.DeferringLock;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.progress.FailureLog;
+import io.blipmq.core.progress.Progress;
+import io.blipmq.core.progress.StallTracker;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
@@ -486,7 +489,9 @@ public final class Subscription implements SubscriptionContext {
 
   /** Returns the lag, and how long this subscription has been stalled or without consumers. */
   public Progress progress() {
-    return lock.call(() -> stalls.progress(cursors.all(), consumers.all()));
+    return lock.call(() ->
+        stalls.progress(
+            cursors.lag(), consumers.all().stream().map(ConsumerState::inFlight).toList()));
   }
 
   /** Returns why no consumer gets a message now; empty if a message is ready for one. */
@@ -521,7 +526,7 @@ public final class Subscription implements SubscriptionContext {
 
   /** Returns how many messages are not settled, including those in flight. */
   public long lag() {
-    return lock.call(() -> cursors.all().stream().mapToLong(Cursor::lag).sum());
+    return lock.call(cursors::lag);
   }
 
   /** Returns how many messages wait for a consumer: neither settled nor in flight. */

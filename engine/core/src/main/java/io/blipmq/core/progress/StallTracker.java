@@ -1,5 +1,8 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.progress;
 
+import io.blipmq.core.context.SubscriptionContext;
+import io.blipmq.core.flight.AckDeadlines;
+import io.blipmq.core.flight.MessageEntry;
 import java.time.Duration;
 import java.util.List;
 
@@ -7,7 +10,7 @@ import java.util.List;
  * Tracks how long a subscription has made no progress, because it has no consumer or none that
  * settles messages, and how its last attempts ended. Guarded by the subscription's lock.
  */
-final class StallTracker {
+public final class StallTracker {
   /** A consumer without a deadline, as in MQTT, counts as stalled after this much silence. */
   private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
 
@@ -15,7 +18,7 @@ final class StallTracker {
 
   private static final long RECENT_NANOS = Duration.ofMinutes(10).toNanos();
 
-  private final Subscription subscription;
+  private final SubscriptionContext subscription;
   private long aloneSinceNanos;
   private long stuckSinceNanos;
   private boolean stuck;
@@ -25,30 +28,30 @@ final class StallTracker {
   /** A bit for each of the last attempts, which is set if it failed; the newest is the lowest. */
   private long failures;
 
-  long succeeded;
-  long failed;
+  public long succeeded;
+  public long failed;
   private long failedNanos;
 
   /** Whether the consumers are single requests, so that briefly having none is normal. */
-  boolean polled;
+  public boolean polled;
 
-  StallTracker(Subscription subscription) {
+  public StallTracker(SubscriptionContext subscription) {
     this.subscription = subscription;
     this.aloneSinceNanos = subscription.services().nanos();
   }
 
   /** Ends a stall, because a consumer has settled a message. */
-  void end() {
+  public void end() {
     stuck = false;
     answered = true;
   }
 
-  void succeeded(long count) {
+  public void succeeded(long count) {
     failures = count < Long.SIZE ? failures << count : 0;
     succeeded += count;
   }
 
-  void failed() {
+  public void failed() {
     failures = (failures << 1) | 1;
     failed++;
     failedNanos = subscription.services().nanos();
@@ -64,14 +67,14 @@ final class StallTracker {
   }
 
   /** Notes that a consumer has left. */
-  void left(boolean wasLast) {
+  public void left(boolean wasLast) {
     if (wasLast) {
       aloneSinceNanos = subscription.services().nanos();
     }
   }
 
   /** Notes that a consumer has missed a deadline. */
-  void deadlinePassed(UnackedMessage unacked) {
+  public void deadlinePassed(MessageEntry unacked) {
     if (!stuck) {
       stuck = true;
       // If other consumers have settled messages meanwhile, perhaps only this one hangs. Give them
@@ -84,15 +87,15 @@ final class StallTracker {
     }
   }
 
-  Progress progress(List<Cursor> cursors, List<ConsumerState> consumers) {
+  /**
+   * Returns the progress, given the number of unsettled messages and each consumer's share of them.
+   */
+  public Progress progress(long lag, List<? extends AckDeadlines<?>> consumers) {
     long now = subscription.services().nanos();
-    long lag = 0;
-    for (Cursor cursor : cursors) {
-      lag += cursor.lag();
-    }
+
     long inFlight = 0;
-    for (ConsumerState consumer : consumers) {
-      inFlight += consumer.inFlight.size();
+    for (AckDeadlines<?> consumer : consumers) {
+      inFlight += consumer.size();
     }
     // An HTTP worker is attached only now and then, so a stall must last through the gaps.
     boolean abandoned =
@@ -108,7 +111,7 @@ final class StallTracker {
         recent(now));
   }
 
-  private Duration stuck(long now, boolean moreWaits, List<ConsumerState> consumers) {
+  private Duration stuck(long now, boolean moreWaits, List<? extends AckDeadlines<?>> consumers) {
     if (stuck) {
       return now < shownFromNanos ? Duration.ZERO : Duration.ofNanos(now - stuckSinceNanos);
     }
@@ -116,10 +119,10 @@ final class StallTracker {
       return Duration.ZERO;
     }
     Duration shortest = Duration.ofNanos(Long.MAX_VALUE);
-    for (ConsumerState consumer : consumers) {
+    for (AckDeadlines<?> consumer : consumers) {
       // Each settlement allows a new delivery, so an old last delivery means no recent settlement.
-      UnackedMessage last = consumer.inFlight.youngest();
-      if (last == null || consumer.inFlight.deadlineNanos() < Duration.ofDays(1).toNanos()) {
+      MessageEntry last = consumer.youngest();
+      if (last == null || consumer.deadlineNanos() < Duration.ofDays(1).toNanos()) {
         return Duration.ZERO;
       }
       Duration since = Duration.ofNanos(now - last.sinceNanos);

@@ -1,14 +1,20 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.progress;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.context.SubscriptionContext;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.topic.Partition;
 
 /** Counts a cursor's deliveries and losses since the start. Guarded by the subscription's lock. */
 public final class CursorCounters {
   private static final Logger LOG = Logger.of(CursorCounters.class);
 
-  private final Cursor cursor;
+  private final SubscriptionContext subscription;
+  private final StallTracker stalls;
+  private final BrokerTopic topic;
+  private final int partition;
   public long delivered;
   public long acknowledged;
   public long redelivered;
@@ -17,60 +23,64 @@ public final class CursorCounters {
   public long lost;
   public long deadLettered;
 
-  CursorCounters(Cursor cursor) {
-    this.cursor = cursor;
+  public CursorCounters(
+      SubscriptionContext subscription, StallTracker stalls, Partition partition) {
+    this.subscription = subscription;
+    this.stalls = stalls;
+    this.topic = partition.topic();
+    this.partition = partition.index();
   }
 
-  void countDelivered(int messages) {
+  public void countDelivered(int messages) {
     if (messages > 0) {
       delivered += messages;
-      cursor.brokerTopic().tally().delivered(messages);
+      topic.tally().delivered(messages);
     }
   }
 
-  void countAcknowledged(long messages) {
-    cursor.subscription.answered();
-    cursor.subscription.stalls.succeeded(messages);
+  public void countAcknowledged(long messages) {
+    stalls.end();
+    stalls.succeeded(messages);
     acknowledged += messages;
   }
 
-  void countExpired() {
+  public void countExpired() {
     expired++;
     tell(DropReason.EXPIRED, 1);
   }
 
-  void countDropped(DropReason reason, long messages) {
+  public void countDropped(DropReason reason, long messages) {
     dropped += messages;
     tell(reason, messages);
   }
 
   private void tell(DropReason reason, long messages) {
-    cursor.subscription.services().tally().dropped(reason, messages);
-    cursor.brokerTopic().tally().dropped(reason, messages);
+    subscription.services().tally().dropped(reason, messages);
+    topic.tally().dropped(reason, messages);
   }
 
-  void lost(long from, long to, long messages) {
+  public void lost(long from, long to, long messages) {
     lost += messages;
 
     countDropped(DropReason.DAMAGE, messages);
     LOG.error(
         "event=messages_lost topic={} partition={} subscription={} from={} to={}"
             + " messages={} reason=\"they could no longer be read from the journal\"",
-        cursor.topic(),
-        cursor.partitionIndex(),
-        cursor.subscription.name(),
+        topic.name(),
+        partition,
+        subscription.name(),
         from,
         to - 1,
         messages);
   }
 
-  void logUnreadable(long offset, BlipException reason) {
+  public void logUnreadable(long offset, BlipException reason) {
     LOG.error(
         "event=backlog_unreadable topic={} partition={} subscription={} offset={}"
             + " reason=\"{}\" retrying every second",
-        cursor.topic(),
-        cursor.partitionIndex(),
-        cursor.subscription.name(),
+        topic.name(),
+        partition,
+        subscription.name(),
         offset,
         reason.getMessage());
   }

@@ -1,7 +1,9 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.progress;
 
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.context.SubscriptionContext;
 import io.blipmq.core.deadletter.DeadLetters;
+import io.blipmq.core.flight.MessageEntry;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -14,18 +16,19 @@ public final class FailureLog {
   private static final Logger LOG = Logger.of(FailureLog.class);
   private static final long INTERVAL_NANOS = 10_000_000_000L;
 
-  private final Subscription subscription;
+  private final SubscriptionContext subscription;
   private final Event deadLetters = new Event("dead_letter");
   private final Event lateAcks = new Event("late_acknowledgement");
   private final Event unrecordedLeases = new Event("lease_not_recorded");
 
-  FailureLog(Subscription subscription) {
+  public FailureLog(SubscriptionContext subscription) {
     this.subscription = subscription;
   }
 
-  void deadLetter(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
+  public void deadLetter(
+      String topic, MessageEntry unacked, DeadLetters.Cause cause, String detail) {
     deadLetters.log(pairs -> {
-      pairs.put("topic", unacked.cursor.topic());
+      pairs.put("topic", topic);
       pairs.put("offset", unacked.offset);
       pairs.put("attempts", unacked.attempt);
       pairs.put("cause", cause.text());
@@ -42,20 +45,21 @@ public final class FailureLog {
   }
 
   /** Warns that the group keeps its leases, but has no memory to record this one. */
-  void leaseNotRecorded(UnackedMessage unacked) {
+  public void leaseNotRecorded(String topic, long offset) {
     long leftOut = unrecordedLeases.admit();
-    String topic = unacked.cursor.topic();
-    long offset = unacked.offset;
+
     if (leftOut >= 0) {
-      subscription.lock.later(() ->
-          LOG.warn(
-              "event=lease_not_recorded group=\"{}\" topic=\"{}\" offset={} not_logged_before={}"
-                  + " the memory for state is full, so a restart would redeliver this message while"
-                  + " its worker still runs; raise memory_limit_bytes",
-              subscription.name(),
-              topic,
-              offset,
-              leftOut));
+      subscription
+          .lock()
+          .later(() ->
+              LOG.warn(
+                  "event=lease_not_recorded group=\"{}\" topic=\"{}\" offset={} not_logged_before={}"
+                      + " the memory for state is full, so a restart would redeliver this message while"
+                      + " its worker still runs; raise memory_limit_bytes",
+                  subscription.name(),
+                  topic,
+                  offset,
+                  leftOut));
     }
   }
 
@@ -90,7 +94,7 @@ public final class FailureLog {
       pairs.put("group", subscription.name());
       describe.accept(pairs);
       pairs.put("not_logged_before", before);
-      subscription.lock.later(() -> LOG.infoPairs("event=" + name, pairs));
+      subscription.lock().later(() -> LOG.infoPairs("event=" + name, pairs));
     }
   }
 }

@@ -1,4 +1,4 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.progress;
 
 import java.time.Duration;
 
