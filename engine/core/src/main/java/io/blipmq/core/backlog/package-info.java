@@ -2,6 +2,8 @@
  * Reads the unread messages of a cursor, from memory or from the journal.
  *
  * <pre>
+ *   BacklogPosition (one a cursor)
+ *       ▼
  *   ChunkWalker ◀── pages ── BacklogReader (one a cursor that is far behind) ◀── MessageLog
  *                                 ▲ turns
  *                            BacklogScheduler (one a subscription)

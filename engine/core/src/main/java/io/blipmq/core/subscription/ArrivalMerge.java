@@ -1,5 +1,6 @@
 package io.blipmq.core.subscription;
 
+import io.blipmq.core.backlog.BacklogPosition;
 import io.blipmq.core.topic.ArrivalClock;
 import java.util.Queue;
 import java.util.TreeSet;
@@ -142,9 +143,9 @@ final class ArrivalMerge {
     Cursor cursor = head.cursor;
     boolean redelivers = cursor.pending.hasMore() || cursor.subscription.journal().isRecovering();
     long next = redelivers ? 0 : cursor.backlog().readableArrival();
-    head.readable = redelivers || (next != Backlog.UNREADABLE && !cursor.pending.isFull());
-    move(head, next == Backlog.UNREADABLE ? cursor.backlog().awaitArrival() : next);
-    if (next != Backlog.UNREADABLE && !redelivers && heads.first() != head) {
+    head.readable = redelivers || (next != BacklogPosition.UNREADABLE && !cursor.pending.isFull());
+    move(head, next == BacklogPosition.UNREADABLE ? cursor.backlog().awaitArrival() : next);
+    if (next != BacklogPosition.UNREADABLE && !redelivers && heads.first() != head) {
       cursor.backlog().shelveIfCrowded();
     }
   }
