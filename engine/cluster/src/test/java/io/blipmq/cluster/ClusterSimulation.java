@@ -8,6 +8,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.keyspace.Keyspace;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationClients;
@@ -304,7 +305,7 @@ final class ClusterSimulation implements SimulationWorld {
     broker()
         .afterRecorded(
             topic,
-            new ConsumerState.RecordedListener() {
+            new RecordedListener() {
               @Override
               public void recorded() {
                 if (isNow(then)) {

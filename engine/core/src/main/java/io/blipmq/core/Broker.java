@@ -18,6 +18,7 @@ import io.blipmq.core.explain.EngineView;
 import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.ScheduleCheck;
 import io.blipmq.core.explain.UnreadTopicCheck;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
@@ -396,8 +397,7 @@ public final class Broker implements AutoCloseable {
   /**
    * Returns the administration for the broker's own code, which may do everything and is not
    * audited. Changes of topics and groups do not wait for the log, so an event loop may make them.
-   * Use {@link #afterRecorded(String, ConsumerState.RecordedListener)} to learn when they are
-   * stored.
+   * Use {@link #afterRecorded(String, RecordedListener)} to learn when they are stored.
    */
   public Administration admin() {
     return admin;
@@ -418,17 +418,17 @@ public final class Broker implements AutoCloseable {
    * has. On a full disk, creating a topic fails. Altering and deleting succeed, and the log records
    * them later.
    */
-  public void afterRecorded(String topic, ConsumerState.RecordedListener listener) {
+  public void afterRecorded(String topic, RecordedListener listener) {
     registry.afterRecorded(topic, listener);
   }
 
   /** Calls the listener once the log has stored the group's latest change. */
-  public void afterRecorded(String pattern, String group, ConsumerState.RecordedListener listener) {
+  public void afterRecorded(String pattern, String group, RecordedListener listener) {
     registry.afterRecorded(pattern, group, listener);
   }
 
   /** Calls the listener once the log has stored a consumer's new group and its start position. */
-  public void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
+  public void afterRecorded(ConsumerState consumer, RecordedListener listener) {
     registry.afterRecorded(consumer, listener);
   }
 

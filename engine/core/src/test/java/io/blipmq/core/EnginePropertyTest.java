@@ -265,7 +265,7 @@ class EnginePropertyTest {
   }
 
   private record Recording(Receiver receiver, int number)
-      implements io.blipmq.core.subscription.ConsumerState.RecordedListener {
+      implements io.blipmq.core.outcome.RecordedListener {
     @Override
     public void recorded() {
       receiver.recorded(number);

@@ -352,9 +352,8 @@ class RestartTest {
     return answer;
   }
 
-  private static io.blipmq.core.subscription.ConsumerState.RecordedListener noting(
-      List<String> told, String what) {
-    return new io.blipmq.core.subscription.ConsumerState.RecordedListener() {
+  private static io.blipmq.core.outcome.RecordedListener noting(List<String> told, String what) {
+    return new io.blipmq.core.outcome.RecordedListener() {
       @Override
       public void recorded() {
         told.add(what);

@@ -9,6 +9,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.keyspace.Keyspace;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.testkit.Ending;
@@ -268,7 +269,7 @@ final class Simulation implements SimulationWorld {
     int then = life;
     broker.afterRecorded(
         topic,
-        new ConsumerState.RecordedListener() {
+        new RecordedListener() {
           @Override
           public void recorded() {
             if (isNow(then) && plan.calm()) {

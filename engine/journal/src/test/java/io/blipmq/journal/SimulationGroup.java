@@ -5,6 +5,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.testkit.Got;
 import io.blipmq.testkit.GroupPromises;
@@ -263,7 +264,7 @@ public final class SimulationGroup {
     member
         .consumer()
         .afterRecorded(
-            new ConsumerState.RecordedListener() {
+            new RecordedListener() {
               @Override
               public void recorded() {
                 if (simulation.isNow(then) && place == moves) {
@@ -315,7 +316,7 @@ public final class SimulationGroup {
         .afterRecorded(
             pattern,
             name,
-            new ConsumerState.RecordedListener() {
+            new RecordedListener() {
               @Override
               public void recorded() {
                 pauseRecorded |= simulation.isNow(then) && change == pauses;

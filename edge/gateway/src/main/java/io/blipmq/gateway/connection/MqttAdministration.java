@@ -1,6 +1,6 @@
 package io.blipmq.gateway.connection;
 
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.outcome.RecordedListener;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Completion;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;
@@ -157,12 +157,12 @@ public final class Exchange {
    * Returns a listener that continues on the event loop once the journal has a change, unless the
    * peer has gone. If the journal refuses the change, it sends an error response.
    */
-  public ConsumerState.RecordedListener whenRecorded(Runnable next) {
+  public RecordedListener whenRecorded(Runnable next) {
     return new Recorded(next);
   }
 
   /** Returns a listener that answers 204 once the journal has a change. */
-  public ConsumerState.RecordedListener doneWhenRecorded() {
+  public RecordedListener doneWhenRecorded() {
     return whenRecorded(() -> answer(Response.empty(HttpResponseStatus.NO_CONTENT)));
   }
 

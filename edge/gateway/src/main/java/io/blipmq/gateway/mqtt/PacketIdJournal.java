@@ -2,8 +2,8 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.table.Table;
 import io.blipmq.gateway.connection.Mailbox;
 import java.util.concurrent.TimeUnit;
@@ -114,7 +114,7 @@ final class PacketIdJournal {
   }
 
   /** Reports that the journal has a settlement. Its listener methods run on any thread. */
-  private final class Recorded extends Mailbox.Letter implements ConsumerState.RecordedListener {
+  private final class Recorded extends Mailbox.Letter implements RecordedListener {
     private final InFlight one;
 
     Recorded(InFlight one) {

@@ -6,7 +6,7 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.explain.Amounts;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;

@@ -7,6 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The view of a subscription that its parts in other packages have. Any thread. */
 public interface SubscriptionContext {
+  /** Returns the subscription's number in the journal. */
+  int id();
+
   /** Returns the group's name, or {@code #} and a number. */
   String name();
 

@@ -9,7 +9,7 @@ import io.blipmq.core.keyspace.Consumers.Consumer;
 import io.blipmq.core.lease.Lease;
 import io.blipmq.core.lease.LeaseWaiter;
 import io.blipmq.core.lease.Leases;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.outcome.RecordedListener;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -5,7 +5,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.admin.LocalCaller;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.TopicLog;
 import io.blipmq.core.admin.Caller;
-import io.blipmq.core.subscription.ConsumerState.RecordedListener;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;

@@ -2,7 +2,7 @@ package io.blipmq.core.lease;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.UnackedMessage;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +98,7 @@ public final class Lease {
   }
 
   /** Calls the listener once the journal has stored the owner's settlements and dead letters. */
-  public void afterRecorded(ConsumerState.RecordedListener listener) {
+  public void afterRecorded(RecordedListener listener) {
     owner.consumer.afterRecorded(listener);
   }
 

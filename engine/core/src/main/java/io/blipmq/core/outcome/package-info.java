@@ -1,13 +1,18 @@
 /**
- * How the messages of a subscription have ended. Each cursor owns one instance, and uses it under
- * its subscription's lock.
+ * Which messages of a subscription have ended, how they ended, and the journal's record of that.
  *
  * <pre>
- *   Outcomes ─▶ OutcomeMap      the outcome of each offset, two bytes for each change
+ *   SettlementRecorder (one a group) ──▶ MessageLog
+ *        ▼
+ *   SettlementLedger (one a cursor)
+ *     ├─ SettledOffsets              a floor, and the settled ranges above it
+ *     └─ Outcomes ─▶ OutcomeMap      the outcome of each offset, two bytes for each change
  * </pre>
  *
- * <p>Acknowledged is the default, so a healthy queue stores nothing here. The journal gets the
- * other outcomes inside the record that settles their offsets.
+ * <p>Acknowledged is the default, so a healthy queue stores no outcome. The journal gets the other
+ * outcomes inside the record that settles their offsets.
+ *
+ * <p>The subscription's lock guards everything here.
  */
 @NullMarked
 package io.blipmq.core.outcome;

@@ -2,11 +2,11 @@ package io.blipmq.core.recovery;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -58,8 +58,7 @@ public record LeaderNeeds(EngineNeeds needs, Registry registry) implements LogNe
   }
 
   /** Calls a listener after the last of several answers, or at the first failure. */
-  private static final class Answers
-      implements ConsumerState.RecordedListener, MessageLog.AppendListener {
+  private static final class Answers implements RecordedListener, MessageLog.AppendListener {
     private final AtomicInteger missing;
     private final Consumer<Boolean> listener;
 

@@ -2,15 +2,15 @@ package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.subscription.ConsumerState;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** Completes when the log has stored a change, or fails with the log's refusal. */
 public final class RecordedFuture extends CompletableFuture<Void>
-    implements ConsumerState.RecordedListener, MessageLog.AppendListener {
+    implements RecordedListener, MessageLog.AppendListener {
   private final int unknown;
 
   public RecordedFuture() {

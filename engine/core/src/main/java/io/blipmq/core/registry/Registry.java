@@ -9,6 +9,7 @@ import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.context.SubscriptionSettings;
 import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.delay.DelayedMessages;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
@@ -329,21 +330,21 @@ public final class Registry {
   // ---- the log
 
   /** Calls the listener once the log has stored the topic's latest change. */
-  public void afterRecorded(String topic, ConsumerState.RecordedListener listener) {
+  public void afterRecorded(String topic, RecordedListener listener) {
     afterRecorded(RetryingLog.Subject.topic(topic), listener);
   }
 
   /** Calls the listener once the log has stored the group's latest change. */
-  public void afterRecorded(String pattern, String group, ConsumerState.RecordedListener listener) {
+  public void afterRecorded(String pattern, String group, RecordedListener listener) {
     afterRecorded(new RetryingLog.Subject(pattern, Optional.of(group)), listener);
   }
 
   /** Calls the listener once the log has stored a consumer's new group and its start position. */
-  public void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
+  public void afterRecorded(ConsumerState consumer, RecordedListener listener) {
     state.ifPresentOrElse(log -> log.afterRecorded(consumer, listener), listener::recorded);
   }
 
-  private void afterRecorded(RetryingLog.Subject subject, ConsumerState.RecordedListener listener) {
+  private void afterRecorded(RetryingLog.Subject subject, RecordedListener listener) {
     state.ifPresentOrElse(log -> log.afterRecorded(subject, listener), listener::recorded);
   }
 

@@ -3,6 +3,7 @@ package io.blipmq.core.registry;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogSnapshot;
@@ -137,7 +138,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   /** Calls the listener once the latest change of a topic or group is stored; maybe at once. */
-  void afterRecorded(Subject subject, ConsumerState.RecordedListener listener) {
+  void afterRecorded(Subject subject, RecordedListener listener) {
     Change change;
     synchronized (this) {
       change = unrecorded.get(subject);
@@ -154,7 +155,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   /** Calls the listener once the log has stored a consumer's new group and its start position. */
-  void afterRecorded(ConsumerState consumer, ConsumerState.RecordedListener listener) {
+  void afterRecorded(ConsumerState consumer, RecordedListener listener) {
     Subject group = Subject.group(consumer.subscription());
     boolean known;
     synchronized (this) {
@@ -166,7 +167,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
     }
     afterRecorded(
         group,
-        new ConsumerState.RecordedListener() {
+        new RecordedListener() {
           @Override
           public void recorded() {
             consumer.afterRecorded(listener);
@@ -217,7 +218,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   private void taken(Change change) {
-    List<ConsumerState.RecordedListener> told;
+    List<RecordedListener> told;
     synchronized (this) {
       unrecorded.remove(change.subject, change);
       told = change.listeners;
@@ -226,11 +227,11 @@ public final class RetryingLog extends Timeout implements MessageLog {
         endRound();
       }
     }
-    told.forEach(ConsumerState.RecordedListener::recorded);
+    told.forEach(RecordedListener::recorded);
   }
 
   private void refused(Change change, BlipException reason) {
-    List<ConsumerState.RecordedListener> told;
+    List<RecordedListener> told;
     synchronized (this) {
       boolean first = change.refusal == null;
       change.refusal = reason;
@@ -281,7 +282,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
   private final class Change implements AppendListener {
     private final Subject subject;
     private final LogRecord record;
-    private final List<ConsumerState.RecordedListener> listeners = new ArrayList<>(1);
+    private final List<RecordedListener> listeners = new ArrayList<>(1);
 
     /** Why the log last refused the change; null on the first attempt. */
     private volatile @Nullable BlipException refusal;
@@ -302,7 +303,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
     }
 
     /** Reports a refusal to the listener; a full disk fails only a creation. */
-    private void tell(ConsumerState.RecordedListener listener) {
+    private void tell(RecordedListener listener) {
       BlipException reason = refusal;
       boolean makes =
           record instanceof LogRecord.TopicCreated

@@ -5,6 +5,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.flight.AckDeadlines;
 import io.blipmq.core.flight.MessageEntry;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.worker.Isolation;
 import io.blipmq.core.worker.Pace;
 import io.blipmq.core.worker.Worker;
@@ -230,7 +231,7 @@ final class ConnectedConsumer implements ConsumerRole, Pace.Owner {
   void canceled(UnackedMessage unacked) {
     cancelUnsent();
     subscription.afterRecorded(
-        new ConsumerState.RecordedListener() {
+        new RecordedListener() {
           @Override
           public void recorded() {
             subscription.lock.run(() -> tellCanceled(unacked));

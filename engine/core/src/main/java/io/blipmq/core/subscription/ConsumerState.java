@@ -12,6 +12,7 @@ import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.flight.AckDeadlines;
 import io.blipmq.core.flight.Disposition;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.worker.Isolation;
 import io.blipmq.core.worker.Pace;
 import io.blipmq.core.worker.Worker;
@@ -604,17 +605,5 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
   @FunctionalInterface
   public interface CancelListener {
     void canceled(Cursor cursor, long offset, int attempt);
-  }
-
-  /** Is told whether settlements were recorded. Called once, by any thread, and must not block. */
-  public interface RecordedListener {
-    /** The settlements are in the journal, or do not need to be. */
-    void recorded();
-
-    /**
-     * The journal has refused the settlements, so their messages may be redelivered after a
-     * restart.
-     */
-    void failed(BlipException reason);
   }
 }

@@ -9,8 +9,8 @@ import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.context.SubscriptionSettings;
 import io.blipmq.core.deadletter.DeadLetters;
-import io.blipmq.core.outcome.Outcomes;
 import io.blipmq.core.outcome.SettledOffsets;
+import io.blipmq.core.outcome.SettlementLedger;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.progress.CursorCounters;
@@ -34,12 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Cursor extends PartitionReader {
 
-  private static final long RANGE_BYTES = 96;
-  private static final int RANGES_COUNTED_TOGETHER = 256;
-
   public final Subscription subscription;
   public final CursorCounters counters;
   public final UnackedMessages taken;
+  final SettlementLedger ledger;
   final PendingMessages pending;
   final Redeliveries redeliveries;
   public final OutOfTurnMessages outOfTurn;
@@ -65,8 +63,6 @@ public final class Cursor extends PartitionReader {
   private final int id;
   private final AtomicReference<@Nullable MemoryPressure> toEnforce = new AtomicReference<>();
   private final Runnable enforceLeft = this::enforceLeft;
-  SettledOffsets settledOffsets;
-  private int countedRanges;
 
   /**
    * Unread offsets below this one may already be settled: before a restart, before a seek back, or
@@ -76,8 +72,6 @@ public final class Cursor extends PartitionReader {
 
   /** The end of the partition when the broker started; 0 if the cursor is newer, or has moved. */
   private long endAtStart;
-
-  final Outcomes outcomes;
 
   /** Offsets below this one may have been delivered before a restart or a seek. */
   long recordedFrom;
@@ -118,10 +112,9 @@ public final class Cursor extends PartitionReader {
     this.redeliveries = new Redeliveries(this);
     this.outOfTurn = new OutOfTurnMessages(this);
     this.dispositions = new Dispositions(this);
-    this.settledOffsets = new SettledOffsets(readPosition.offset());
+    this.ledger = new SettlementLedger(subscription, partition, readPosition.offset());
     this.start = readPosition.offset();
-    this.outcomes = new Outcomes(subscription.services().budget(), subscription.named());
-    outcomes.set(0, readPosition.offset(), Outcome.BEFORE_START);
+
     backlog.moveTo(readPosition);
   }
 
@@ -159,23 +152,7 @@ public final class Cursor extends PartitionReader {
   }
 
   public SettledOffsets settled() {
-    return settledOffsets;
-  }
-
-  /** Returns the next settlement record for the journal. */
-  LogRecord nextRecord() {
-    return settledOffsets.next(subscription.id(), topic.id(), partitionIndex).with(outcomes.next());
-  }
-
-  /** Repeats the contents of the last record in the next one. */
-  void recordRefused() {
-    settledOffsets.wholeIsDue();
-    outcomes.refused();
-  }
-
-  /** Returns a record of all settled offsets, for a checkpoint. */
-  LogRecord wholeRecord() {
-    return settledOffsets.whole(subscription.id(), topic.id(), partitionIndex).with(outcomes.all());
+    return ledger.offsets();
   }
 
   /**
@@ -217,7 +194,7 @@ public final class Cursor extends PartitionReader {
   }
 
   boolean wants(long offset, Message message) {
-    return (offset >= recoveredEnd || !settledOffsets.contains(offset))
+    return (offset >= recoveredEnd || !settled().contains(offset))
         && subscription.wants(this, message);
   }
 
@@ -287,21 +264,11 @@ public final class Cursor extends PartitionReader {
    */
   void end(long from, long to, Outcome outcome) {
     if (outcome.endsDelivery() || (!keepsSettled && to <= backlog.position())) {
-      outcomes.set(from, to, outcome);
+      ledger.outcomes.set(from, to, outcome);
     } else if (outcome != Outcome.FILTERED || subscription.named()) {
-      noteUnsettled(from, to, outcome);
+      ledger.noteUnsettled(from, to, outcome);
     }
     markSettled(from, to);
-  }
-
-  /** Sets the outcome of those offsets of a range that are not settled yet. */
-  private void noteUnsettled(long from, long to, Outcome outcome) {
-    long first = settledOffsets.firstUnsettled(from);
-    while (first < to) {
-      long end = first + 1 == to ? to : Math.min(to, settledOffsets.nextSettled(first));
-      outcomes.set(first, end, outcome);
-      first = end == to ? to : settledOffsets.firstUnsettled(end);
-    }
   }
 
   private void markSettled(long from, long to) {
@@ -312,29 +279,15 @@ public final class Cursor extends PartitionReader {
       partition.settled(from, to);
     }
     if (keepsSettled) {
-      settledOffsets.add(from, to);
+      ledger.add(from, to);
       if (deadLetters) {
-        settledTo = settledOffsets.floor();
+        settledTo = settled().floor();
       }
       subscription.journal().changed(this);
-      countRanges(settledOffsets.rangeCount());
     } else if (to > backlog.position() && from < recoveredEnd) {
       // Without a journal, only these ranges tell wants() to skip the offsets.
-      settledOffsets.add(0, backlog.position());
-      settledOffsets.add(from, to);
-      countRanges(settledOffsets.rangeCount());
-    }
-  }
-
-  /**
-   * Charges the settled ranges to the memory for state, since a restart needs them too. Rounds the
-   * count down, to save work.
-   */
-  private void countRanges(int ranges) {
-    int rounded = ranges - ranges % RANGES_COUNTED_TOGETHER;
-    if (rounded != countedRanges) {
-      subscription.services().budget().takeState((rounded - countedRanges) * RANGE_BYTES);
-      countedRanges = rounded;
+      settled().add(0, backlog.position());
+      ledger.add(from, to);
     }
   }
 
@@ -357,8 +310,8 @@ public final class Cursor extends PartitionReader {
   void settleAhead(long from, long to, Outcome outcome) {
     recoveredEnd = Math.max(recoveredEnd, to);
     end(from, to, outcome);
-    if (settledOffsets.floor() > backlog.position()) {
-      backlog.skipTo(settledOffsets.floor());
+    if (settled().floor() > backlog.position()) {
+      backlog.skipTo(settled().floor());
     }
     subscription.look(this);
   }
@@ -371,8 +324,8 @@ public final class Cursor extends PartitionReader {
     while (first < end) {
       // The entries that are left end when their dead letters are stored.
       long dead = outOfTurn.firstHeldAhead(first, end);
-      if (first < dead && !settledOffsets.contains(first, dead)) {
-        count += settledOffsets.missing(first, dead);
+      if (first < dead && !settled().contains(first, dead)) {
+        count += settled().missing(first, dead);
         settleAhead(first, dead, outcome);
       }
       first = dead + 1;
@@ -399,7 +352,7 @@ public final class Cursor extends PartitionReader {
    * Skips offsets without messages: they were never journaled and have left memory, or are lost.
    */
   void passOverGap(long from, long to) {
-    long missing = settledOffsets.missing(from, to);
+    long missing = settled().missing(from, to);
     long lost = Math.min(missing, partition.countLost(from, to));
     if (lost > 0) {
       counters.lost(from, to, lost);
@@ -412,7 +365,7 @@ public final class Cursor extends PartitionReader {
 
   /** Returns why a settled offset was not acknowledged; null if it was. */
   public @Nullable Outcome whyPassedOver(long offset) {
-    Outcome outcome = outcomes.get(offset);
+    Outcome outcome = ledger.outcomes.get(offset);
     return outcome == Outcome.ACKNOWLEDGED ? null : outcome;
   }
 
@@ -420,19 +373,18 @@ public final class Cursor extends PartitionReader {
    * Returns whether an offset is settled, given that it is not among the unacknowledged messages.
    */
   public boolean isSettled(long offset) {
-    return settledOffsets.contains(offset)
-        || (!subscription.durable() && offset < backlog.position());
+    return settled().contains(offset) || (!subscription.durable() && offset < backlog.position());
   }
 
   /** Returns the offset from which the settled ranges tell whether an offset is settled. */
   long trackedFrom() {
-    return keepsSettled ? settledOffsets.floor() : backlog.position();
+    return keepsSettled ? settled().floor() : backlog.position();
   }
 
   /** Forgets all unsettled messages, and releases their memory. */
   void forget() {
     forgetUnsettled();
-    outcomes.release();
+    ledger.outcomes.release();
   }
 
   void forgetUnsettled() {
@@ -441,7 +393,7 @@ public final class Cursor extends PartitionReader {
     endAtStart = 0;
     taken.clear();
     backlog.close();
-    countRanges(0);
+    ledger.releaseRanges();
     recoveredEnd = 0;
   }
 
@@ -452,20 +404,17 @@ public final class Cursor extends PartitionReader {
     }
 
     start = placed ? record.floor() : Math.min(start, record.floor());
-    long floor = Math.min(settledOffsets.floor(), record.floor());
-    recoveredEnd = settledOffsets.recover(record);
-    outcomes.recover(record, floor, Math.max(recoveredEnd, partition.visible()));
-    countRanges(settledOffsets.rangeCount());
+    recoveredEnd = ledger.recover(record, partition.visible());
 
-    settledTo = settledOffsets.floor();
+    settledTo = settled().floor();
     partition.skipTo(recoveredEnd);
     placed = false;
   }
 
   /** Moves to the position recovered so far, so that settled messages can leave memory. */
   private void follow() {
-    if (!placed && (backlog.position() != settledOffsets.floor() || backlog.chunk() == null)) {
-      backlog.moveTo(partition.resume(settledOffsets.floor()));
+    if (!placed && (backlog.position() != settled().floor() || backlog.chunk() == null)) {
+      backlog.moveTo(partition.resume(settled().floor()));
     }
   }
 
@@ -476,7 +425,7 @@ public final class Cursor extends PartitionReader {
   void recovered() {
     if (!placed) {
       placed = true;
-      backlog.moveTo(partition.resume(settledOffsets.floor()));
+      backlog.moveTo(partition.resume(settled().floor()));
     }
     endAtStart = partition.visible();
     // A broker whose journal refuses writes still delivers, and leaves no trace of that.
@@ -527,7 +476,7 @@ public final class Cursor extends PartitionReader {
   }
 
   private void settleRange(long from, long to, Outcome outcome) {
-    noteUnsettled(from, to, outcome);
+    ledger.noteUnsettled(from, to, outcome);
     markSettled(from, to);
   }
 
@@ -535,9 +484,7 @@ public final class Cursor extends PartitionReader {
 
   /** Returns the offset below which everything is settled. */
   long committed() {
-    return keepsSettled
-        ? settledOffsets.floor()
-        : Math.min(backlog.position(), taken.firstOffset());
+    return keepsSettled ? settled().floor() : Math.min(backlog.position(), taken.firstOffset());
   }
 
   Position standing(long nowMillis) {
@@ -566,7 +513,7 @@ public final class Cursor extends PartitionReader {
     long to = Math.max(from, Math.min(end, partition.visible()));
     long unread = to - from;
     if (from < recoveredEnd && from < to) {
-      unread = settledOffsets.missingOfTail(from, to) - outOfTurn.aheadBefore(to);
+      unread = settled().missingOfTail(from, to) - outOfTurn.aheadBefore(to);
     }
     return taken.count() + Math.min(unread, backlog.count());
   }
@@ -633,7 +580,7 @@ public final class Cursor extends PartitionReader {
       return position() <= last;
     }
     return (!isDeadLetterDesk() || subscription.hasConsumers())
-        && !subscription.lock.call(() -> settledOffsets.contains(first, last + 1));
+        && !subscription.lock.call(() -> settled().contains(first, last + 1));
   }
 
   @Override
@@ -661,8 +608,8 @@ public final class Cursor extends PartitionReader {
       backlog.applyPolicies();
     }
     backlog.leaveMemory(memoryPressure);
-    if (outcomes.isLarge()) {
-      outcomes.trim(partition.firstKept());
+    if (ledger.outcomes.isLarge()) {
+      ledger.outcomes.trim(partition.firstKept());
     }
     if (!recovering) {
       subscription.look(this);

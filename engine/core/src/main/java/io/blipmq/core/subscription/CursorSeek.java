@@ -45,7 +45,7 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
       return preview(least, least, end);
     }
     long unsettled =
-        subscription.durable() ? cursor.settledOffsets.firstUnsettled(at) : backlog.position();
+        subscription.durable() ? cursor.settled().firstUnsettled(at) : backlog.position();
     return preview(Math.max(at, Math.min(kept, unsettled)), kept, end);
   }
 
@@ -57,8 +57,8 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
    */
   private SeekPreview preview(long to, long all, long end) {
     if (cursor.keepsSettled) {
-      long again = end - all - cursor.settledOffsets.missing(all, end);
-      return new SeekPreview(to, again, cursor.settledOffsets.missing(0, to));
+      long again = end - all - cursor.settled().missing(all, end);
+      return new SeekPreview(to, again, cursor.settled().missing(0, to));
     }
     long committed = cursor.committed();
     return new SeekPreview(to, Math.max(0, committed - to), Math.max(0, to - committed));
@@ -70,12 +70,12 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
    */
   private void goBack(long offset, long notBeforeMillis) {
     long kept = partition.firstKept();
-    SettledOffsets before = cursor.settledOffsets;
+    SettledOffsets before = cursor.settled();
     long unsettled = subscription.durable() ? before.firstUnsettled(offset) : backlog.position();
     ReadPosition readPosition = partition.resume(Math.max(offset, Math.min(kept, unsettled)));
     reset(new ReadPosition(readPosition.chunk(), readPosition.offset(), notBeforeMillis));
     if (readPosition.offset() < kept && subscription.durable()) {
-      cursor.settledOffsets.keep(before, kept);
+      cursor.settled().keep(before, kept);
       cursor.recoveredEnd = kept;
     }
   }
@@ -89,7 +89,7 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
     if (subscription.attempts() != null) {
       cursor.requireAttempts().sought();
     }
-    cursor.settledOffsets = new SettledOffsets(readPosition.offset());
+    cursor.ledger.restart(readPosition.offset());
     backlog.moveTo(readPosition);
 
     cursor.settledTo = readPosition.offset();
@@ -105,11 +105,11 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
     if (!cursor.keepsSettled) {
       cursor.taken.delivered().stream()
           .filter(one -> one.offset < offset)
-          .forEach(one -> cursor.outcomes.set(one.offset, one.offset + 1, Outcome.SKIPPED));
+          .forEach(one -> cursor.ledger.outcomes.set(one.offset, one.offset + 1, Outcome.SKIPPED));
       cursor.taken.settleBefore(offset, true, Outcome.SKIPPED);
     }
     cursor.end(Math.min(offset, cursor.trackedFrom()), offset, Outcome.SKIPPED);
-    cursor.outcomes.clearFrom(Math.max(offset, partition.firstKept()));
+    cursor.ledger.outcomes.clearFrom(Math.max(offset, partition.firstKept()));
   }
 
   /** Returns all unsettled deliveries to the queue. */

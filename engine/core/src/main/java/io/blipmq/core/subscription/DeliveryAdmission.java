@@ -5,6 +5,7 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Holder;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.waiting.DeliveryRate;
 import io.blipmq.core.worker.Isolation;
@@ -278,7 +279,7 @@ public final class DeliveryAdmission {
   }
 
   /** A group's limits. The timer fires when a lease expires that was never restored. */
-  private final class Limits extends Timeout implements ConsumerState.RecordedListener {
+  private final class Limits extends Timeout implements RecordedListener {
     final DeliveryRate rate = new DeliveryRate(subscription.services(), subscription.lock);
     int maxRunning;
 

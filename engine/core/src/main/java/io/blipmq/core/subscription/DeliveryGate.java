@@ -3,6 +3,7 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.outcome.RecordedListener;
 import java.util.ArrayDeque;
 import java.util.List;
 
@@ -12,7 +13,7 @@ import java.util.List;
  * not sent. The consumer is signalled when the journal has recorded the round, and its next polls
  * send it. So no protocol has to wait for the journal itself. Guarded by the subscription's lock.
  */
-final class DeliveryGate implements ConsumerState.RecordedListener {
+final class DeliveryGate implements RecordedListener {
   private static final int MAX_ROUND = 256;
 
   private final ConsumerState consumer;

@@ -15,6 +15,7 @@ import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.filter.GroupFilter;
 import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.lock.DeferringLock;
+import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.progress.FailureLog;
 import io.blipmq.core.progress.Progress;
@@ -112,6 +113,7 @@ public final class Subscription implements SubscriptionContext {
     return identity;
   }
 
+  @Override
   public int id() {
     return identity.id();
   }
@@ -323,7 +325,7 @@ public final class Subscription implements SubscriptionContext {
   }
 
   /** Calls the listener once the journal has stored all settlements so far; maybe at once. */
-  public void afterRecorded(ConsumerState.RecordedListener listener) {
+  public void afterRecorded(RecordedListener listener) {
     lock.run(() -> {
       if (journal.isRecorded(listener)) {
         lock.later(listener::recorded);

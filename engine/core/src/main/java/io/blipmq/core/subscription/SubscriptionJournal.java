@@ -3,6 +3,8 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.lock.DeferringLock;
+import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.outcome.SettlementRecorder;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.Partition;
@@ -32,7 +34,7 @@ public final class SubscriptionJournal {
             ? subscription
                 .services()
                 .log()
-                .map(log -> new SettlementRecorder(subscription, log))
+                .map(log -> new SettlementRecorder(lock, log, subscription::attempts))
                 .orElse(null)
             : null;
   }
@@ -69,7 +71,7 @@ public final class SubscriptionJournal {
 
   void changed(Cursor cursor) {
     if (recorder != null) {
-      recorder.changed(cursor);
+      recorder.changed(cursor.ledger);
     }
   }
 
@@ -137,7 +139,7 @@ public final class SubscriptionJournal {
 
   /** Appends the settled offsets of each cursor to a checkpoint. */
   public void checkpoint(Consumer<LogRecord> log) {
-    lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.wholeRecord())));
+    lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.ledger.wholeRecord())));
   }
 
   /** Returns a writer of attempts for a checkpoint; see {@link AttemptStore#checkpoint}. */
@@ -154,13 +156,13 @@ public final class SubscriptionJournal {
   }
 
   /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
-  boolean isRecorded(ConsumerState.RecordedListener listener) {
+  boolean isRecorded(RecordedListener listener) {
     return recorder == null || recorder.isRecorded(listener);
   }
 
   void forget(Cursor cursor) {
     if (recorder != null) {
-      recorder.forget(cursor);
+      recorder.forget(cursor.ledger);
     }
   }
 

@@ -1,14 +1,15 @@
-package io.blipmq.core.subscription;
+package io.blipmq.core.outcome;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.attempt.AttemptStore;
-import io.blipmq.core.outcome.SettledOffsets;
+import io.blipmq.core.lock.DeferringLock;
 import io.blipmq.core.port.MessageLog;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,17 +20,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Guarded by the subscription's lock, which the journal's thread takes to report the outcome of
  * a write.
  */
-final class SettlementRecorder implements MessageLog.AppendListener {
-  private final Subscription subscription;
+public final class SettlementRecorder implements MessageLog.AppendListener {
+  private final DeferringLock lock;
+  private final Supplier<@Nullable AttemptStore> store;
   private final MessageLog log;
-  private final Set<Cursor> changed = new LinkedHashSet<>();
-  private final List<Cursor> written = new ArrayList<>();
-  private List<ConsumerState.RecordedListener> now = new ArrayList<>();
-  private List<ConsumerState.RecordedListener> next = new ArrayList<>();
+  private final Set<SettlementLedger> changed = new LinkedHashSet<>();
+  private final List<SettlementLedger> written = new ArrayList<>();
+  private List<RecordedListener> now = new ArrayList<>();
+  private List<RecordedListener> next = new ArrayList<>();
   private int underWay;
 
   /** A cursor that is in {@code changed}, which spares most acknowledgements the lookup. */
-  private @Nullable Cursor lastChanged;
+  private @Nullable SettlementLedger lastChanged;
 
   /** Skips one flush after a failure, so that a refusing log is not retried in a tight loop. */
   private boolean justFailed;
@@ -37,38 +39,40 @@ final class SettlementRecorder implements MessageLog.AppendListener {
   private boolean paused;
   private @Nullable BlipException failure;
 
-  SettlementRecorder(Subscription subscription, MessageLog log) {
-    this.subscription = subscription;
+  public SettlementRecorder(
+      DeferringLock lock, MessageLog log, Supplier<@Nullable AttemptStore> store) {
+    this.lock = lock;
+    this.store = store;
     this.log = log;
   }
 
   /** Includes a cursor in the next round. */
-  void changed(Cursor cursor) {
-    if (cursor != lastChanged) {
-      changed.add(cursor);
-      lastChanged = cursor;
+  public void changed(SettlementLedger ledger) {
+    if (ledger != lastChanged) {
+      changed.add(ledger);
+      lastChanged = ledger;
     }
   }
 
   /** Forgets a cursor whose topic is gone. */
-  void forget(Cursor cursor) {
-    changed.remove(cursor);
+  public void forget(SettlementLedger ledger) {
+    changed.remove(ledger);
     lastChanged = null;
   }
 
   /** Pauses during recovery, so that recovered settlements are not written again. */
-  void pause(boolean reading) {
+  public void pause(boolean reading) {
     paused = reading;
     changed.clear();
     lastChanged = null;
   }
 
-  boolean isPaused() {
+  public boolean isPaused() {
     return paused;
   }
 
   /** Begins a round if there is something to write and none is under way. */
-  void flush() {
+  public void flush() {
     if (justFailed) {
       justFailed = false;
       return;
@@ -76,7 +80,7 @@ final class SettlementRecorder implements MessageLog.AppendListener {
     if (paused || underWay > 0 || changed.isEmpty()) {
       return;
     }
-    List<ConsumerState.RecordedListener> empty = now;
+    List<RecordedListener> empty = now;
     now = next;
     next = empty;
     written.clear();
@@ -84,18 +88,18 @@ final class SettlementRecorder implements MessageLog.AppendListener {
     changed.clear();
     lastChanged = null;
     failure = null;
-    AttemptStore attempts = subscription.attempts();
+    AttemptStore attempts = store.get();
     if (attempts != null) {
       attempts.recording();
     }
     underWay = written.size();
-    for (Cursor cursor : written) {
-      log.append(cursor.nextRecord(), Durability.MEMORY, this);
+    for (SettlementLedger ledger : written) {
+      log.append(ledger.nextRecord(), Durability.MEMORY, this);
     }
   }
 
   /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
-  boolean isRecorded(ConsumerState.RecordedListener listener) {
+  public boolean isRecorded(RecordedListener listener) {
     if (!changed.isEmpty()) {
       next.add(listener);
       flush();
@@ -119,34 +123,33 @@ final class SettlementRecorder implements MessageLog.AppendListener {
   }
 
   private void answered(@Nullable BlipException reason) {
-    subscription.lock.run(() -> {
+    lock.run(() -> {
       failure = reason == null ? failure : reason;
       underWay--;
       if (underWay == 0) {
         BlipException why = failure;
-        AttemptStore attempts = subscription.attempts();
+        AttemptStore attempts = store.get();
         if (why == null && attempts != null) {
           attempts.recorded();
         }
-        for (ConsumerState.RecordedListener listener : now) {
-          subscription.lock.later(() -> tell(listener, why));
+        for (RecordedListener listener : now) {
+          lock.later(() -> tell(listener, why));
         }
         now.clear();
         if (why == null && changed.isEmpty()) {
           // The settlements that these listeners waited for were deleted with their topic.
-          next.forEach(listener -> subscription.lock.later(listener::recorded));
+          next.forEach(listener -> lock.later(listener::recorded));
           next.clear();
         } else if (why != null) {
           justFailed = true;
-          written.forEach(Cursor::recordRefused);
+          written.forEach(SettlementLedger::recordRefused);
           changed.addAll(written);
         }
       }
     });
   }
 
-  private static void tell(
-      ConsumerState.RecordedListener listener, @Nullable BlipException failure) {
+  private static void tell(RecordedListener listener, @Nullable BlipException failure) {
     if (failure == null) {
       listener.recorded();
     } else {
