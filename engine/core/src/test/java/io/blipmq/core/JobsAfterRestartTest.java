@@ -21,6 +21,7 @@ import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.JobControl;
+import io.blipmq.core.subscription.RangeSettlement;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.worker.Worker;
 import java.nio.ByteBuffer;
@@ -232,7 +233,8 @@ final class JobsAfterRestartTest extends BacklogFixture {
             .settle(receipts, "t", List.of(receipt), new Verdict.Reject("bad"));
     Cursor cursor = Objects.requireNonNull(group.cursor("t", 0));
 
-    long discarded = group.lock.call(() -> cursor.discard(0, 2, Outcome.DISCARDED));
+    long discarded =
+        group.lock.call(() -> new RangeSettlement(cursor).discard(0, 2, Outcome.DISCARDED));
     assertThat(discarded).isOne();
     engine.settle();
     assertThat(state("0:0")).isEqualTo(State.DEAD);

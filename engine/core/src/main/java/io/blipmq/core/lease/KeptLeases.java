@@ -272,7 +272,7 @@ public final class KeptLeases implements Subscription.LeaseRestorer {
     if (!claim.acknowledges()
         && subscription.keepsLeases()
         && subscription.admission.isAtRunningLimit()
-        && !cursor.isLeasedUnread(offset)) {
+        && !cursor.recovery.isLeasedUnread(offset)) {
       return false;
     }
     UnackedMessage unacked = cursor.taken.findDelivered(offset);

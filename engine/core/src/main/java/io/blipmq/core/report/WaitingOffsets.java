@@ -4,6 +4,7 @@ import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeferredMessages;
+import io.blipmq.core.subscription.RangeSettlement;
 import io.blipmq.core.subscription.UnackedMessages;
 import io.blipmq.core.waiting.OffsetSet;
 import java.util.ArrayList;
@@ -63,7 +64,8 @@ record WaitingOffsets(Cursor cursor) {
     List<Long> ranges = ranges(from, to);
     long count = 0;
     for (int i = 0; i < ranges.size(); i += 2) {
-      count += cursor.discard(ranges.get(i), ranges.get(i + 1), Outcome.DISCARDED);
+      count +=
+          new RangeSettlement(cursor).discard(ranges.get(i), ranges.get(i + 1), Outcome.DISCARDED);
     }
     return count;
   }

@@ -41,7 +41,7 @@ public final class Backlog extends BacklogPosition {
     int count = 0;
     for (; count < max && ahead.before(visible); ahead.offset++) {
       Message message = ahead.message();
-      if (message == null || !test.test(message) || cursor.awaitsHolder(ahead.offset)) {
+      if (message == null || !test.test(message) || cursor.recovery.awaitsHolder(ahead.offset)) {
         break;
       }
       count++;
@@ -70,7 +70,7 @@ public final class Backlog extends BacklogPosition {
       }
       boolean ahead = cursor.outOfTurn.isAhead(walker.offset);
       Outcome unwanted = ahead ? null : whyUnwanted(message, expired);
-      if (unwanted != null && (message == null || !cursor.awaitsHolder(walker.offset))) {
+      if (unwanted != null && (message == null || !cursor.recovery.awaitsHolder(walker.offset))) {
         cursor.passOver(walker.offset++, unwanted);
         continue;
       }
@@ -131,7 +131,7 @@ public final class Backlog extends BacklogPosition {
     long floor = partition.retentionFloor();
     if (position() < floor) {
       // The retention does not end a running job.
-      retire(Math.min(floor, cursor.nextAwaitingHolder()));
+      retire(Math.min(floor, cursor.recovery.nextAwaitingHolder()));
     }
     cursor.pending.retire(floor);
     SubscriptionSettings settings = subscription.settings();
@@ -162,7 +162,8 @@ public final class Backlog extends BacklogPosition {
     while (standsBefore(visible)) {
       boolean empty = walker.message() == null;
       long deadline = walker.deadlineNanos();
-      if (!empty && (deadline == 0 || now < deadline || cursor.awaitsHolder(walker.offset))) {
+      if (!empty
+          && (deadline == 0 || now < deadline || cursor.recovery.awaitsHolder(walker.offset))) {
         break;
       }
       cursor.passOver(walker.offset++, empty ? Outcome.MEMORY : Outcome.EXPIRED);
@@ -263,7 +264,7 @@ public final class Backlog extends BacklogPosition {
 
   @Override
   protected boolean needsPurged() {
-    return cursor.nextAwaitingHolder() < partition.purged();
+    return cursor.recovery.nextAwaitingHolder() < partition.purged();
   }
 
   @Override

@@ -6,12 +6,10 @@ import io.blipmq.api.Position;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.context.SubscriptionSettings;
 import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.outcome.SettlementLedger;
-import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.progress.CursorCounters;
 import io.blipmq.core.topic.BrokerTopic;
@@ -22,12 +20,10 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
 import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-// style: joins a subscription to a partition; its parts are already separate classes
 /**
  * A subscription's position in one partition: its unread, unsettled and settled messages. Guarded
  * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
@@ -42,6 +38,7 @@ public final class Cursor extends PartitionReader {
   final Redeliveries redeliveries;
   public final OutOfTurnMessages outOfTurn;
   public final Dispositions dispositions;
+  public final CursorRecovery recovery = new CursorRecovery(this);
 
   /** Null until an attempt or a delivery is stored. */
   public @Nullable AttemptTable attempts;
@@ -70,20 +67,11 @@ public final class Cursor extends PartitionReader {
    */
   long recoveredEnd;
 
-  /** The end of the partition when the broker started; 0 if the cursor is newer, or has moved. */
-  private long endAtStart;
-
-  /** Offsets below this one may have been delivered before a restart or a seek. */
-  long recordedFrom;
-
   /** The cursor has read or skipped every offset from this one up to its position. */
   volatile long start;
 
   /** For a dead-letter topic, the offset below which everything is settled. */
   volatile long settledTo;
-
-  /** Whether the position matches the settlements that were recovered from the journal. */
-  private boolean placed = true;
 
   /** Whether the cursor is in the dispatcher's queue of cursors that may have messages. */
   boolean ready;
@@ -198,27 +186,9 @@ public final class Cursor extends PartitionReader {
         && subscription.wants(this, message);
   }
 
-  /** Whether an offset had its message when the broker started, rather than one that was lost. */
-  public boolean predatesStart(long offset) {
-    return offset < endAtStart;
-  }
-
   /** See {@link AttemptTable#generation}. */
   public int generation(long offset) {
     return attempts == null ? 0 : attempts.generation(offset);
-  }
-
-  /** Returns the first unread offset that {@link #awaitsHolder}, or {@code Long.MAX_VALUE}. */
-  long nextAwaitingHolder() {
-    Long offset = attempts == null ? null : attempts.holders().ceilingKey(position());
-    return offset == null ? Long.MAX_VALUE : offset;
-  }
-
-  /** Whether an offset has a lease from before the restart that is not restored yet. */
-  public boolean awaitsHolder(long offset) {
-    return attempts != null
-        && !attempts.holders().isEmpty()
-        && attempts.holders().containsKey(offset);
   }
 
   boolean readsDeadLetters() {
@@ -248,12 +218,6 @@ public final class Cursor extends PartitionReader {
     return attempts == null ? null : attempts.get(offset);
   }
 
-  /** Like {@link #awaitsHolder}, but false once that lease has expired. */
-  public boolean isLeasedUnread(long offset) {
-    Holder holder = attempts == null ? null : attempts.holders().get(offset);
-    return holder != null && subscription.keptLeases().left(holder).isPositive();
-  }
-
   // ---- what has been settled
 
   /**
@@ -271,7 +235,7 @@ public final class Cursor extends PartitionReader {
     markSettled(from, to);
   }
 
-  private void markSettled(long from, long to) {
+  void markSettled(long from, long to) {
     if (attempts != null) {
       attempts.settled(from, to);
     }
@@ -314,23 +278,6 @@ public final class Cursor extends PartitionReader {
       backlog.skipTo(settled().floor());
     }
     subscription.look(this);
-  }
-
-  /** Settles a range of offsets in any state; returns how many were not settled before. */
-  public long discard(long from, long to, Outcome outcome) {
-    long count = taken.discard(from, to, outcome);
-    long first = Math.max(from, backlog.position());
-    long end = Math.min(to, partition.visible());
-    while (first < end) {
-      // The entries that are left end when their dead letters are stored.
-      long dead = outOfTurn.firstHeldAhead(first, end);
-      if (first < dead && !settled().contains(first, dead)) {
-        count += settled().missing(first, dead);
-        settleAhead(first, dead, outcome);
-      }
-      first = dead + 1;
-    }
-    return count;
   }
 
   /** Settles an unread message without delivering it, and counts it if it is dropped. */
@@ -388,96 +335,11 @@ public final class Cursor extends PartitionReader {
   }
 
   void forgetUnsettled() {
-    recordedFrom = partition.visible();
-    // An earlier broker may have reached the same generation with a seek that the journal lost.
-    endAtStart = 0;
+    recovery.moved();
     taken.clear();
     backlog.close();
     ledger.releaseRanges();
     recoveredEnd = 0;
-  }
-
-  /** Applies a settlement record from the journal. {@link #recovered} follows the last one. */
-  void recover(LogRecord.Settle record) {
-    if (attempts != null) {
-      attempts.recover(record);
-    }
-
-    start = placed ? record.floor() : Math.min(start, record.floor());
-    recoveredEnd = ledger.recover(record, partition.visible());
-
-    settledTo = settled().floor();
-    partition.skipTo(recoveredEnd);
-    placed = false;
-  }
-
-  /** Moves to the position recovered so far, so that settled messages can leave memory. */
-  private void follow() {
-    if (!placed && (backlog.position() != settled().floor() || backlog.chunk() == null)) {
-      backlog.moveTo(partition.resume(settled().floor()));
-    }
-  }
-
-  /**
-   * Ends recovery. Looks up the position again even if it seems right: a checkpoint may have
-   * advanced the partition, and the offsets in between are then in the log, not a gap.
-   */
-  void recovered() {
-    if (!placed) {
-      placed = true;
-      backlog.moveTo(partition.resume(settled().floor()));
-    }
-    endAtStart = partition.visible();
-    // A broker whose journal refuses writes still delivers, and leaves no trace of that.
-    recordedFrom = endAtStart;
-  }
-
-  /**
-   * Settles the purged messages, except those in flight, which their consumers can still settle. A
-   * recorded delivery stays unsettled, so that the journal keeps what a restart needs to restore
-   * it.
-   */
-  void passOverPurged() {
-    long end = partition.purged();
-    if (end == 0) {
-      return;
-    }
-    taken.settleBefore(end, false, Outcome.PURGED);
-    long from = Math.min(trackedFrom(), end);
-    long unread = end;
-    for (long held : attempts == null ? List.<Long>of() : attempts.heldBetween(from, end)) {
-      if (awaitsHolder(held) || taken.findDelivered(held) != null) {
-        unread = awaitsHolder(held) ? Math.min(unread, held) : unread;
-        settleRange(from, held, Outcome.PURGED);
-        from = held + 1;
-      }
-    }
-    settleRange(from, end, Outcome.PURGED);
-    if (unread < end) {
-      recoveredEnd = Math.max(recoveredEnd, end);
-      backlog.moveTo(new ReadPosition(null, unread, 0));
-    } else if (end > backlog.position()) {
-      backlog.skipTo(end);
-    }
-    subscription.look(this);
-  }
-
-  /** Settles all existing messages before an offset. */
-  void commit(long offset) {
-    subscription.stalls.succeeded(1);
-    subscription.answered();
-    long end = Math.min(offset, partition.visible());
-    taken.settleBefore(end, true, Outcome.ACKNOWLEDGED);
-    settleRange(Math.min(trackedFrom(), end), end, Outcome.ACKNOWLEDGED);
-    if (end > backlog.position()) {
-      backlog.skipTo(end);
-    }
-    subscription.look(this);
-  }
-
-  private void settleRange(long from, long to, Outcome outcome) {
-    ledger.noteUnsettled(from, to, outcome);
-    markSettled(from, to);
   }
 
   // ---- statistics
@@ -541,7 +403,7 @@ public final class Cursor extends PartitionReader {
 
   @Override
   protected void purged() {
-    subscription.lock.run(this::passOverPurged);
+    subscription.lock.run(new RangeSettlement(this)::passOverPurged);
   }
 
   @Override
@@ -602,7 +464,7 @@ public final class Cursor extends PartitionReader {
   private void applyPolicies(MemoryPressure memoryPressure) {
     boolean recovering = subscription.journal().isRecovering();
     if (recovering) {
-      follow();
+      recovery.follow();
     } else {
       backlog.passOverExpired();
       backlog.applyPolicies();

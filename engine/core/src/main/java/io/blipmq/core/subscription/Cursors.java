@@ -193,7 +193,7 @@ public final class Cursors {
           settle(consumer, reject.deliveries(), new Disposition.Reject(reason));
       case Settlement.Commit commit -> {
         consumer.throwIfEnded();
-        of(commit).commit(commit.offset());
+        new RangeSettlement(of(commit)).commit(commit.offset());
         yield 0;
       }
     };

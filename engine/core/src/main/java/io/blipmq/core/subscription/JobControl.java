@@ -28,7 +28,7 @@ public record JobControl(Cursor cursor, long offset) {
       row.deliveries = entry.attempt;
       inFlight = true;
     }
-    if (row != null && (inFlight || cursor.isLeasedUnread(offset))) {
+    if (row != null && (inFlight || cursor.recovery.isLeasedUnread(offset))) {
       row.canceled = true;
       if (store != null) {
         cursor.requireAttempts().storeHeld(row);
@@ -38,10 +38,10 @@ public record JobControl(Cursor cursor, long offset) {
       }
       return Cancellation.RUNNING;
     }
-    if (cursor.discard(offset, offset + 1, Outcome.CANCELED) == 0) {
+    if (new RangeSettlement(cursor).discard(offset, offset + 1, Outcome.CANCELED) == 0) {
       return Cancellation.ENDED;
     }
-    boolean recorded = group.keepsLeases() && offset >= cursor.recordedFrom;
+    boolean recorded = group.keepsLeases() && offset >= cursor.recovery.recordedFrom;
     return recorded && entry == null && row == null
         ? Cancellation.NOT_STARTED
         : Cancellation.MAY_HAVE_STARTED;

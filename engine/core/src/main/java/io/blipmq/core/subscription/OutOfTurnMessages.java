@@ -51,7 +51,7 @@ public final class OutOfTurnMessages {
     if (!available) {
       return false;
     }
-    if (unacked == null && unread && cursor.awaitsHolder(offset)) {
+    if (unacked == null && unread && cursor.recovery.awaitsHolder(offset)) {
       // Neither its TTL nor a new filter ends a running job.
       unacked = enterAhead(offset, message);
       if (unacked.state == MessageEntry.State.IN_FLIGHT) {
@@ -60,7 +60,7 @@ public final class OutOfTurnMessages {
     }
     if (cursor.brokerTopic().isExpired(message)) {
       cursor.counters.countExpired();
-      cursor.discard(offset, offset + 1, Outcome.EXPIRED);
+      new RangeSettlement(cursor).discard(offset, offset + 1, Outcome.EXPIRED);
       return false;
     }
     if (position) {
@@ -71,7 +71,7 @@ public final class OutOfTurnMessages {
       taken.enter(unacked, row);
     }
     if (unacked == null && !cursor.wants(offset, message)) {
-      cursor.discard(offset, offset + 1, Outcome.FILTERED);
+      new RangeSettlement(cursor).discard(offset, offset + 1, Outcome.FILTERED);
       return false;
     }
     if (unacked == null) {

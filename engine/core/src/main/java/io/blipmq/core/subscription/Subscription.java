@@ -427,7 +427,7 @@ public final class Subscription implements SubscriptionContext {
   public long discard(Partition partition, long from, long to, Outcome outcome) {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
-      return cursor == null ? 0L : cursor.discard(from, to, outcome);
+      return cursor == null ? 0L : new RangeSettlement(cursor).discard(from, to, outcome);
     });
   }
 

@@ -80,7 +80,7 @@ public final class SubscriptionJournal {
     if (recorder != null) {
       lock.run(() -> {
         if (!reading) {
-          cursors.all().forEach(Cursor::recovered);
+          cursors.all().forEach(cursor -> cursor.recovery.recovered());
         }
         recorder.pause(reading);
         if (reading && attempts != null) {
@@ -91,7 +91,7 @@ public final class SubscriptionJournal {
           subscription.admission.restarted();
         }
         if (!reading) {
-          cursors.all().forEach(Cursor::passOverPurged);
+          cursors.all().forEach(cursor -> new RangeSettlement(cursor).passOverPurged());
         }
         cursors.all().forEach(subscription::look);
       });
@@ -118,7 +118,7 @@ public final class SubscriptionJournal {
     lock.run(() -> {
       Cursor cursor = cursors.of(partition);
       if (cursor != null) {
-        cursor.recover(settle);
+        cursor.recovery.recover(settle);
       }
     });
   }
