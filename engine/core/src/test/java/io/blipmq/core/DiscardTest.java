@@ -23,11 +23,13 @@ class DiscardTest {
     reader.consumer.retry(cursor, 1, 2, 1_000);
     List.of("first", "unread", "last").forEach(text -> engine.publish("t", text));
     var group = reader.consumer.subscription();
-    Partition partition = group.partitions().getFirst();
+    Partition partition = group.positions().partitions().getFirst();
 
-    assertThat(group.discard(partition, 0, 2)).isEqualTo(2);
-    assertThat(group.discard(partition, 4, 5)).isOne();
-    assertThat(group.discard(partition, 0, 2) + group.discard(partition, 4, 5)).isZero();
+    assertThat(group.positions().discard(partition, 0, 2)).isEqualTo(2);
+    assertThat(group.positions().discard(partition, 4, 5)).isOne();
+    assertThat(
+            group.positions().discard(partition, 0, 2) + group.positions().discard(partition, 4, 5))
+        .isZero();
 
     assertThat(reader.consumer.unsettled()).isZero();
     engine.advance(Duration.ofSeconds(2));

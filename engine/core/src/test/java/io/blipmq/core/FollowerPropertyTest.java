@@ -123,7 +123,7 @@ class FollowerPropertyTest {
     private static boolean isBacklogInTheLog(Engine engine, Partition partition, long offset) {
       return offset < partition.firstInMemory()
           && engine.broker.subscriptions().reading(partition.topic().name()).stream()
-              .anyMatch(group -> group.committed(partition) <= offset);
+              .anyMatch(group -> group.positions().committed(partition) <= offset);
     }
 
     /** The life of the leader, as the follower's log shows it. */
@@ -255,7 +255,7 @@ class FollowerPropertyTest {
               random.nextBoolean()
                   ? new StartPosition.Earliest()
                   : new StartPosition.Offset(random.nextInt(100));
-          broker.subscriptions().named(topic, group).ifPresent(found -> found.seek(to));
+          broker.subscriptions().named(topic, group).ifPresent(found -> found.positions().seek(to));
         }
         case 96 -> broker.needs().evict(1 + random.nextInt(4), 0, random.nextInt(100));
         case 97 ->
@@ -295,7 +295,7 @@ class FollowerPropertyTest {
       broker.subscriptions().all().forEach(one -> groups.put(one.id(), one));
       for (Subscription group : groups.values()) {
         all.add(group.id() + group.pattern() + " " + group.name() + group.isPaused());
-        group.partitions().forEach(one -> all.add(one.topic().name() + one.index()));
+        group.positions().partitions().forEach(one -> all.add(one.topic().name() + one.index()));
       }
       for (Subscription group : groups.values()) {
         broker.admin().resume(group.pattern(), group.name());

@@ -143,9 +143,10 @@ final class InFlightRunsPropertyTest {
         case 9 -> seen.addAll(member.consumer.positions().stream().map(History::text).toList());
         case 10 -> seen.add(subscription.consumers());
         case 11 ->
-            subscription.partitions().stream()
+            subscription.positions().partitions().stream()
                 .limit(1)
-                .forEach(partition -> seen.add(subscription.discard(partition, at, at + 30)));
+                .forEach(partition ->
+                    seen.add(subscription.positions().discard(partition, at, at + 30)));
         default -> member.consumer.seek(new StartPosition.LastCommitted());
       }
     }

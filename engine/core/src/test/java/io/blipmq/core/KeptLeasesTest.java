@@ -145,7 +145,7 @@ final class KeptLeasesTest {
     assertThat(reader.poll()).isEmpty();
 
     var partition = engine.broker.topic("t").partitions().getFirst();
-    reader.consumer.subscription().discard(partition, 0, 1);
+    reader.consumer.subscription().positions().discard(partition, 0, 1);
     engine.settle();
 
     assertThat(reader.consumer.wasRevoked()).isFalse();

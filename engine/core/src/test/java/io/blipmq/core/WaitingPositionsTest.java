@@ -165,11 +165,11 @@ final class WaitingPositionsTest {
   @Test
   void positionsCanBeListedAndDiscarded() {
     blockKey(1);
-    assertThat(group().discard(partition(), 3, 9)).isEqualTo(6);
+    assertThat(group().positions().discard(partition(), 3, 9)).isEqualTo(6);
     assertThat(new WaitingMessages(group()).waitingRanges(partition()))
         .containsExactly(0L, 3L, 9L, 11L);
     assertThat(new WaitingMessages(group()).lastWaiting(partition(), 0, 8)).isEqualTo(2);
-    assertThat(group().discard(partition(), 0, 2)).isEqualTo(2);
+    assertThat(group().positions().discard(partition(), 0, 2)).isEqualTo(2);
     assertThat(offsets(work(worker::ack))).containsExactly(2L, 9L, 10L);
     assertThat(group().lag()).isZero();
   }

@@ -19,13 +19,15 @@ public record ConsumerProgress(ConsumerState consumer) {
 
   /** Returns whether it has read all messages of its topics. */
   public boolean isCaughtUp() {
-    return consumer.subscription().isCaughtUp();
+    return consumer.subscription().positions().isCaughtUp();
   }
 
   /** Returns, for each partition that it reads, the offset below which everything is settled. */
   public List<Long> committed() {
     Subscription subscription = consumer.subscription();
-    return subscription.partitions().stream().map(subscription::committed).toList();
+    return subscription.positions().partitions().stream()
+        .map(subscription.positions()::committed)
+        .toList();
   }
 
   /** Returns the progress in a partition; empty if the subscription does not read it. */
@@ -34,7 +36,7 @@ public record ConsumerProgress(ConsumerState consumer) {
       return Optional.empty();
     }
     Partition found = topic.partitions().get(partition);
-    long next = consumer.subscription().position(found);
+    long next = consumer.subscription().positions().position(found);
     return next < 0 ? Optional.empty() : Optional.of(new Offsets(next, found.visible()));
   }
 }

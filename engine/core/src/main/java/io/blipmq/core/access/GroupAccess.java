@@ -64,12 +64,12 @@ public final class GroupAccess {
 
   /** Returns the next offset that the group reads; negative once the topic has been deleted. */
   public long position() {
-    return group.position(partition);
+    return group.positions().position(partition);
   }
 
   /** Returns the offset below which everything is settled. */
   public long committed() {
-    return group.committed(partition);
+    return group.positions().committed(partition);
   }
 
   /** Returns how many messages are not settled, those in flight included. */
@@ -89,7 +89,7 @@ public final class GroupAccess {
 
   /** Returns how many offsets of a range are not settled. */
   public long unsettled(long from, long to) {
-    return group.unsettled(partition, from, to);
+    return group.positions().unsettled(partition, from, to);
   }
 
   /** Returns whether an unsettled message has been delivered since the broker started. */
@@ -99,12 +99,12 @@ public final class GroupAccess {
 
   /** Settles a range, whoever holds its messages; returns how many were not settled before. */
   public long discard(long from, long to) {
-    return group.discard(partition, from, to);
+    return group.positions().discard(partition, from, to);
   }
 
   /** Acknowledges an offset, whoever holds its message; returns 1 unless it was settled before. */
   public long acknowledge(long offset) {
-    return group.discard(partition, offset, offset + 1, Outcome.ACKNOWLEDGED);
+    return group.positions().discard(partition, offset, offset + 1, Outcome.ACKNOWLEDGED);
   }
 
   /** Returns the offsets that are neither settled nor in flight, as ascending from/to pairs. */
@@ -124,12 +124,12 @@ public final class GroupAccess {
 
   /** Returns how many separate ranges are settled above {@link #committed}; each takes memory. */
   public int settledRanges() {
-    return group.settledRanges(partition);
+    return group.positions().settledRanges(partition);
   }
 
   /** Moves the group to an offset, and ends all its leases. */
   public void seek(long offset) {
-    group.seek(new StartPosition.Offset(offset));
+    group.positions().seek(new StartPosition.Offset(offset));
   }
 
   /** Calls the listener once the journal has stored the group and all its settlements so far. */

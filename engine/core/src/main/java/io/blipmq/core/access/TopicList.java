@@ -284,7 +284,8 @@ public final class TopicList {
         .filter(reader -> reader.id() != group.id())
         .anyMatch(reader ->
             reader.pattern().equals(group.topic())
-                || (reader.position(partition) >= 0 && reader.committed(partition) < end));
+                || (reader.positions().position(partition) >= 0
+                    && reader.positions().committed(partition) < end));
   }
 
   /**

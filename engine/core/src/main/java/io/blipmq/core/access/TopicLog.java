@@ -76,7 +76,7 @@ public final class TopicLog {
   public long committed(long limit) {
     long lowest = limit;
     for (Subscription reader : Set.copyOf(registry.subscriptions().reading(topic().name()))) {
-      lowest = Math.min(lowest, reader.committed(partition));
+      lowest = Math.min(lowest, reader.positions().committed(partition));
     }
     return lowest;
   }
@@ -116,7 +116,7 @@ public final class TopicLog {
   /** Settles an offset for every reader of the topic. The caller must check the permission. */
   public void discard(long offset) {
     for (Subscription reader : Set.copyOf(registry.subscriptions().reading(topic().name()))) {
-      reader.discard(partition, offset, offset + 1);
+      reader.positions().discard(partition, offset, offset + 1);
     }
   }
 

@@ -354,7 +354,11 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   @Override
   public void seek(String topicOrPattern, String group, StartPosition to) {
-    move(topicOrPattern, group, found -> found.seek(to), Map.of("group", group, "from", to.text()));
+    move(
+        topicOrPattern,
+        group,
+        found -> found.positions().seek(to),
+        Map.of("group", group, "from", to.text()));
   }
 
   @Override
@@ -363,7 +367,7 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     move(
         topicOrPattern,
         group,
-        found -> found.seek(positions),
+        found -> found.positions().seek(positions),
         Map.of("group", group, "positions", positions));
   }
 

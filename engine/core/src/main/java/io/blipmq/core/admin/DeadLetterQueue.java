@@ -204,13 +204,13 @@ final class DeadLetterQueue {
         (group, end) -> {
           if (isAll(selection)) {
             count[0] = count();
-            group.discard(partition, group.committed(partition), end);
+            group.positions().discard(partition, group.positions().committed(partition), end);
           } else {
             scan(
                 selection,
                 end,
                 (offset, letter) -> {
-                  group.discard(partition, offset, offset + 1);
+                  group.positions().discard(partition, offset, offset + 1);
                   count[0]++;
                   return true;
                 });
@@ -321,7 +321,7 @@ final class DeadLetterQueue {
         end,
         (offset, letter) -> {
           deal.accept(letter);
-          group.settleAhead(partition, offset, offset + 1);
+          group.positions().settleAhead(partition, offset, offset + 1);
           return true;
         });
   }

@@ -87,7 +87,9 @@ final class JobListing {
     this.group = group;
     this.active = new ActiveJobs(group);
     this.partitions =
-        group.partitions().stream().sorted(Comparator.comparingLong(JobListing::rank)).toList();
+        group.positions().partitions().stream()
+            .sorted(Comparator.comparingLong(JobListing::rank))
+            .toList();
   }
 
   private static long rank(Partition partition) {

@@ -249,8 +249,8 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
   /** The log keeps unsettled messages even before the topic's history. */
   private static long firstStored(Partition partition, List<Subscription> groups) {
     return groups.stream()
-        .filter(group -> group.position(partition) >= 0)
-        .mapToLong(group -> group.committed(partition))
+        .filter(group -> group.positions().position(partition) >= 0)
+        .mapToLong(group -> group.positions().committed(partition))
         .reduce(partition.first(), Math::min);
   }
 

@@ -54,8 +54,9 @@ final class Previews {
     long skipped = 0;
     List<Optional<Instant>> from = new ArrayList<>();
     List<Long> positions = new ArrayList<>();
-    for (Partition partition : subscription.partitions()) {
-      SeekPreview preview = subscription.preview(partition, offset(subscription, partition, to));
+    for (Partition partition : subscription.positions().partitions()) {
+      SeekPreview preview =
+          subscription.positions().preview(partition, offset(subscription, partition, to));
       again += preview.again();
       skipped += preview.skipped();
       from.add(firstCreated(partition, preview.to()));
@@ -66,7 +67,7 @@ final class Previews {
 
   private static long offset(Subscription group, Partition partition, StartPosition to) {
     return to instanceof StartPosition.LastCommitted
-        ? group.committed(partition)
+        ? group.positions().committed(partition)
         : MessageBrowser.offset(partition, to);
   }
 

@@ -83,7 +83,7 @@ record ResendRoom(EngineServices services, List<Subscription> readers) {
   /** Returns the first unsettled offset, ignoring in-flight messages that retention has removed. */
   private static long firstUnsettled(Subscription reader, Partition partition, List<Long> waiting) {
     long kept = partition.firstKept();
-    long committed = reader.committed(partition);
+    long committed = reader.positions().committed(partition);
     if (committed >= kept) {
       return committed;
     }

@@ -59,7 +59,7 @@ record AbsentSessionCheck(EngineView engine) implements Check {
 
   private static long heldBytes(Subscription session, Map<Integer, List<LogNeeds.Pin>> byTopic) {
     Map<Long, Long> segments = new HashMap<>();
-    for (Partition partition : session.partitions()) {
+    for (Partition partition : session.positions().partitions()) {
       for (LogNeeds.Pin pin : byTopic.getOrDefault(partition.topic().id(), List.of())) {
         if (!segments.containsKey(pin.segment()) && new SubscriptionReport(session).pins(pin)) {
           segments.put(pin.segment(), pin.bytes());

@@ -75,7 +75,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   /** Returns the group's pending dead letters, for each of its topics that has some. */
   private Stream<PendingDeadLetters.Count> letters() {
     String group = DeadLetters.owner(subscription);
-    return subscription.partitions().stream()
+    return subscription.positions().partitions().stream()
         .map(partition -> partition.topic().name())
         .distinct()
         .map(topic ->

@@ -95,7 +95,9 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
 
   /** Counts the pending dead letters from one offset (inclusive) to another (exclusive). */
   public long count(Partition letters, long from, long to) {
-    return from >= to ? 0 : ask(letters, group -> group.unsettled(letters, from, to), to - from);
+    return from >= to
+        ? 0
+        : ask(letters, group -> group.positions().unsettled(letters, from, to), to - from);
   }
 
   /** Counts the pending dead letters that a group has acknowledged. */
@@ -105,7 +107,8 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
 
   /** Returns an offset before which no dead letter is pending. */
   public long first(Partition letters) {
-    return Math.max(letters.firstKept(), ask(letters, group -> group.committed(letters), 0));
+    return Math.max(
+        letters.firstKept(), ask(letters, group -> group.positions().committed(letters), 0));
   }
 
   /** Returns whether a dead letter is known to have been resent, rather than discarded. */
@@ -155,8 +158,12 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
         for (int i = 0; i < ranges.size(); i += 2) {
           if (ranges.get(i) < ranges.get(i + 1)) {
             Subscription group = consumer.subscription();
-            group.discard(
-                letters, Math.max(ranges.get(i), group.committed(letters)), ranges.get(i + 1));
+            group
+                .positions()
+                .discard(
+                    letters,
+                    Math.max(ranges.get(i), group.positions().committed(letters)),
+                    ranges.get(i + 1));
           }
         }
       } finally {
@@ -213,7 +220,7 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
 
   @Override
   public boolean isSettledAhead(Partition letters, long first, long last) {
-    return first > ask(letters, group -> group.committed(letters), Long.MAX_VALUE)
+    return first > ask(letters, group -> group.positions().committed(letters), Long.MAX_VALUE)
         && count(letters, first, last + 1) == 0;
   }
 

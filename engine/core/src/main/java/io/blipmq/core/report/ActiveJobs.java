@@ -76,7 +76,8 @@ public record ActiveJobs(Subscription group) {
     if (first.size() < max) {
       return first;
     }
-    long step = Math.max(1, (group.position(partition) - first.getFirst().offset()) / max);
+    long step =
+        Math.max(1, (group.positions().position(partition) - first.getFirst().offset()) / max);
     Map<Long, Entry> sample = new LinkedHashMap<>();
     // If the retries lie close together, the steps find only a few of them.
     Stream.concat(list(partition, State.RETRYING, 0, max, step).stream(), first.stream())

@@ -262,7 +262,7 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
   /** Moves all partitions but the first to the latest message, unless it belongs to a group. */
   public void skipLaterPartitions() {
     if (!subscription.named()) {
-      subscription.skipLaterPartitions();
+      subscription.positions().skipLaterPartitions();
     }
   }
 
@@ -428,7 +428,7 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
 
   /** Moves the subscription, for all its consumers. */
   public void seek(StartPosition position) {
-    subscription.seek(position);
+    subscription.positions().seek(position);
   }
 
   /**

@@ -16,7 +16,6 @@ import io.blipmq.core.filter.GroupFilter;
 import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.lock.DeferringLock;
 import io.blipmq.core.outcome.RecordedListener;
-import io.blipmq.core.port.Outcome;
 import io.blipmq.core.progress.FailureLog;
 import io.blipmq.core.progress.Progress;
 import io.blipmq.core.progress.StallTracker;
@@ -33,7 +32,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-// style: one lock guards all of this state; its parts are already separate classes
 /**
  * A subscription: cursors over the partitions of its topics, shared by its consumers. Any thread.
  *
@@ -59,6 +57,7 @@ public final class Subscription implements SubscriptionContext {
   private final BacklogScheduler backlogs;
   public final Cursors cursors = new Cursors(this);
   public final Consumers consumers;
+  private final Positions positions = new Positions(this);
   private final SubscriptionJournal journal;
 
   public final DeliveryRecorder deliveries = new DeliveryRecorder(this);
@@ -107,6 +106,10 @@ public final class Subscription implements SubscriptionContext {
 
   public SubscriptionJournal journal() {
     return journal;
+  }
+
+  public Positions positions() {
+    return positions;
   }
 
   public Identity identity() {
@@ -359,19 +362,6 @@ public final class Subscription implements SubscriptionContext {
     look(cursors.all().getFirst());
   }
 
-  /** Returns the next offset to read in a partition; negative if there is no cursor for it. */
-  public long position(Partition partition) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      return cursor == null ? -1 : cursor.position();
-    });
-  }
-
-  /** Returns whether this subscription has read all messages of its topics. */
-  public boolean isCaughtUp() {
-    return lock.call(cursors::areCaughtUp);
-  }
-
   /** Removes the cursors of a topic, and forgets their messages in flight. */
   public void removeTopic(BrokerTopic topic) {
     for (Cursor cursor : lock.call(() -> cursors.of(topic))) {
@@ -380,78 +370,6 @@ public final class Subscription implements SubscriptionContext {
       cursor.partition().unfollow(cursor);
       topicDeleted(cursor);
     }
-  }
-
-  /** Returns the partitions that this subscription reads, ordered by topic and number. */
-  public List<Partition> partitions() {
-    return lock.call(() -> cursors.inOrder().stream().map(Cursor::partition).toList());
-  }
-
-  /** Returns the effect that a seek to an offset would have in one partition. */
-  public SeekPreview preview(Partition partition, long offset) {
-    return lock.call(() -> new CursorSeek(cursors.require(partition)).preview(offset));
-  }
-
-  /** Moves each cursor to an offset, in the order of {@link #partitions}. */
-  public void seek(List<Long> offsets) {
-    lock.run(() -> {
-      List<Cursor> all = cursors.inOrder();
-      if (all.size() != offsets.size()) {
-        throw new BlipException.Conflict(
-            "there are "
-                + offsets.size()
-                + " positions, but the group reads "
-                + all.size()
-                + " partitions; repeat the dry run");
-      }
-      for (int i = 0; i < all.size(); i++) {
-        new CursorSeek(all.get(i)).seek(new StartPosition.Offset(offsets.get(i)));
-      }
-    });
-  }
-
-  /** Settles a range of offsets that the cursor has not read. The end is exclusive. */
-  public void settleAhead(Partition partition, long from, long to) {
-    lock.run(() -> cursors.require(partition).settleAhead(from, to, Outcome.ACKNOWLEDGED));
-  }
-
-  /**
-   * Settles a range of offsets in any state: unread, in flight with any consumer, or waiting for a
-   * retry. The end is exclusive. Returns how many were not settled before.
-   */
-  public long discard(Partition partition, long from, long to) {
-    return discard(partition, from, to, Outcome.DISCARDED);
-  }
-
-  /** Like {@link #discard(Partition, long, long)}, with another outcome. */
-  public long discard(Partition partition, long from, long to, Outcome outcome) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      return cursor == null ? 0L : new RangeSettlement(cursor).discard(from, to, outcome);
-    });
-  }
-
-  /** Returns the offset below which everything is settled. */
-  public long committed(Partition partition) {
-    return lock.call(() -> cursors.require(partition).committed());
-  }
-
-  /** Returns how many offsets of a range are not settled. The end is exclusive. */
-  public long unsettled(Partition partition, long from, long to) {
-    return lock.call(() -> cursors.require(partition).settled().missing(from, to));
-  }
-
-  /** Moves the cursors of all partitions but the first to the latest message. */
-  public void skipLaterPartitions() {
-    lock.run(() ->
-        cursors.all().stream()
-            .filter(cursor -> cursor.partitionIndex() > 0)
-            .forEach(cursor -> new CursorSeek(cursor).seek(new StartPosition.Latest())));
-  }
-
-  /** Moves every cursor, and forgets the messages in flight. */
-  public void seek(StartPosition position) {
-    lock.run(() -> cursors.seek(position));
   }
 
   void topicDeleted(Cursor cursor) {
@@ -547,14 +465,6 @@ public final class Subscription implements SubscriptionContext {
         waiting -= consumer.inFlight.size();
       }
       return waiting;
-    });
-  }
-
-  /** Returns how many separate ranges are settled above the first unsettled offset. */
-  public int settledRanges(Partition partition) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.of(partition);
-      return cursor == null ? 0 : cursor.settled().rangeCount();
     });
   }
 
