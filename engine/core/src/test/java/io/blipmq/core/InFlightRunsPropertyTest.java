@@ -99,7 +99,7 @@ final class InFlightRunsPropertyTest {
       seen.add(
           List.of(
               subscription.lag(),
-              subscription.waiting(),
+              subscription.positions().waiting(),
               new SubscriptionReport(subscription).heldBytes(),
               member.consumer.unsettled(),
               member.consumer.credit(),

@@ -79,12 +79,12 @@ public final class GroupAccess {
 
   /** Returns how many messages are neither settled nor in flight. */
   public long waiting() {
-    return group.waiting();
+    return group.positions().waiting();
   }
 
   /** Like {@link #waiting}, but does not count unread messages at or after {@code end}. */
   public long waitingBefore(long end) {
-    return group.waitingBefore(end);
+    return group.positions().waitingBefore(end);
   }
 
   /** Returns how many offsets of a range are not settled. */

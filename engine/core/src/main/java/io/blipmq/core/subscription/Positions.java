@@ -14,10 +14,12 @@ import java.util.List;
 public final class Positions {
   private final DeferringLock lock;
   private final Cursors cursors;
+  private final Consumers consumers;
 
   Positions(Subscription subscription) {
     this.lock = subscription.lock;
     this.cursors = subscription.cursors;
+    this.consumers = subscription.consumers;
   }
 
   /** Returns the next offset to read in a partition; negative if there is no cursor for it. */
@@ -110,6 +112,25 @@ public final class Positions {
     return lock.call(() -> {
       Cursor cursor = cursors.of(partition);
       return cursor == null ? 0 : cursor.settled().rangeCount();
+    });
+  }
+
+  /** Returns how many messages wait for a consumer: neither settled nor in flight. */
+  public long waiting() {
+    return waitingBefore(Long.MAX_VALUE);
+  }
+
+  /** Like {@link #waiting}, but does not count unread messages at or after {@code end}. */
+  public long waitingBefore(long end) {
+    return lock.call(() -> {
+      long waiting = 0;
+      for (Cursor cursor : cursors.all()) {
+        waiting += cursor.unsettledBefore(end);
+      }
+      for (ConsumerState consumer : consumers.all()) {
+        waiting -= consumer.inFlight.size();
+      }
+      return waiting;
     });
   }
 }

@@ -57,7 +57,7 @@ public final class Subscription implements SubscriptionContext {
   private final BacklogScheduler backlogs;
   public final Cursors cursors = new Cursors(this);
   public final Consumers consumers;
-  private final Positions positions = new Positions(this);
+  private final Positions positions;
   private final SubscriptionJournal journal;
 
   public final DeliveryRecorder deliveries = new DeliveryRecorder(this);
@@ -99,6 +99,7 @@ public final class Subscription implements SubscriptionContext {
     this.journal = new SubscriptionJournal(this);
     this.backlogs = new BacklogScheduler(services, lock);
     this.consumers = new Consumers(this);
+    this.positions = new Positions(this);
     this.keptLeases = leases.apply(this);
     this.stalls = new StallTracker(this);
     this.times = named && !identity.pattern().isEmpty() ? new AttemptTimes(services) : null;
@@ -447,25 +448,6 @@ public final class Subscription implements SubscriptionContext {
   /** Returns how many messages are not settled, including those in flight. */
   public long lag() {
     return lock.call(cursors::lag);
-  }
-
-  /** Returns how many messages wait for a consumer: neither settled nor in flight. */
-  public long waiting() {
-    return waitingBefore(Long.MAX_VALUE);
-  }
-
-  /** Like {@link #waiting}, but does not count unread messages at or after {@code end}. */
-  public long waitingBefore(long end) {
-    return lock.call(() -> {
-      long waiting = 0;
-      for (Cursor cursor : cursors.all()) {
-        waiting += cursor.unsettledBefore(end);
-      }
-      for (ConsumerState consumer : consumers.all()) {
-        waiting -= consumer.inFlight.size();
-      }
-      return waiting;
-    });
   }
 
   private void flush() {
