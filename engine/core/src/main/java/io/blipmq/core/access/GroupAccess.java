@@ -45,7 +45,7 @@ public final class GroupAccess {
 
   /** Returns false once the group or its topic has been deleted. */
   public boolean exists() {
-    return group.equals(registry.subscriptions().named(topic(), name()).orElse(null));
+    return group.equals(registry.subscriptions().byId(group.id()).orElse(null));
   }
 
   public boolean isPaused() {

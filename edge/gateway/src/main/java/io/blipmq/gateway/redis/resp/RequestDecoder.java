@@ -86,6 +86,9 @@ public final class RequestDecoder {
         fill(in);
         continue;
       }
+      if ((state == State.BETWEEN || state == State.BULK) && takesShortLength(in)) {
+        continue;
+      }
       // One call serves all states, because the compiler does not inline a copy for each.
       byte next = in.readByte();
       switch (state) {
@@ -113,6 +116,29 @@ public final class RequestDecoder {
       }
     }
     return null;
+  }
+
+  /**
+   * Takes a whole line with a length of up to five digits, which is the usual case. That is faster
+   * than a checked read for each byte. Returns false, and takes nothing, for any other bytes.
+   */
+  private boolean takesShortLength(ByteBuf in) throws ProtocolViolation {
+    long rest = in.readableBytes() < Long.BYTES ? 0 : in.getLongLE(in.readerIndex());
+    if ((byte) rest != (state == State.BETWEEN ? '*' : '$')) {
+      return false;
+    }
+    number = 0;
+    digits = 0;
+    for (rest >>>= Byte.SIZE; (byte) rest >= '0' && (byte) rest <= '9'; rest >>>= Byte.SIZE) {
+      number = 10 * number + ((byte) rest - '0');
+      digits++;
+    }
+    if (digits == 0 || (short) rest != ('\r' | ('\n' << Byte.SIZE))) {
+      return false;
+    }
+    in.skipBytes(digits + 3);
+    endNumber((byte) '\n');
+    return true;
   }
 
   private boolean endsInlinePing(byte next) throws ProtocolViolation {
