@@ -16,6 +16,7 @@ final class Quantities {
   private static final int MAX_CHARS = 100;
   private static final String NUMBER = "(?:\\d(?:[\\d_,.']*\\d)?|\\.\\d+)(?:[eE][-+]?\\d{1,2})?";
   private static final Pattern BARE = Pattern.compile(NUMBER);
+  private static final Pattern WHOLE_MILLIS = Pattern.compile("\\d{1,12}ms");
   private static final Pattern SIZE = Pattern.compile("(" + NUMBER + ") ?(\\p{L}+)");
 
   /** One part of a duration, with what separates it from the next. */
@@ -77,6 +78,10 @@ final class Quantities {
    * @param bare whether a number without a unit is accepted, as milliseconds
    */
   static long millis(String text, boolean bare) {
+    // Workers send this form with each request, and the general rules compile several patterns.
+    if (WHOLE_MILLIS.matcher(text).matches()) {
+      return Long.parseLong(text, 0, text.length() - "ms".length(), 10);
+    }
     String tidy = text.length() > MAX_CHARS ? "" : tidy(text);
     BigDecimal millis =
         BARE.matcher(tidy).matches()

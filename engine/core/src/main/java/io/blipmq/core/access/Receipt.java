@@ -2,7 +2,6 @@ package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.lease.LeaseClaim;
-import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
@@ -27,6 +26,11 @@ public record Receipt(
   private static final int MAX_NUMBER_DIGITS = 48;
   private static final int MAX_OFFSET_DIGITS = 18;
 
+  /** The number is converted nine digits at a time. {@code BigInteger} is several times slower. */
+  private static final int STEP_DIGITS = 9;
+
+  private static final int STEP = 1_000_000_000;
+
   /**
    * Parses a receipt. Also accepts a receipt from an older release, which has no valid signature.
    *
@@ -43,15 +47,57 @@ public record Receipt(
           "\"%.100s\" is not a receipt; send the receipts that came with the messages"
               .formatted(text));
     }
-    BigInteger number = new BigInteger(text.substring(SIGNATURE_DIGITS + 1, dash));
+    int[] words = parseNumber(text, SIGNATURE_DIGITS + 1, dash);
     return new Receipt(
         HexFormat.fromHexDigitsToLong(text, 0, SIGNATURE_DIGITS),
-        number.shiftRight(128).intValue(),
-        number.shiftRight(96).intValue(),
-        number.shiftRight(80).shortValue(),
-        number.shiftRight(64).shortValue(),
-        number.longValue(),
+        words[0],
+        words[1],
+        (short) (words[2] >>> Short.SIZE),
+        (short) words[2],
+        ((long) words[3] << Integer.SIZE) | Integer.toUnsignedLong(words[4]),
         Long.parseLong(text, dash + 1, text.length(), 10));
+  }
+
+  /** Converts decimal digits to the number's five words, the most significant first. */
+  private static int[] parseNumber(String text, int from, int to) {
+    int[] words = new int[NUMBER_BYTES / Integer.BYTES];
+    int start = from;
+    for (int end = from + 1 + (to - from - 1) % STEP_DIGITS; end <= to; end += STEP_DIGITS) {
+      long carry = Integer.parseInt(text, start, end, 10);
+      for (int i = words.length - 1; i >= 0; i--) {
+        carry += Integer.toUnsignedLong(words[i]) * STEP;
+        words[i] = (int) carry;
+        carry >>>= Integer.SIZE;
+      }
+      start = end;
+    }
+    return words;
+  }
+
+  /** Returns the number in decimal digits. */
+  private String number() {
+    int[] words = {
+      group,
+      topic,
+      (partition << Short.SIZE) | Short.toUnsignedInt(tag),
+      (int) (owner >>> Integer.SIZE),
+      (int) owner
+    };
+    char[] digits = new char[Math.ceilDiv(MAX_NUMBER_DIGITS, STEP_DIGITS) * STEP_DIGITS];
+    int first = digits.length - 1;
+    for (int at = digits.length; at > 0; ) {
+      long rest = 0;
+      for (int i = 0; i < words.length; i++) {
+        rest = (rest << Integer.SIZE) | Integer.toUnsignedLong(words[i]);
+        words[i] = (int) (rest / STEP);
+        rest %= STEP;
+      }
+      for (int i = 0; i < STEP_DIGITS; i++, rest /= 10) {
+        digits[--at] = (char) ('0' + rest % 10);
+        first = rest == 0 ? first : at;
+      }
+    }
+    return new String(digits, first, digits.length - first);
   }
 
   /** Returns whether a range has from one to {@code max} digits, none above {@code highest}. */
@@ -83,7 +129,7 @@ public record Receipt(
 
   @Override
   public String toString() {
-    BigInteger number = new BigInteger(1, signedBytes(), 0, NUMBER_BYTES);
-    return HexFormat.of().toHexDigits(signature) + "-" + number + "-" + offset;
+
+    return HexFormat.of().toHexDigits(signature) + "-" + number() + "-" + offset;
   }
 }

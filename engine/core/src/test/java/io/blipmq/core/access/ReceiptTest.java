@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
+import java.math.BigInteger;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -15,6 +17,27 @@ final class ReceiptTest {
     var receipt =
         new Receipt(-2, Integer.MAX_VALUE, -4, (short) -5, (short) 6, -7, 999_999_999_999_999_999L);
     assertThat(Receipt.parse(receipt.toString())).isEqualTo(receipt);
+  }
+
+  @Test
+  void theNumberIsTheFieldsInDecimal() {
+    Random random = new Random(1);
+    for (int i = 0; i < 2_000; i++) {
+      BigInteger number = i < 48 ? BigInteger.TEN.pow(i) : new BigInteger(i % 160, random);
+      var receipt =
+          new Receipt(
+              1,
+              number.shiftRight(128).intValue(),
+              number.shiftRight(96).intValue(),
+              number.shiftRight(80).shortValue(),
+              number.shiftRight(64).shortValue(),
+              number.longValue(),
+              7);
+      String text = "0000000000000001-" + number + "-7";
+
+      assertThat(receipt).hasToString(text);
+      assertThat(Receipt.parse(text)).isEqualTo(receipt);
+    }
   }
 
   @ParameterizedTest
