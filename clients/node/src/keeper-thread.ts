@@ -27,8 +27,16 @@ interface Group extends Settings {
   nextAttempt: number;
 }
 
+interface Modules {
+  'node:fs': typeof Fs;
+  'node:http': typeof Http;
+  'node:https': typeof Https;
+  'node:worker_threads': typeof Threads;
+}
+
+/** Loads HTTP only once a lease needs a request, because that would slow down the worker's first jobs. */
 /* istanbul ignore next */
-export function keepLeases(threads: typeof Threads, http: typeof Http, https: typeof Https, fs: typeof Fs): void {
+export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Modules[Name]): void {
   const TICK_MILLIS = 100;
   // A worker starts a parked job within a second, or never.
   const PARKED_MILLIS = 2_000;
@@ -54,7 +62,7 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
         group.nodes.push(...group.nodes.splice(0, 1));
         reject(error);
       };
-      const sent = (node.protocol === 'https:' ? https : http).request(node, options, (response) => {
+      const sent = load(node.protocol === 'https:' ? 'node:https' : 'node:http').request(node, options, (response) => {
         const { statusCode, headers } = response;
         let text = '';
         response.on('data', (chunk) => (text += chunk)).on('error', fail);
@@ -101,7 +109,7 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
         group.leases.delete(receipt);
         // The console would wait for the blocked thread.
         const text = `blipmq: lease keeper: a job in ${group.pattern} is not settled after its timeout of ${group.limit} ms\n`;
-        fs.write(2, text, () => {});
+        load('node:fs').write(2, text, () => {});
       }
     }
     if (now - oldest < TICK_MILLIS || now < group.nextAttempt) return;
@@ -118,7 +126,7 @@ export function keepLeases(threads: typeof Threads, http: typeof Http, https: ty
     timer = busy.length > 0 ? setTimeout(tick, TICK_MILLIS) : undefined;
   }
 
-  threads.parentPort?.on('message', ([verb, name, argument, started]: KeeperMessage) => {
+  load('node:worker_threads').parentPort?.on('message', ([verb, name, argument, started]: KeeperMessage) => {
     if (verb === 'group') {
       const times = { interval: MAX_INTERVAL_MILLIS, settingsRead: -Infinity, extended: 0, nextAttempt: 0 };
       groups.set(name, { ...argument, ...times, leases: new Map() });

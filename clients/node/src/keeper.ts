@@ -18,8 +18,7 @@ function warnOfFailure(error: unknown): void {
 
 function start(): Thread {
   // The source is passed as text, so that a bundle needs no second file. Bundlers may add calls of __name.
-  const modules = ['worker_threads', 'http', 'https', 'fs'].map((name) => `require('node:${name}')`);
-  const source = `const __name = (value) => value; (${keepLeases.toString()})(${modules.join()})`;
+  const source = `const __name = (value) => value; (${keepLeases.toString()})(require)`;
   const started = new Thread(source, { eval: true, execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } });
   started.on('error', (error) => {
     thread = null;
