@@ -66,6 +66,8 @@ class JobsTest(BrokerTest):
             self.queue.set_limits(max_running=-1)
         with self.assertRaisesRegex(ValueError, "rate_limit is missing"):
             self.queue.set_limits(per=5)
+        with self.assertRaisesRegex(ValueError, "per is -1; use more than 0"):
+            self.queue.set_limits(rate_limit=5, per=-1)
 
     def test_jobs_are_listed_with_their_worker(self):
         later = self.queue.enqueue(1, delay=3600)

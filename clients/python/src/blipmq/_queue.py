@@ -144,6 +144,8 @@ class Queue:
         """
         if rate_limit is None and per != 1:
             raise ValueError(f"per is {per!r}, but rate_limit is missing; pass both")
+        if rate_limit and millis(per) == 0:
+            raise ValueError(f"per is {per!r}; use more than 0 seconds")
         body = {} if rate_limit is None else {"rate_limit": rate_limit, "rate_period_ms": millis(per)}
         if max_running is not None:
             body["max_running"] = max_running
