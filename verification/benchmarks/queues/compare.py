@@ -90,7 +90,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("other", type=Path)
     parser.add_argument("--rounds", type=int, default=8)
-    parser.add_argument("--jobs", type=int, default=15_000, help="for each new worker")
+    parser.add_argument("--jobs", type=int, default=60_000, help="for each new worker; few measure its start")
     parser.add_argument("--packages", type=Path, metavar="CHECKOUT", help="use its packages with both brokers")
     options = argparse.Namespace()
     measures = workloads(options)
