@@ -29,6 +29,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
+// style: lists every event of a history in one place, like the simulation of one broker
 /**
  * One history of a cluster of three, with whole brokers on whole journals, in which one thread runs
  * at a time. Nodes lead and lose the lead, do not see each other, are killed, lose power and come

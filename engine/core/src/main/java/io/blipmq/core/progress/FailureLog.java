@@ -53,9 +53,10 @@ public final class FailureLog {
           .lock()
           .later(() ->
               LOG.warn(
-                  "event=lease_not_recorded group=\"{}\" topic=\"{}\" offset={} not_logged_before={}"
-                      + " the memory for state is full, so a restart would redeliver this message while"
-                      + " its worker still runs; raise memory_limit_bytes",
+                  "event=lease_not_recorded group=\"{}\" topic=\"{}\" offset={}"
+                      + " not_logged_before={} the memory for state is full, so a restart would"
+                      + " redeliver this message while its worker still runs; raise"
+                      + " memory_limit_bytes",
                   subscription.name(),
                   topic,
                   offset,
