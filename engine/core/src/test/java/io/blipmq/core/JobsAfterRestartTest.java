@@ -19,6 +19,7 @@ import io.blipmq.core.access.Verdict;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.report.WorkerProcesses;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.JobControl;
 import io.blipmq.core.subscription.RangeSettlement;
@@ -389,5 +390,55 @@ final class JobsAfterRestartTest extends BacklogFixture {
 
     assertThat(ids.subList(20, 1_300)).allMatch(id -> state(id) == State.DROPPED);
     assertThat(state(ids.getFirst())).isEqualTo(State.UNKNOWN);
+  }
+
+  @Test
+  void aJobWhoseWorkerDiedIsRetryingBeforeAndAfterARestart() {
+    keepLeases(true);
+    enqueue("a");
+    receiveAndDie();
+    assertThat(state("0:0")).isEqualTo(State.RETRYING);
+
+    restart();
+
+    assertThat(state("0:0")).isEqualTo(State.RETRYING);
+  }
+
+  @Test
+  void explainSaysThatTheOnlyWorkerIsGoneAndThatItsJobHasRun() {
+    keepLeases(true);
+    enqueue("a");
+    receiveAndDie();
+
+    assertThat(await(() -> admin().explainMessage("t", 0, 0)).findings().toString())
+        .contains("will get it again after a failed attempt", "no consumer is attached now");
+  }
+
+  @Test
+  void theHolderOfARestoredLeaseIsListedOnlyWhileItHoldsIt() {
+    keepLeases(true);
+    enqueue("a");
+    Receipt running = receive().getFirst();
+    restart();
+    assertThat(receive()).isEmpty();
+    Subscription group = engine.broker.findGroup("t", "g").orElseThrow();
+    assertThat(WorkerProcesses.of(group)).hasSize(1);
+
+    assertThat(send(ACK, running)).isTrue();
+
+    assertThat(WorkerProcesses.of(group)).isEmpty();
+  }
+
+  private void receiveAndDie() {
+    Fetch fetch =
+        engine
+            .broker
+            .access(LocalCaller.BROKER)
+            .fetch(receipts, "t", SubscribeOptions.group("g"), "worker", () -> {});
+    engine.settle();
+    assertThat(fetch.take(1, lease -> true)).isOne();
+    fetch.end(true);
+    engine.settle();
+    engine.advance(Duration.ofSeconds(31));
   }
 }

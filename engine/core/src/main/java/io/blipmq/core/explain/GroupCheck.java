@@ -78,17 +78,21 @@ record GroupCheck(EngineView engine) implements Check {
   }
 
   static Finding stuck(Subscription subscription, Progress progress) {
+    String since = Amounts.duration(progress.stuck());
+    boolean gone = progress.consumers() == 0;
+    String why =
+        gone
+            ? "A delivery has missed its ack deadline, nothing was acknowledged for %s, and no consumer is attached now."
+                .formatted(since)
+            : "Its consumers receive messages but have not acknowledged any for %s; %s in flight."
+                .formatted(since, Plural.subject(progress.inFlight(), "message", "is", "are"));
     return new Finding(
             "group-stuck",
             Severity.ERROR,
             Names.of(subscription) + " is stuck",
-            ("%s. Its consumers receive messages but have not acknowledged any for %s; %s"
-                    + " in flight.")
-                .formatted(
-                    waiting(progress),
-                    Amounts.duration(progress.stuck()),
-                    Plural.subject(progress.inFlight(), "message", "is", "are")),
-            "Check that the consumers acknowledge their messages, and restart any that"
+            waiting(progress) + ". " + why,
+            (gone ? "Start a worker if the last one has died. " : "")
+                + "Check that the consumers acknowledge their messages, and restart any that"
                 + " hang. If the work takes longer than the ack deadline, extend or raise the"
                 + " deadline.")
         .about(subscription.pattern(), subscription.name())

@@ -126,10 +126,11 @@ record MessageExplainer(
                       .formatted(times(one.attempts())),
                   "");
           case MessageStatus.Ready one ->
-              waits(subscription, "It is the next one to be delivered.");
+              waits(subscription, one.failed(), "It is the next one to be delivered.");
           case MessageStatus.Unread one ->
               waits(
                   subscription,
+                  false,
                   Plural.subject(one.before(), "message", "is", "are") + " ahead of it.");
           case MessageStatus.Acknowledged ignored ->
               finding(
@@ -142,12 +143,13 @@ record MessageExplainer(
     return finding.about(partition.topic().name(), subscription.name());
   }
 
-  /** Explains an undelivered message with whatever holds up its group. */
-  private Finding waits(Subscription subscription, String where) {
+  /** Explains a waiting message with whatever holds up its group. */
+  private Finding waits(Subscription subscription, boolean failed, String where) {
     Finding cause = new GroupExplainer(engine, subscription).cause();
     return finding(
         "message-waits",
-        Names.of(subscription) + " has not received it yet",
+        Names.of(subscription)
+            + (failed ? " will get it again after a failed attempt" : " has not received it yet"),
         where + " " + cause.why(),
         cause.remedy());
   }

@@ -159,8 +159,8 @@ public final class Leases {
    * given back, it returns to its old place in the order.
    *
    * @param message the message at that offset, which the caller has read
-   * @return null if the message is settled or in flight, if the group is paused, or if the group's
-   *     unsettled messages fill its share of the memory limit
+   * @return null if the message is settled or in flight, if the group is paused or at a limit, or
+   *     if the group's unsettled messages fill its share of the memory limit
    */
   public @Nullable Lease takeAt(String owner, long offset, Message message) {
     return subscription.lock.call(() -> {
@@ -288,6 +288,7 @@ public final class Leases {
     if (owner != null) {
       if (!restored) {
         subscription.filter.claim();
+        owner.consumer.unclaimed = false;
       }
       return owner;
     }
@@ -297,6 +298,7 @@ public final class Leases {
     }
     ConsumerState consumer = subscription.consumers.attachOwner(defaults.get(), restored);
     consumer.peer(terms::peer);
+    consumer.unclaimed = restored;
     return add(name, consumer);
   }
 

@@ -64,7 +64,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
       return new MessageStatus.Passed(Outcome.EXPIRED);
     }
     if (restored != null
-        && (restored.failures > 0
+        && (restored.failures + restored.losses > 0
             || restored.waitMillis(cursor.subscription.services().clock()) > 0)) {
       long left = restored.waitMillis(cursor.subscription.services().clock());
       return new MessageStatus.Waiting(restored.deliveries, Duration.ofMillis(left));

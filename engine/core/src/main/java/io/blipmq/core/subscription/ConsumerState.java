@@ -84,6 +84,11 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
 
   public boolean oneRequest;
 
+  /**
+   * Whether it only stands for the holder of leases from before a restart, who has not come back.
+   */
+  public boolean unclaimed;
+
   /** Why the consumer ended; null while it is active. Written under the lock. */
   public volatile @Nullable BlipException ended;
 

@@ -432,7 +432,11 @@ public final class Subscription implements SubscriptionContext {
 
   /** Returns the status of each consumer. */
   public List<ConsumerState.Status> consumers() {
-    return lock.call(() -> consumers.all().stream().map(ConsumerState::status).toList());
+    return lock.call(() ->
+        consumers.all().stream()
+            .filter(one -> !one.unclaimed || one.inFlight.size() > 0)
+            .map(ConsumerState::status)
+            .toList());
   }
 
   /** Returns whether messages that are given up on go to a dead-letter topic. */
