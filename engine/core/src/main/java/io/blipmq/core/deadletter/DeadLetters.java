@@ -14,6 +14,8 @@ import java.time.Instant;
  * Builds dead letters: the messages that a subscription has given up on. They go to the topic
  * {@code $dlq/<topic>/<group>}, with headers for the reason, origin, time and attempts. All unnamed
  * subscriptions of a topic share one dead-letter topic.
+ *
+ * <p>Each header's name must begin with {@code blip-dead-}, so that a resend removes it.
  */
 public final class DeadLetters {
 

@@ -16,7 +16,7 @@ public abstract class MessageEntry extends Timeout {
   public enum State {
     /** A consumer holds the message. */
     IN_FLIGHT,
-    /** The message waits for its backoff to end. */
+    /** The message waits for its backoff to end or, as a suspect, for an idle worker. */
     WAITING,
     /** The message goes to the next consumer that may take it. */
     PENDING,
@@ -34,6 +34,7 @@ public abstract class MessageEntry extends Timeout {
 
   public final Message message;
 
+  /** When the TTL ends, on the monotonic clock; 0 if there is none. */
   public final long deadlineNanos;
 
   public State state = State.PENDING;

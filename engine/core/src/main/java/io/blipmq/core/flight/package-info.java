@@ -10,12 +10,14 @@
  *   UnackedMemory    the memory that a cursor's entries are charged
  *   Disposition      a consumer's answer to a delivery
  *
- *            deliver              accept / reject to dead letters
- *   unread ─────────▶ IN_FLIGHT ────────────────────────────────▶ SETTLED
- *                      ▲    │ retry, ack deadline, consumer's end     ▲
- *                      │    ▼                                         │ accept, TTL
- *                     PENDING ◀──backoff──  WAITING ──────────────────┘
+ *   unread ──▶ IN_FLIGHT ──accept──────────────────────────────▶ SETTLED
+ *               ▲  │ │ └──reject, last attempt──▶ DEAD ──stored──▶ SETTLED
+ *               │  │ └──retry, ack deadline──▶ WAITING ──long wait──▶ DEFERRED
+ *               │  ▼ given back                   │ backoff over        │ read again
+ *              PENDING ◀──────────────────────────┴─────────────────────┘
  * </pre>
+ *
+ * <p>A purge, a cancellation or the TTL can also settle a message that waits.
  *
  * <p>The subscription's lock guards everything here.
  */

@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The consumers of a subscription, and what they do: attach, poll, settle, miss deadlines and
- * leave. Those methods take the subscription's lock, which guards this class.
+ * The consumers of a subscription, and what they do: attach, poll, settle and leave. Those methods
+ * take the subscription's lock, which guards this class.
  */
 public final class Consumers {
   /** {@link ConsumerState#pollAndLinger} takes effect only with at most this many cursors. */

@@ -1,6 +1,10 @@
 package io.blipmq.core.subscription;
 
-/** Why {@link DeliveryAdmission} lets no message go to a consumer; the weightiest reason first. */
+/**
+ * Why {@link DeliveryAdmission} lets no message go to a consumer; the weightiest reason first.
+ * {@code explain.GroupObstacles} has the text for each, and {@link Backlog} and {@link
+ * PendingMessages} treat some specially.
+ */
 public enum Refusal {
   /** The group is paused. */
   PAUSED,

@@ -8,7 +8,7 @@
  *     ├─ ConsumerRole       connection or lease owner   ├─ Backlog            unread
  *     ├─ Poller             the client to signal        ├─ PendingMessages    ready for a consumer
  *     ├─ InFlightRuns       deliveries without entries  ├─ UnackedMessages    all entries
- *     └─ ConsumerDeadlines  overdue deliveries          ├─ Dispositions       acknowledgements
+ *     └─ ConsumerDeadlines  overdue deliveries          ├─ Dispositions       answers, extensions
  *                                                       ├─ Redeliveries       retries, dead letters
  *   Subscription                                        ├─ DeferredMessages   long waits
  *     ├─ Positions ─▶ CursorSeek, RangeSettlement       └─ CursorRecovery     after a restart
@@ -29,7 +29,8 @@
  *
  * <p>A message enters flight only through {@code DeliveryAdmission.admit}, and is settled only
  * through its cursor, with an outcome. The packages {@code lease} and {@code report} build on this
- * one, and use its parts under the lock; others use only the subscription and its consumers.
+ * one, and use its parts under the lock; {@code admin} and {@code explain} also reach single
+ * cursors.
  *
  * <p>One lock for each subscription; consumers poll on their own threads. A subscription may call a
  * partition while it holds its lock, never the other way round. Calls to other components (dead

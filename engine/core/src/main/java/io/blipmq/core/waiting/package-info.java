@@ -9,6 +9,8 @@
  *   OffsetRuns       those behind one key ──key free───┘
  * </pre>
  *
+ * <p>{@code DeliveryRate} tells when a group's rate limit allows the next delivery.
+ *
  * <p>A subscription calls these classes under its lock. Counting the positions, or finding the next
  * one, never visits the others.
  */
