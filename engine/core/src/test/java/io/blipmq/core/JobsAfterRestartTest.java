@@ -410,8 +410,10 @@ final class JobsAfterRestartTest extends BacklogFixture {
     enqueue("a");
     receiveAndDie();
 
-    assertThat(await(() -> admin().explainMessage("t", 0, 0)).findings().toString())
-        .contains("will get it again after a failed attempt", "no consumer is attached now");
+    var finding = await(() -> admin().explainMessage("t", 0, 0)).findings().getFirst();
+
+    assertThat(finding.title()).endsWith("will get it again after a failed attempt");
+    assertThat(finding.why()).contains("no consumer is attached now");
   }
 
   @Test

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * which the worker starts nothing else. If the worker dies with several messages, none is blamed,
  * and the next run is strictly alone.
  */
+@SuppressWarnings("ReferenceEquality") // an entry has no value, only an identity
 public final class Isolation extends Timeout {
   /** One of the worker's consumers. */
   public interface Member {
