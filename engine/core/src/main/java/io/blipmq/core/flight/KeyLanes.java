@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param <E> the type of the entries
  * @param <C> the type of their {@link MessageEntry#holder}
  */
+@SuppressWarnings("ReferenceEquality") // a consumer has no value, only an identity
 public final class KeyLanes<E extends MessageEntry, C> {
   /** The cursor whose messages these are. */
   public interface Listener<C> {
