@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One lock guards all state. Calls to other components are deferred with {@link
  * DeferringLock#later} until the lock is free. {@link Dispatcher} decides which consumer to signal,
- * and {@link SettlementRecorder} writes settlements to the journal.
+ * and {@link SubscriptionJournal} writes settlements to the journal.
  */
 public final class Subscription implements SubscriptionContext {
   /** The memory charged for a cursor, without its unsettled messages, in bytes. */
