@@ -129,7 +129,6 @@ public record Receipt(
 
   @Override
   public String toString() {
-
     return HexFormat.of().toHexDigits(signature) + "-" + number() + "-" + offset;
   }
 }
