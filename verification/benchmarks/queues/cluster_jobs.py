@@ -16,7 +16,9 @@ import subprocess
 import tempfile
 import time
 from contextlib import ExitStack
+from http import HTTPStatus
 from pathlib import Path
+from urllib.error import HTTPError
 
 from broker import REPOSITORY, Broker, check
 
@@ -39,6 +41,14 @@ def await_port(port: int) -> None:
         time.sleep(0.2)
 
 
+def has_formed(node: Broker) -> bool:
+    try:
+        return node.metric("blipmq_cluster_nodes") == 3 and bool(node.metric("blipmq_cluster_healthy"))
+    except HTTPError as error:
+        check(error.code == HTTPStatus.SERVICE_UNAVAILABLE, f"the metrics are refused: {error}")
+        return False
+
+
 def start_blipmq(stack: ExitStack, checkout: Path) -> str:
     """Returns the addresses. The first node founds the cluster, and leads it."""
     members = ",".join(f"n{index}=127.0.0.1:{port}" for index, port in enumerate(free_ports(3)))
@@ -51,7 +61,7 @@ def start_blipmq(stack: ExitStack, checkout: Path) -> str:
     for node in nodes:
         await_port(node.metrics_port)
     deadline = time.monotonic() + 120
-    while nodes[0].metric("blipmq_cluster_nodes") < 3 or not nodes[0].metric("blipmq_cluster_healthy"):
+    while not has_formed(nodes[0]):
         check(time.monotonic() < deadline, "the cluster did not form")
         time.sleep(0.2)
     return ",".join(node.address for node in nodes)
