@@ -119,7 +119,9 @@ public final class OutboundBuffer {
       buffer.release();
       return;
     }
-    expectedBytes = Math.clamp(Integer.highestOneBit(bytes) * 2L, MIN_CAPACITY, MAX_CAPACITY);
+    // The estimate falls slowly, because a buffer that is too small grows by copying.
+    long estimate = Math.max(Integer.highestOneBit(bytes) * 2L, expectedBytes / 2);
+    expectedBytes = Math.clamp(estimate, MIN_CAPACITY, MAX_CAPACITY);
     stats.countFlush(bytes);
     connection.countSent(bytes);
     var ignored = channel.writeAndFlush(buffer, channel.voidPromise());

@@ -41,7 +41,7 @@ final class PacketIdentifiers {
       slots = Arrays.copyOf(slots, Math.clamp(used * 2L, FEWEST, MOST));
     }
     while (slots[next] != null) {
-      next = (next + 1) % slots.length;
+      next = wrap(next + 1);
     }
     return next + 1;
   }
@@ -54,7 +54,12 @@ final class PacketIdentifiers {
     one.order = one.order == 0 ? lastOrder + 1 : one.order;
     lastOrder = Math.max(lastOrder, one.order);
     used++;
-    next = one.packetId % slots.length;
+    next = wrap(one.packetId);
+  }
+
+  /** Avoids a division for each delivery. */
+  private int wrap(int index) {
+    return index == slots.length ? 0 : index;
   }
 
   void remove(InFlight one) {

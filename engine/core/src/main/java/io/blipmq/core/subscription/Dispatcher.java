@@ -331,7 +331,10 @@ public final class Dispatcher extends Timeout {
 
   /** Keeps the timer running while there may be a message for a waiting consumer. */
   private void watch() {
-    if (!timed && !isHalted() && !ready.isEmpty() && waiting.stream().anyMatch(this::isReadyFor)) {
+    if (timed || waiting.isEmpty() || ready.isEmpty() || isHalted()) {
+      return;
+    }
+    if (waiting.stream().anyMatch(this::isReadyFor)) {
       timed = true;
       ready.forEach(cursor -> cursor.ignored = true);
       subscription

@@ -26,6 +26,10 @@ public final class MqttPublishEncoder {
   /** Begins a message for a client of that version, without properties. */
   public void begin(int version) {
     five = version == PacketDescriptor.VERSION_5;
+    if (!five) {
+      // Earlier versions never read the properties.
+      return;
+    }
     payloadFormat = Properties.ABSENT;
     expirySeconds = Properties.ABSENT;
     contentType = null;
@@ -70,7 +74,7 @@ public final class MqttPublishEncoder {
 
   /** The length of the packet. */
   public long bytes(int topicBytes, int qos, int payloadBytes) {
-    long length = remaining(topicBytes, qos, payloadBytes, properties(null));
+    long length = remaining(topicBytes, qos, payloadBytes, five ? properties(null) : 0);
     return 1L
         + PacketDescriptor.varintBytes((int) Math.min(length, PacketDescriptor.MAX_LENGTH))
         + length;

@@ -5,8 +5,6 @@ import static io.blipmq.gateway.mqtt.packet.MalformedPacketException.protocolErr
 
 import io.blipmq.wire.Payloads;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,14 +15,8 @@ import java.util.List;
 public final class PacketDecoder {
   private static final int PUBREL_FLAGS = 2;
 
-  /** Longer topics are not cached. */
-  private static final int MAX_REMEMBERED = 256;
-
+  private final TopicDecoder topics = new TopicDecoder();
   private int version;
-  private String lastTopic = "";
-
-  /** The encoded bytes of the previous topic, including its length. */
-  private final ByteBuf topicBytes = Unpooled.buffer(0, MAX_REMEMBERED);
 
   /** Returns the protocol level; 0 before CONNECT. */
   public int version() {
@@ -117,7 +109,7 @@ public final class PacketDecoder {
 
   private ClientPacket publish(int flags, ByteBuf in) {
     int qos = flags >> 1 & 3;
-    String topic = topic(in);
+    String topic = topics.decode(in);
     int packetId = 0;
     if (qos > 0) {
       packetId = PacketFields.u16(in, "packet identifier");
@@ -133,25 +125,6 @@ public final class PacketDecoder {
     }
     byte[] payload = Payloads.read(in, in.readableBytes());
     return new ClientPacket.Publish(flags, topic, packetId, properties, payload);
-  }
-
-  /** Reads the topic's name. The previous one is cached, because most clients repeat it. */
-  private String topic(ByteBuf in) {
-    int start = in.readerIndex();
-    int known = topicBytes.readableBytes();
-    if (known > 0
-        && known <= in.readableBytes()
-        && ByteBufUtil.equals(in, start, topicBytes, 0, known)) {
-      in.skipBytes(known);
-      return lastTopic;
-    }
-    String topic = TopicSyntax.name(in, "topic");
-    int bytes = in.readerIndex() - start;
-    if (bytes <= MAX_REMEMBERED) {
-      topicBytes.clear().writeBytes(in, start, bytes);
-      lastTopic = topic;
-    }
-    return topic;
   }
 
   private ClientPacket ack(int type, ByteBuf in) {
