@@ -82,7 +82,8 @@ public final class BlipServer implements AutoCloseable {
       } else {
         RunningBroker.GatewayOpener opener = embedded ? withPages(pages) : Gateway::start;
         var process =
-            new RunningBroker.Context(config, pages, port(status), opener, users, Optional.empty());
+            new RunningBroker.Context(
+                config, pages, port(status), opener, users, Optional.empty(), embedded);
         RunningBroker life = single(process, recovered);
         life.report(port(status), before, !embedded);
         serving = life;

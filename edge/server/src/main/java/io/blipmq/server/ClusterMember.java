@@ -60,7 +60,8 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     RunningBroker.GatewayOpener opener =
         (same, broker, keys, more) -> ports.lead(broker, keys, more);
     this.process =
-        new RunningBroker.Context(config, pages, statusPort, opener, users, Optional.of(this));
+        new RunningBroker.Context(
+            config, pages, statusPort, opener, users, Optional.of(this), false);
   }
 
   private NodeGateway listen(ServerConfig server, PasswordUsers users) throws StartFailedException {

@@ -57,6 +57,7 @@ final class RunningBroker implements BlipServer.Serving {
    * @param statusPort the port of the status pages; empty if they are off
    * @param opener opens the listeners for clients
    * @param cluster empty for a single node
+   * @param embedded whether the broker runs inside a program
    */
   record Context(
       ServerConfig config,
@@ -64,7 +65,8 @@ final class RunningBroker implements BlipServer.Serving {
       OptionalInt statusPort,
       GatewayOpener opener,
       PasswordUsers users,
-      Optional<Cluster> cluster) {}
+      Optional<Cluster> cluster,
+      boolean embedded) {}
 
   /** Opens the listeners for clients. */
   @FunctionalInterface
@@ -100,6 +102,9 @@ final class RunningBroker implements BlipServer.Serving {
     try (StartupResources opened = new StartupResources()) {
       Broker broker = open(config, storage.log());
       opened.add(broker);
+      if (!process.embedded()) {
+        broker.enableHistoryPacking();
+      }
       recovered.run();
       Keys keys = new Keys(config.keys(), process.users());
       keys.open(broker);

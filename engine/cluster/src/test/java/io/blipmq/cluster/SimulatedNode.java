@@ -112,6 +112,7 @@ final class SimulatedNode {
 
   private ClusterNode.Life begin(MessageLog log, Journal local) {
     Broker opened = Broker.open(brokerConfig, Optional.of(log), time.environment());
+    opened.enableHistoryPacking();
     SimulationTrace.say("%s has a broker: %s", name, opened.recovered());
     if (random.nextInt(10) == 0) {
       opened.close();

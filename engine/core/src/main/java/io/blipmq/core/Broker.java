@@ -200,6 +200,14 @@ public final class Broker implements AutoCloseable {
         recovery.records(), recovery.messages(), Duration.ofNanos(services.nanos() - before));
   }
 
+  /**
+   * Packs the history in memory from now on. Late subscribers then get copies, so this is not for
+   * an embedded broker, which promises to keep the published objects.
+   */
+  public void enableHistoryPacking() {
+    maintenance.enableHistoryPacking();
+  }
+
   /** Returns a view of the broker that checks this caller's permissions. */
   public BrokerAccess access(Caller caller) {
     return new BrokerAccess(registry, admin, caller);

@@ -14,6 +14,7 @@ import io.blipmq.core.timer.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
@@ -46,6 +47,7 @@ final class Maintenance extends Timeout {
   private long lastUsedBytes;
   private final TopicRounds rounds = new TopicRounds();
   private final BusyLog busyLog = new BusyLog();
+  private volatile boolean packsHistory;
   private long failures;
   private long lastFailureLogNanos;
 
@@ -68,6 +70,10 @@ final class Maintenance extends Timeout {
     if (started.compareAndSet(false, true)) {
       schedule();
     }
+  }
+
+  void enableHistoryPacking() {
+    packsHistory = true;
   }
 
   private void schedule() {
@@ -149,6 +155,9 @@ final class Maintenance extends Timeout {
     topic.tend(pressure);
     topic.evictOlderThan(historyAgeMillis);
     topic.note();
+    if (packsHistory) {
+      topic.partitions().forEach(Partition::packHistory);
+    }
   }
 
   /** Runs one step. A step that fails, even every time, does not keep the others from running. */

@@ -136,6 +136,9 @@ final class Simulation implements SimulationWorld {
       journal = Journal.openStepped(plan.journal(time::nanos), disk);
       try {
         broker = Broker.open(plan.broker(), Optional.of(journal), time.environment());
+        if (life % 3 != 2) {
+          broker.enableHistoryPacking();
+        }
         SimulationTrace.say("life %d: %s", life, broker.recovered());
         troubled = !calm && !plan.calm();
         settleIn();

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.packed.PackedMessages;
 import io.blipmq.core.port.LogPage;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Written by the partition's writer under its lock. A reader may look at slots below the
  * partition's {@code visible} offset, having read that with acquire semantics first: the writer
- * stores a slot, {@code next} and {@code end} before it releases a larger {@code visible}.
+ * stores a slot, {@code next} and {@code end} before it releases a larger {@code visible}. After
+ * that, only {@link #pack} changes a slot, and a reader gets an equal message from either value.
  *
  * <p>A reader that starts reading from memory must first announce its chunk (return it from {@link
  * PartitionReader#chunk}), and then check under the partition's lock that the chunk has not been
@@ -40,7 +42,12 @@ public final class Chunk {
   /** Whether the chunk has QoS 1 messages, which the log would have too. */
   boolean loggable;
 
-  private final @Nullable Message[] messages;
+  /** Whether {@link #pack} has reached this chunk. */
+  boolean packed;
+
+  /** Each slot holds a {@link Message}, the {@link PackedMessages} that contain it, or null. */
+  private final @Nullable Object[] messages;
+
   private long @Nullable [] deadlines;
   private long @Nullable [] arrivals;
 
@@ -50,7 +57,7 @@ public final class Chunk {
     this.countBefore = countBefore;
     this.bytesBefore = bytesBefore;
     this.droppableBefore = droppableBefore;
-    this.messages = new @Nullable Message[size];
+    this.messages = new @Nullable Object[size];
   }
 
   /** Returns an empty chunk that never gets a successor. */
@@ -95,7 +102,16 @@ public final class Chunk {
 
   /** The message, or null where a publish failed after its offset was taken. */
   public @Nullable Message message(long offset) {
-    return messages[(int) (offset - base)];
+    int slot = (int) (offset - base);
+    Object stored = messages[slot];
+    return stored instanceof PackedMessages run ? run.message(slot) : (Message) stored;
+  }
+
+  /** Packs this chunk's part of a range of visible offsets. Requires the partition's lock. */
+  void pack(long from, long to) {
+    packed = true;
+    PackedMessages.pack(
+        messages, (int) (Math.max(from, base) - base), (int) (Math.min(to, end) - base));
   }
 
   /** Returns when the message's TTL ends, on the monotonic clock; 0 for never. */

@@ -19,6 +19,10 @@ final class ChunkChain {
   private static final VarHandle PUBLISHED = handle("published");
   private static final int FIRST_CHUNK = 16;
   private static final int LARGEST_CHUNK = 256;
+
+  /** History leaves memory in whole chunks, so a slow topic at QoS 0 gets smaller ones. */
+  private static final int LARGEST_SLOW_CHUNK = 64;
+
   private static final long CHUNK_BYTES = 256 << 10;
 
   /** The only chunk referenced here; readers and the history keep earlier ones alive. */
@@ -217,7 +221,8 @@ final class ChunkChain {
   }
 
   private void roll(long base) {
-    int size = next == tail.end ? Math.min(LARGEST_CHUNK, tail.size() * 4) : FIRST_CHUNK;
+    int largest = tail.packed && !tail.loggable ? LARGEST_SLOW_CHUNK : LARGEST_CHUNK;
+    int size = next == tail.end ? Math.min(largest, tail.size() * 4) : FIRST_CHUNK;
     long countBefore = tail.countAt(next);
     tail.end = Math.min(tail.end, next);
     Chunk chunk = new Chunk(base, size, countBefore, bytes, droppable);

@@ -483,6 +483,11 @@ public final class Partition {
     roomMade();
   }
 
+  /** Stores some of the history in memory more compactly. */
+  public void packHistory() {
+    runLocked(() -> memory.pack(visible));
+  }
+
   /** Returns the approximate age of the oldest message; zero if there is none. */
   public Duration oldestAge() {
     return locked(() -> {

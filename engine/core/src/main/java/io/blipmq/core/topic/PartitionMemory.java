@@ -11,6 +11,10 @@ import java.util.Objects;
 final class PartitionMemory {
   private static final long SMALLEST_WINDOW = 512 << 10;
   private static final long LARGEST_WINDOW = 64 << 20;
+  private static final int MIN_PACKED_MESSAGES = 4;
+
+  /** Bounds the time for which packing holds the lock. */
+  private static final int MAX_PACKED_MESSAGES = 256;
 
   private final ChunkChain chain;
   private final History history;
@@ -22,6 +26,9 @@ final class PartitionMemory {
 
   /** The total bytes released so far. */
   private long released;
+
+  /** Packing continues at this offset. */
+  private long packedEnd;
 
   /** The memory that has been charged for the creation times. */
   private long timesBytes;
@@ -80,6 +87,26 @@ final class PartitionMemory {
     chain.divide();
     chain.tended();
     history.moveTo(chain.next());
+  }
+
+  /**
+   * Packs the next part of the default history that every reader in memory has passed. The messages
+   * still count with their full size, so packing moves no limit.
+   */
+  void pack(long visible) {
+    long from = Math.max(packedEnd, Math.max(history.firstKept(), history.head().base));
+    long to = Math.min(visible, from + MAX_PACKED_MESSAGES);
+    for (PartitionReader reader : followers) {
+      to = reader.chunk() == null ? to : Math.min(to, reader.position());
+    }
+    if (history.exact() || to - from < MIN_PACKED_MESSAGES) {
+      return;
+    }
+    Chunk chunk = history.following(from);
+    for (; chunk != null && chunk.base < to; chunk = chunk.next) {
+      chunk.pack(from, to);
+    }
+    packedEnd = to;
   }
 
   private boolean anyBehind() {
