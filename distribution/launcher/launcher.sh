@@ -40,6 +40,8 @@ find_java() {
   cache_flags='-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching'
   daemon_flags="$daemon_flags $cache_flags"
   command_flags="$command_flags $cache_flags"
+  # Java would wait 100 to 250 times as long to optimize code that was not hot when the cache was made.
+  daemon_flags="$daemon_flags -XX:Tier0ProfileDelayFactor=5 -XX:Tier2ProfileDelayFactor=5"
   # With Unsafe, Netty is ready a tenth of a second sooner.
   daemon_flags="--sun-misc-unsafe-memory-access=allow $daemon_flags"
   # The heap grows region by region, and does not double.
@@ -92,6 +94,11 @@ cache_flags=''
 g1_flags="-XX:+UseG1GC -XX:G1HeapRegionSize=4m -XX:G1PeriodicGCInterval=60000"
 # Without these, G1 grows the heap to hundreds of megabytes of garbage to save a few collections.
 g1_flags="$g1_flags -XX:MaxGCPauseMillis=10 -XX:GCTimeRatio=1"
+# After each marking, G1 would otherwise grow the heap until two fifths of it are free.
+g1_flags="$g1_flags -XX:MinHeapFreeRatio=5"
+# To meet its pause goal, G1 would shrink the young generation to one region. It would then pause all
+# the time, and promote messages that are about to be packed or freed.
+young_flags="-XX:NewSize=32m -XX:SurvivorRatio=3"
 # Below 256 MiB, G1's tables and the optimizing compiler's work space would take too much of the memory.
 # The start-up cache stays at its own address there, which saves a private copy of 12 MB of it.
 small_flags="-XX:+UseSerialGC -XX:NewRatio=4 -XX:TieredStopAtLevel=1"
@@ -143,6 +150,10 @@ choose_memory() {
     *-Xm[nsx]* | *HeapSize=* | *NewSize=* | *RAM*) ;;
     *) [ "$kib" -lt 65536 ] || memory_flags="$memory_flags -Xms56m" ;;
   esac
+  case "${BLIPMQ_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
+    *-Xm[nsx]* | *HeapSize=* | *NewSize* | *NewRatio=* | *SurvivorRatio=* | *RAM*) ;;
+    *) [ "$kib" -lt 262144 ] || memory_flags="$memory_flags $young_flags" ;;
+  esac
   case $collector in
     '' | Serial) [ "$memory_kib" -ge 262144 ] || memory_flags="$small_flags $heap_flag" ;;
   esac
@@ -160,7 +171,7 @@ read_collector() {
   [ -z "$collector" ] || command_flags="$quiet $cache_flags"
   case $collector in
     '' | G1) ;;
-    *) g1_flags='' ;;
+    *) g1_flags='' young_flags='' ;;
   esac
 }
 

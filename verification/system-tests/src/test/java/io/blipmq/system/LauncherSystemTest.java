@@ -190,6 +190,26 @@ final class LauncherSystemTest {
 
   @ParameterizedTest
   @CsvSource({
+    "BLIPMQ_HEAP=256m, true",
+    "BLIPMQ_JAVA_OPTS=-XX:+UseG1GC, true",
+    "BLIPMQ_HEAP=255m, false",
+    "BLIPMQ_JAVA_OPTS=-Xmx32m, false",
+    "BLIPMQ_JAVA_OPTS=-Xmn16m, false",
+    "BLIPMQ_JAVA_OPTS=-XX:+UseZGC, false",
+    "JAVA_TOOL_OPTIONS=-XX:MaxNewSize=16m, false",
+    "JDK_JAVA_OPTIONS=-XX:NewRatio=8, false",
+  })
+  void theYoungGenerationHasAMinimumUnlessTheHeapIsSmallOrTuned(String setting, boolean has)
+      throws Exception {
+    built(false);
+
+    String command = run("env", setting, "./blipmq", "start");
+
+    assertThat(command.contains(" -XX:NewSize=32m ")).as(command).isEqualTo(has);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     "BLIPMQ_JAVA_OPTS, Z, start, 8000000",
     "BLIPMQ_JAVA_OPTS, Z, stats, 8000000",
     "JAVA_TOOL_OPTIONS, Serial, start, 8000000",
