@@ -94,8 +94,6 @@ cache_flags=''
 g1_flags="-XX:+UseG1GC -XX:G1HeapRegionSize=4m -XX:G1PeriodicGCInterval=60000"
 # Without these, G1 grows the heap to hundreds of megabytes of garbage to save a few collections.
 g1_flags="$g1_flags -XX:MaxGCPauseMillis=10 -XX:GCTimeRatio=1"
-# After each marking, G1 would otherwise grow the heap until two fifths of it are free.
-g1_flags="$g1_flags -XX:MinHeapFreeRatio=5"
 # To meet its pause goal, G1 would shrink the young generation to one region. It would then pause all
 # the time, and promote messages that are about to be packed or freed.
 young_flags="-XX:NewSize=32m -XX:SurvivorRatio=3"
