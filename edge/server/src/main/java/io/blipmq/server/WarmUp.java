@@ -24,7 +24,7 @@ import java.util.Optional;
  */
 final class WarmUp {
   private static final int MAX_ROUNDS = 1_000;
-  private static final long MAX_NANOS = 100_000_000;
+  private static final long MAX_NANOS = 80_000_000;
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final long MEMORY_BYTES = 4 << 20;
 
