@@ -11,7 +11,7 @@
  *     └──────▶ explain.Explainer: why something does not work
  *
  *   imports run: embedded, keyspace ──▶ core ──▶ access ──▶ admin, recovery ──▶ explain
- *                ──▶ registry ──▶ subscription ──▶ topic ──▶ timer, port
+ *                ──▶ registry ──▶ subscription ──▶ topic ──▶ packed, timer, port
  * </pre>
  *
  * <p>This package assembles the others. Of its subpackages, only {@code embedded} and {@code
