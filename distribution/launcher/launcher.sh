@@ -41,6 +41,7 @@ find_java() {
   daemon_flags="$daemon_flags $cache_flags"
   command_flags="$command_flags $cache_flags"
   # Java would wait 100 to 250 times as long to optimize code that was not hot when the cache was made.
+  daemon_flags="$daemon_flags -XX:+UnlockDiagnosticVMOptions"
   daemon_flags="$daemon_flags -XX:Tier0ProfileDelayFactor=5 -XX:Tier2ProfileDelayFactor=5"
   # With Unsafe, Netty is ready a tenth of a second sooner.
   daemon_flags="--sun-misc-unsafe-memory-access=allow $daemon_flags"
