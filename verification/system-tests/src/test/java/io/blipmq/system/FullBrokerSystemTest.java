@@ -55,7 +55,7 @@ class FullBrokerSystemTest {
 
   @Test
   void startsAgainWithAllThatItTookAndGivesBackWhatItConfirmed() throws Exception {
-    try (Daemon daemon = withHeap("64m").start()) {
+    try (Daemon daemon = withHeap(64).start()) {
       try (BlipMQ client = daemon.client()) {
         client.subscribe("work", SubscribeOptions.group("g")).close();
         try (MqttSocket sleeper = new MqttSocket(daemon.socket())) {
@@ -81,10 +81,12 @@ class FullBrokerSystemTest {
   }
 
   /** Flags as the launcher sets them. */
-  private Daemon withHeap(String size) throws IOException {
-    Daemon daemon = Daemon.in(folder).withJvmFlag("-Xmx" + size);
+  private Daemon withHeap(int mebibytes) throws IOException {
+    Daemon daemon = Daemon.in(folder).withJvmFlag("-Xmx" + mebibytes + "m");
+    Pattern applies =
+        Pattern.compile(mebibytes < 256 ? "(daemon|g1)_flags=" : "(daemon|g1|young)_flags=");
     Files.readAllLines(Path.of("../../distribution/launcher/launcher.sh")).stream()
-        .filter(line -> line.contains("daemon_flags=") || line.contains("g1_flags="))
+        .filter(applies.asPredicate())
         .flatMap(line -> FLAG.matcher(line).results())
         .forEach(flag -> daemon.withJvmFlag(flag.group()));
     return daemon;
@@ -92,7 +94,7 @@ class FullBrokerSystemTest {
 
   @Test
   void theLargestMessagesTakeNoMoreThanTheBrokerCounts() throws Exception {
-    try (Daemon daemon = withHeap("96m").start();
+    try (Daemon daemon = withHeap(96).start();
         BlipMQ client = daemon.client()) {
       byte[] largest = new byte[1 << 20];
       for (int i = 0; i < 100; i++) {
@@ -104,7 +106,7 @@ class FullBrokerSystemTest {
 
   @Test
   void manyMayLookThroughATopicAtOnce() throws Exception {
-    try (Daemon daemon = withHeap("256m").start();
+    try (Daemon daemon = withHeap(256).start();
         BlipMQ client = daemon.client();
         HttpClient http = HttpClient.newHttpClient()) {
       for (int i = 0; i < 60; i++) {
