@@ -175,10 +175,9 @@ final class ConsoleSystemTest {
       Delivery delivery = workers.receive(LONG).orElseThrow();
       ConsoleWindow page = console().go("topics/exports?tab=job");
       page.fill("Job id", "none").press("Look up").see("is not a message id");
-      Awaitility.await()
-          .atMost(LONG)
-          .untilAsserted(
-              () -> assertThat(browser.complaints()).singleElement().asString().contains("400"));
+      List<String> complaints =
+          Awaitility.await().atMost(LONG).until(browser::complaints, found -> !found.isEmpty());
+      assertThat(complaints).singleElement().asString().contains("400");
       page.fill("Job id", job.id()).press("Look up").see("A worker has it");
       broker.reply(delivery, Message.of("<b>17 rows</b>")).join();
       workers.ack(delivery);
@@ -191,6 +190,55 @@ final class ConsoleSystemTest {
       page.go("topics/exports?tab=messages&at=0").press("Status and result").see("17 rows");
     }
     broker.topics().delete("$dlq/exports/workers");
+  }
+
+  @Test
+  void aScreenThatOpensDuringTheLoginLoadsOnce() throws Exception {
+    broker.topic("early").publish("report");
+    console().see("This broker");
+    String lookUps =
+        browser.run(
+            """
+            import(document.querySelector('script').src).then(async ({ app }) => {
+              const send = fetch;
+              const held = Promise.withResolvers();
+              const released = Promise.withResolvers();
+              let lookUps = 0;
+              window.fetch = async (url, options) => {
+                if (url.includes('/early/messages/')) {
+                  lookUps++;
+                } else if (url.endsWith('/cluster')) {
+                  held.resolve();
+                  await released.promise;
+                }
+                return send(url, options);
+              };
+              const login = app.live.lost();
+              await held.promise;
+              location.hash = '#/topics/early?tab=job&id=0:0';
+              await see('It waits for a worker');
+              released.resolve();
+              await login;
+              return lookUps;
+            })
+            """);
+    assertThat(lookUps).isEqualTo("1");
+  }
+
+  @Test
+  void goingBackBeforeAScreenHasLoadedKeepsTheCurrentOne() throws Exception {
+    console().go("settings").see("wal.fsync_policy");
+    String title =
+        browser.run(
+            """
+            for (const hash of ['#/journal', '#/settings']) {
+              history.replaceState(null, '', hash);
+              dispatchEvent(new HashChangeEvent('hashchange'));
+            }
+            import(new URL('screens/journal.js', document.querySelector('script').src))
+              .then(() => document.title)
+            """);
+    assertThat(title).startsWith("Settings");
   }
 
   @Test

@@ -148,24 +148,27 @@ function show() {
   render(loggedIn ? frame(app, place, screen) : starting ? '' : login(app, entered), root);
 }
 
-/** Opens the screen of the address. */
+/** Opens the screen of the address, unless it is open. A later call cancels one that is still loading. */
 async function navigate() {
   if (!loggedIn) {
     return;
   }
   const [path, query] = location.hash.replace(/^#?\/?/, '').split('?');
   const here = `/${path}`;
-  app.query = new URLSearchParams(query);
+  const parameters = new URLSearchParams(query);
+  const turn = ++opening;
   app.menu = false;
   if (here === place && screen) {
-    screen.changed?.();
+    if (parameters.toString() !== app.query.toString()) {
+      app.query = parameters;
+      screen.changed?.();
+    }
     app.draw();
     return;
   }
   const [name, ...names] = path.split('/').map(decodeURIComponent);
   const wanted = screens[/** @type {keyof typeof screens} */ (names.length > 0 ? `${name}/one` : name)] ?? 'missing';
   const file = mayOpen(app, wanted) ? wanted : 'limited';
-  const turn = ++opening;
   let module;
   try {
     module = await import(`./screens/${file}.js`);
@@ -180,6 +183,7 @@ async function navigate() {
   document.querySelectorAll('dialog').forEach(dialog => dialog.close());
   screen?.close?.();
   place = here;
+  app.query = parameters;
   screen = /** @type {Screen} */ (module.default(app, ...names));
   document.title = `${screen.title} – BlipMQ`;
   if (app.may.watch) {
