@@ -200,6 +200,8 @@ final class ConsoleSystemTest {
         browser.run(
             """
             import(document.querySelector('script').src).then(async ({ app }) => {
+              // Each update of the live figures would look up the waiting job again.
+              app.live.setPace(0);
               const send = fetch;
               const held = Promise.withResolvers();
               const released = Promise.withResolvers();
