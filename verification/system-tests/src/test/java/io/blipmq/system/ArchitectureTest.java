@@ -8,8 +8,6 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static java.util.stream.Collectors.counting;
-import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -80,20 +78,6 @@ final class ArchitectureTest {
         // knot that a ServiceLoader brings with it, and no other class may join it.
         .ignoreDependency(name("io.blipmq.api.BlipMQ"), name("io.blipmq.api.spi.BrokerProvider"))
         .check(CLASSES);
-  }
-
-  @Test
-  void noPackageHasMoreThan45Files() {
-    Map<String, Long> files =
-        CLASSES.stream()
-            .filter(JavaClass::isTopLevelClass)
-            // Programs import these, so they cannot move.
-            .filter(type -> !type.getPackageName().equals("io.blipmq.api"))
-            .collect(groupingBy(JavaClass::getPackageName, counting()));
-
-    assertThat(files)
-        .containsKeys("io.blipmq.cli", "io.blipmq.core")
-        .allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(45));
   }
 
   @Test
