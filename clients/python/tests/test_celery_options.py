@@ -326,6 +326,53 @@ class CeleryOptionsTest(BrokerTest):
     def test_a_new_worker_asks_the_others_for_revoked_tasks(self):
         self.worker().expect("mingle: searching for neighbors")
 
+    def test_a_worker_starts_although_its_revoked_tasks_exceed_a_message(self):
+        revoke = "import celery.worker.state as s, uuid; s.revoked.update([str(uuid.uuid4()) for _ in range(20_000)])"
+        start = "import celery_app; celery_app.app.worker_main(['worker', '--pool', 'solo'])"
+        settings = json.dumps({"broker_transport_options": {"namespace": self.name}})
+        worker = self.program("-c", f"{revoke}; {start}", SETTINGS=settings, BLIPMQ_API_KEY=self.api_key)
+        self.assertRegex(worker.expect("which tasks are revoked"), "WARNING.*max_message_size_bytes")
+        self.assertEqual(self.app().send_task("celery_app.add", [1, 2]).get(PATIENCE), 3)
+
+    def test_a_queue_that_is_not_durable_keeps_one_copy_of_each_task(self):
+        queue = Queue(self.name, Exchange(self.name, delivery_mode=1), self.name, durable=False)
+        for options in ({}, {"namespace": None}):
+            declaring, other = self.app(**options), self.app(**options)
+            declaring.send_task("by queue", queue=queue)
+            for app in (declaring, other):
+                app.send_task("by exchange", queue="other", exchange=self.name, routing_key=self.name, delivery_mode=1)
+            connection, messages = self.connection(other), []
+            connection.Consumer([queue], on_message=messages.append).consume()
+            while len(messages) < 3:
+                connection.drain_events(timeout=PATIENCE)
+            self.assertEqual([each.headers["task"] for each in messages], ["by queue", "by exchange", "by exchange"])
+            self.assertEqual(self.take(other), [])
+
+    def test_consumers_of_a_queue_that_is_not_durable_store_a_mere_broadcast_once(self):
+        app, exchange = self.app(), Exchange(self.name)
+        for _ in range(2):
+            self.connection(app).Consumer([Queue(self.name, exchange, "key", durable=False)]).consume()
+        # A producer of 1.1.0 does not know the binding.
+        with mock.patch("blipmq.celery._bindings.SharedBindings.of", return_value={}):
+            for name in ("first", "last"):
+                app.send_task(name, queue="other", exchange=self.name, routing_key="key", delivery_mode=1)
+        target = path("topics", f"celery/apps/{self.name}/queues/{self.name}/0", "messages", **{"from": "earliest"})
+
+        def stored():
+            messages = self.client.request("GET", target)["messages"]
+            return [json.loads(each["payload"])["headers"]["task"] for each in messages]
+
+        until(lambda: "last" in stored())
+        self.assertEqual(stored(), ["first", "last"])
+
+    def test_a_worker_runs_the_tasks_of_a_temporary_queue(self):
+        declare = f"kombu.Queue({self.name!r}, kombu.Exchange({self.name!r}), durable=False, auto_delete=True)"
+        program = f"from celery_app import app; import kombu; app.conf.task_queues = [{declare}]"
+        start = "app.worker_main(['worker', '--pool', 'solo', '--without-mingle'])"
+        settings = json.dumps({"broker_transport_options": {"namespace": self.name}})
+        self.program("-c", f"{program}; {start}", SETTINGS=settings, BLIPMQ_API_KEY=self.api_key)
+        self.assertEqual(self.app().send_task("celery_app.add", [1, 2]).get(PATIENCE), 3)
+
     def test_a_publish_that_kombu_repeats_is_stored_once(self):
         app, publish, answers = self.app(), Client.publish, [Unavailable("the answer was lost")]
         app.send_task("first")

@@ -13,15 +13,17 @@ from typing import NamedTuple, TypeVar
 
 from kombu.exceptions import OperationalError
 from kombu.utils.encoding import ensure_bytes
+from kombu.utils.json import dumps
 
 from .._client import Client
 from .._errors import Refused, Unavailable
 from .._keyed import KeyedReader, Query
 from .._leases import log
-from .._payload import GENERATED_ID_PREFIX, Json
+from .._payload import GENERATED_ID_PREFIX, JSON_TYPE, Json
 
 T = TypeVar("T")
 
+DEDUP_ID = "blip-dedup-id"
 LARGE_TASK = "set Celery's task_compression, or pass a reference to the data (encoding adds a third to a task's size)"
 LARGE_RESULT = "return a reference to the data"
 
@@ -62,8 +64,12 @@ def digest(name: str | bytes) -> str:
     return hashlib.sha256(ensure_bytes(name)).hexdigest()[:32]
 
 
+def line_of(message: Json) -> Json:
+    return {"payload": dumps(message), "headers": {"content-type": JSON_TYPE}}
+
+
 def publish_task(client: Client, topic: str, line: Json, message_id: str) -> None:
-    line["headers"]["blip-dedup-id"] = message_id
+    line["headers"][DEDUP_ID] = message_id
     if scope := _scope.get():
         line["key"] = message_id
         # A worker may be allowed to publish to the callback's queue, but not to read it.

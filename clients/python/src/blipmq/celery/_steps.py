@@ -4,15 +4,23 @@ from __future__ import annotations
 
 import logging
 import re
+import weakref
 from typing import Any
 from urllib.parse import urlsplit
 
 from celery import bootsteps
-from kombu.exceptions import OperationalError
 
-from .._errors import BlipError, Refused
+from .._errors import BlipError
 from .._leases import log
 from .backend import Backend
+
+# The applications that have a worker in this process.
+_working: weakref.WeakSet[Any] = weakref.WeakSet()
+
+
+def is_task_queue(name: str) -> bool:
+    """Returns whether a worker of this process knows the queue as one for tasks."""
+    return any(name in app.amqp.queues for app in _working)
 
 
 def _masked(url: str) -> str:
@@ -77,7 +85,7 @@ class WarnOfSharing(bootsteps.StartStopStep):
 
 
 class OptionalMingle(bootsteps.Step):
-    """Lets a worker start even if its API key may not ask the other workers for their revocations."""
+    """Lets a worker start even if it cannot exchange revocations with the other workers."""
 
     requires = ("celery.worker.consumer.mingle:Mingle",)
 
@@ -87,16 +95,15 @@ class OptionalMingle(bootsteps.Step):
         mingle = consumer.blueprint.steps[Mingle.name]
         sync = mingle.sync
 
-        def sync_if_permitted(consumer: Any) -> None:
+        def try_sync(consumer: Any) -> None:
             try:
                 sync(consumer)
-            except (Refused, OperationalError) as error:
-                refusal = error if isinstance(error, Refused) else error.__cause__
-                if not isinstance(refusal, Refused) or refusal.code != 403:
+            except Exception as error:
+                if consumer.connection.transport.driver_type != "blipmq":
                     raise
-                log.warning("cannot ask other workers which tasks are revoked: %s", refusal)
+                log.warning("cannot ask other workers which tasks are revoked: %s", error)
 
-        mingle.sync = sync_if_permitted
+        mingle.sync = try_sync
 
 
 class DisablePrefetch(bootsteps.StartStopStep):
@@ -126,6 +133,7 @@ def prepare_worker(sender: Any, **_: object) -> None:
     """Adds the steps to a worker that is starting. Producers never import the worker's modules."""
     from celery.worker.consumer.mingle import Mingle
 
+    _working.add(sender.app)
     # A new worker asks the running ones which tasks are revoked.
     Mingle.compatible_transports.add("blipmq")
     logging.getLogger("celery.worker.consumer.tasks").addFilter(_is_accurate)

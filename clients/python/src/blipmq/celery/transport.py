@@ -1,9 +1,10 @@
 """A Kombu transport.
 
-A durable queue is the topic `celery/queues/NAME` with the group `workers`. Its messages stay leased
-for as long as the consumer holds them, and a task with an ETA waits in the broker. Broadcasts,
-events and replies to remote control are QoS 0 messages in `celery/exchanges/NAME`, which every
-bound consumer follows. `Options` has the names with a namespace or priorities.
+A queue is the topic `celery/queues/NAME` with the group `workers`. Its messages stay leased for as
+long as the consumer holds them, and a task with an ETA waits in the broker. Broadcasts are QoS 0
+messages in `celery/exchanges/NAME`. Consumers follow that topic for fanout exchanges, and for
+temporary queues such as those of events and replies to remote control. `Options` has the names with
+a namespace or priorities.
 
 Background threads receive messages and put them in the transport's inbox. Callbacks run only in
 the thread that drains events, or in Celery's event loop.
@@ -25,19 +26,20 @@ from typing import Any, NamedTuple
 from celery import current_task
 from celery.signals import worker_init
 from kombu.transport import virtual
-from kombu.utils.json import dumps, loads
+from kombu.utils.json import loads
 
 from .._client import NO_GROUP, Client, path
 from .._errors import BlipError, Refused, Unavailable
 from .._keyed import optional
 from .._leases import Leases, log
-from .._payload import JSON_TYPE, Json, Message, set_times
+from .._payload import Json, Message, set_times
 from .._queue import create_group
 from ._bindings import Binding, SharedBindings
+from ._broadcasts import broadcast, end_of, follow
 from ._options import GROUP, Options, Source
 from ._prefetch import POLL_SECONDS, Feed, Prefetch
-from ._publishing import LARGE_TASK, dedup_id, publish, publish_task
-from ._steps import prepare_worker
+from ._publishing import dedup_id, line_of, publish_task
+from ._steps import is_task_queue, prepare_worker
 from ._urls import client_for
 
 worker_init.connect(prepare_worker)
@@ -49,10 +51,6 @@ ANNOUNCE_SECONDS = 60.0
 
 # Holds the deduplication id of a failed publish. Kombu passes the same properties when it retries.
 FAILED_ID = "blipmq_failed_id"
-
-
-def _line(message: Json) -> Json:
-    return {"payload": dumps(message), "headers": {"content-type": JSON_TYPE}}
 
 
 class Arrival(NamedTuple):
@@ -108,18 +106,19 @@ class Channel(virtual.Channel):
 
     def _new_queue(self, queue: str, durable: bool = True, auto_delete: bool = False, **_: Any) -> None:
         if not durable:
-            self._transport.transient.add(queue)
-        elif not auto_delete:
+            is_temporary = auto_delete and not is_task_queue(queue)
+            (self._transport.temporary if is_temporary else self._transport.transient).add(queue)
+        if not auto_delete:
             for source in self._options.sources(queue):
                 create_group(self._client, source.pattern, GROUP)
 
     def queue_bind(self, queue: str, exchange: str | None = None, routing_key: str = "", *args: Any, **kw: Any) -> None:
         super().queue_bind(queue, exchange, routing_key, *args, **kw)
-        if exchange and (queue in self._transport.transient or self.typeof(exchange).type == "fanout"):
+        if exchange and (queue in self._transport.temporary or self.typeof(exchange).type == "fanout"):
             # The consumer starts later, but must see the replies that are published from now on.
             followed = self._transport.followed.setdefault(queue, {})
             if followed.get(exchange, LATEST) == LATEST:
-                followed[exchange] = self._end(self._options.topic("exchanges", exchange))
+                followed[exchange] = end_of(self._client, self._options.topic("exchanges", exchange))
         elif exchange:
             self._transport.bindings.add(exchange, Binding(self.typeof(exchange).type, routing_key, queue))
 
@@ -130,16 +129,12 @@ class Channel(virtual.Channel):
         if exchange and queue not in self._transport.followed:
             self._transport.bindings.remove(exchange, queue, routing_key)
 
-    def _end(self, topic: str) -> str:
-        page = optional(self._client, "GET", path("topics", topic, "messages", before="", max=1), 404)
-        return f"offset:{page['after']}" if page else "earliest"
-
     def _has_queue(self, queue: str, **_: Any) -> bool:
         groups = (optional(self._client, "GET", target, 404, NO_GROUP) for target in self._groups(queue))
-        return queue in self._transport.transient or any(groups)
+        return queue in self._transport.temporary or any(groups)
 
     def _size(self, queue: str) -> int:
-        if queue in self._transport.transient:
+        if queue in self._transport.temporary:
             return 0
         return sum(
             optional(self._client, "POST", target, 403, 404, NO_GROUP, body={"from": LATEST}).get("skipped", 0)
@@ -182,17 +177,19 @@ class Channel(virtual.Channel):
             raise
 
     def _route(self, message: Json, message_id: str, exchange: str, routing_key: str) -> None:
-        live = message["properties"].get("delivery_mode") != PERSISTENT or self.typeof(exchange).type == "fanout"
+        fanout = self.typeof(exchange).type == "fanout"
+        live = fanout or message["properties"].get("delivery_mode") != PERSISTENT
+        needs_queue = not live or (not fanout and "task" in message["headers"])
         queues = set(self._lookup(exchange, routing_key))
-        if self._options.shared_bindings or not (queues or live):
+        if self._options.shared_bindings or (needs_queue and not queues):
             queues |= self._bound(exchange, routing_key, cached=True)
-        if not (queues or live):
+        if needs_queue and not queues:
             queues = self._bound(exchange, routing_key, cached=False)
         stored = queues - self._transport.followed.keys()
         for queue in stored:
             self._put(queue, message, message_id)
         if live or stored != queues:
-            publish(self._client, self._options.topic("exchanges", exchange), {**_line(message), "qos": 0}, LARGE_TASK)
+            broadcast(self._client, self._options.topic("exchanges", exchange), message, stored)
         elif not stored:
             raise BlipError(
                 f"no queue is bound to exchange {exchange!r} with {routing_key!r};"
@@ -209,7 +206,7 @@ class Channel(virtual.Channel):
         return queues
 
     def _put(self, queue: str, message: Json, message_id: str | None = None, **_: Any) -> None:
-        line = _line(message)
+        line = line_of(message)
         with contextlib.suppress(KeyError, TypeError, ValueError):
             eta = datetime.fromisoformat(message["headers"]["eta"])
             set_times(line, eta if eta.tzinfo else eta.replace(tzinfo=timezone.utc), None)
@@ -233,6 +230,12 @@ class Channel(virtual.Channel):
                 self._prefetch.add(feed)
                 self._fetchers.append(self._start(self._prefetch.run, feed))
             self._start(self._announce, queue, cancelled)
+        if not followed and queue in self._transport.transient:
+            for exchange in {binding.exchange for binding in self.state.queue_index[queue]}:
+                # The API key need not cover broadcasts.
+                with contextlib.suppress(Refused):
+                    start = end_of(self._client, self._options.topic("exchanges", exchange))
+                    self._start(self._collect, queue, exchange, start, cancelled)
 
     def basic_cancel(self, consumer_tag: str) -> None:
         queue = self._tag_to_queue.get(consumer_tag)
@@ -343,14 +346,19 @@ class Channel(virtual.Channel):
                     log.debug("cannot announce the bindings of %s: %s", queue, error)
 
     def _follow(self, queue: str, exchange: str, start: str, cancelled: threading.Event) -> None:
-        target = path("topics", self._options.topic("exchanges", exchange), "messages", **{"from": start})
-        for fields in self._transport.broker.events(target, cancelled):
-            with contextlib.suppress(ValueError, KeyError, TypeError):
-                message = loads(Message(fields).payload)
-                routing_key = message["properties"]["delivery_info"]["routing_key"]
-                with self._transport.changed:
-                    if not cancelled.is_set() and queue in self._lookup(exchange, routing_key):
-                        self._transport.arrived(Arrival(self, queue, message, False))
+        for each in follow(self._transport.broker, self._options.topic("exchanges", exchange), start, cancelled):
+            with self._transport.changed:
+                if not cancelled.is_set() and queue in self._lookup(exchange, each.routing_key):
+                    self._transport.arrived(Arrival(self, queue, each.message, False))
+
+    def _collect(self, queue: str, exchange: str, start: str, cancelled: threading.Event) -> None:
+        """Stores what a producer has only broadcast, as 1.1.0 does. Deduplication leaves one copy of it."""
+        for each in follow(self._transport.broker, self._options.topic("exchanges", exchange), start, cancelled):
+            try:
+                if queue in self._lookup(exchange, each.routing_key) and queue not in each.stored_in:
+                    self._put(queue, each.message, each.dedup_id)
+            except BlipError as error:
+                log.warning("cannot store a message of exchange %s in queue %s: %s", exchange, queue, error)
 
 
 class Transport(virtual.Transport):
@@ -379,7 +387,9 @@ class Transport(virtual.Transport):
         self.bindings = SharedBindings(self.caller_client, self.options)
         #: Guards the inbox and the channels' leases.
         self.changed = threading.Condition()
-        #: The queues that were declared as not durable.
+        #: The queues that end with their consumer, and get only broadcasts from their exchanges.
+        self.temporary: set[str] = set()
+        #: The other queues that were declared as not durable. They are stored like durable ones.
         self.transient: set[str] = set()
         #: For each queue that follows exchanges, where it starts in each of them.
         self.followed: dict[str, dict[str, str]] = {}

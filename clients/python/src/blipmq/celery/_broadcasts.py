@@ -1,0 +1,46 @@
+"""Messages at QoS 0 in the topic of an exchange, which reach only the consumers that are running."""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+from kombu.utils.json import dumps, loads
+
+from .._client import Client, path
+from .._keyed import optional
+from .._payload import Json, Message
+from ._publishing import DEDUP_ID, LARGE_TASK, line_of, publish
+
+STORED_IN = "celery-stored-in"
+
+
+class Broadcast(NamedTuple):
+    message: Json
+    routing_key: str
+    dedup_id: str | None
+    # The queues in which the producer has stored the message as well.
+    stored_in: list[str]
+
+
+def broadcast(client: Client, topic: str, message: Json, stored_in: Collection[str]) -> None:
+    line = {**line_of(message), "qos": 0}
+    if stored_in:
+        line["headers"][STORED_IN] = dumps(list(stored_in))
+    publish(client, topic, line, LARGE_TASK)
+
+
+def end_of(client: Client, topic: str) -> str:
+    """Returns the position of the next broadcast."""
+    page = optional(client, "GET", path("topics", topic, "messages", before="", max=1), 404)
+    return f"offset:{page['after']}" if page else "earliest"
+
+
+def follow(client: Client, topic: str, start: str, cancelled: threading.Event) -> Iterator[Broadcast]:
+    for fields in client.events(path("topics", topic, "messages", **{"from": start}), cancelled):
+        with contextlib.suppress(ValueError, KeyError, TypeError):
+            message, headers = loads(Message(fields).payload), Message(fields).headers
+            routing_key = message["properties"]["delivery_info"]["routing_key"]
+            yield Broadcast(message, routing_key, headers.get(DEDUP_ID), loads(headers.get(STORED_IN, "[]")))
