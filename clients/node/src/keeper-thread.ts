@@ -1,4 +1,5 @@
 // The keeper's own thread. It runs the text of one function, which must use nothing outside itself.
+// After a change, run `npm run keeper`, which writes that text to keeper-source.ts.
 
 import type * as Fs from 'node:fs';
 import type * as Http from 'node:http';
@@ -25,6 +26,8 @@ interface Group extends Settings {
   settingsRead: number;
   extended: number;
   nextAttempt: number;
+  /** How many more rounds must fail before a warning. Infinite once one has succeeded. */
+  patience: number;
 }
 
 interface Modules {
@@ -35,7 +38,6 @@ interface Modules {
 }
 
 /** Loads HTTP only once a lease needs a request, because that would slow down the worker's first jobs. */
-/* istanbul ignore next */
 export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Modules[Name]): void {
   const TICK_MILLIS = 100;
   // A worker starts a parked job within a second, or never.
@@ -50,10 +52,17 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
   const groups = new Map<string, Group>();
   let timer: NodeJS.Timeout | undefined;
 
+  /** The console would wait for the blocked thread. */
+  function report(text: string): void {
+    load('node:fs').write(2, `blipmq: lease keeper: ${text}\n`, () => {});
+  }
+
   function request(group: Group, target: string, body?: object): Promise<string> {
     const node = new URL(group.leader ?? group.nodes[0] ?? '');
     const path = `${node.pathname.replace(/\/$/, '')}/api/v1${target}`;
-    const options = { ...group.tls, method: body ? 'POST' : 'GET', path, headers: group.headers, timeout: ANSWER_MILLIS };
+    const method = body ? 'POST' : 'GET';
+    // Like the worker, it avoids the global agent, which can lead to a proxy.
+    const options = { ...group.tls, agent: false, method, path, headers: group.headers, timeout: ANSWER_MILLIS };
     return new Promise((resolve, reject) => {
       const fail = (error: Error, location?: string) => {
         group.leader = location && URL.canParse(location, node.href) ? new URL(location, node).href : undefined;
@@ -67,7 +76,7 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
         let text = '';
         response.on('data', (chunk) => (text += chunk)).on('error', fail);
         response.on('end', () =>
-          statusCode === 200 ? resolve(text) : fail(new Error(text), statusCode === 307 ? headers.location : undefined),
+          statusCode === 200 ? resolve(text) : fail(new Error(`HTTP status ${statusCode}`), statusCode === 307 ? headers.location : undefined),
         );
       });
       sent.on('timeout', () => sent.destroy(new Error('timed out'))).on('error', fail);
@@ -107,16 +116,19 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
         if (now - lease.since > PARKED_MILLIS) unstarted.push(receipt);
       } else if (now - lease.since > group.limit + TIMEOUT_GRACE_MILLIS) {
         group.leases.delete(receipt);
-        // The console would wait for the blocked thread.
-        const text = `blipmq: lease keeper: a job in ${group.pattern} is not settled after its timeout of ${group.limit} ms\n`;
-        load('node:fs').write(2, text, () => {});
+        report(`a job in ${group.pattern} is not settled after its timeout of ${group.limit} ms`);
       }
     }
     if (now - oldest < TICK_MILLIS || now < group.nextAttempt) return;
     group.nextAttempt = Infinity;
     send(group, oldest, unstarted).then(
-      () => (group.nextAttempt = 0),
-      () => (group.nextAttempt = performance.now() + 2 * TICK_MILLIS),
+      () => Object.assign(group, { nextAttempt: 0, patience: Infinity }),
+      ({ message }: Error) => {
+        group.nextAttempt = performance.now() + 2 * TICK_MILLIS;
+        // The worker reports outages. Only a keeper that has never got through needs attention.
+        if (--group.patience !== 0) return;
+        report(`cannot reach the broker, so a job in ${group.pattern} that blocks the event loop may run twice: ${message}`);
+      },
     );
   }
 
@@ -129,7 +141,7 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
   load('node:worker_threads').parentPort?.on('message', ([verb, name, argument, started]: KeeperMessage) => {
     if (verb === 'group') {
       const times = { interval: MAX_INTERVAL_MILLIS, settingsRead: -Infinity, extended: 0, nextAttempt: 0 };
-      groups.set(name, { ...argument, ...times, leases: new Map() });
+      groups.set(name, { ...argument, ...times, patience: 2 * argument.nodes.length + 1, leases: new Map() });
       return;
     }
     if (verb === 'close') groups.delete(name);

@@ -3,7 +3,8 @@
 import { randomUUID } from 'node:crypto';
 import { Worker as Thread } from 'node:worker_threads';
 import { path } from './client.js';
-import { keepLeases, type KeeperMessage } from './keeper-thread.js';
+import { KEEPER_SOURCE } from './keeper-source.js';
+import type { KeeperMessage } from './keeper-thread.js';
 import type { Source } from './leases.js';
 import type { Nodes } from './nodes.js';
 import { warn } from './options.js';
@@ -17,9 +18,7 @@ function warnOfFailure(error: unknown): void {
 }
 
 function start(): Thread {
-  // The source is passed as text, so that a bundle needs no second file. Bundlers may add calls of __name.
-  const source = `const __name = (value) => value; (${keepLeases.toString()})(require)`;
-  const started = new Thread(source, { eval: true, execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } });
+  const started = new Thread(KEEPER_SOURCE, { eval: true, execArgv: [], env: { ...process.env, NODE_OPTIONS: '' } });
   started.on('error', (error) => {
     thread = null;
     warnOfFailure(error);

@@ -96,7 +96,9 @@ export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: Pub
   if (delay instanceof Date) line.headers['blip-deliver-at'] = delay.toISOString();
   else if (delay !== undefined) line.delay_ms = Math.max(0, Math.ceil(delay));
   if (ttl !== undefined) line.ttl_ms = Math.max(1, Math.ceil(ttl));
-  if (!Number.isFinite(line.delay_ms ?? 0)) throw new TypeError(`delay is ${String(delay)}; use milliseconds or a Date`);
+  if (!Number.isFinite(line.delay_ms ?? 0)) {
+    throw new TypeError(`delay is ${String(delay)}; use milliseconds or a Date, or undefined for no delay`);
+  }
   if (Number.isNaN(line.ttl_ms)) warn(`a ttl of ${ttl} is ignored; use milliseconds`);
   if (dedupId !== undefined) line.headers['blip-dedup-id'] = dedupId;
   return line;

@@ -1,5 +1,6 @@
 // Stops the workers of a process on SIGTERM or Ctrl+C, with one listener for all of them.
 
+import { constants } from 'node:os';
 import { warn } from './options.js';
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
@@ -21,10 +22,17 @@ function stopAll(signal: NodeJS.Signals): void {
   swallowed = process.listenerCount(signal) === 0 ? signal : undefined;
   for (const stop of listeners) stop();
   listeners.clear();
+  if (process.pid === 1) for (const name of SIGNALS) process.prependListener(name, exitUnlessHandled);
+}
+
+/** Stands in for a signal's default action, which the system skips for a container's first process. */
+function exitUnlessHandled(signal: NodeJS.Signals): void {
+  if (process.listenerCount(signal) === 1) process.exit(128 + constants.signals[signal]);
 }
 
 /** Calls `stop` at the first signal. Call the returned function once the worker has ended. */
 export function onSignal(stop: () => void): () => void {
+  for (const name of SIGNALS) process.off(name, exitUnlessHandled);
   for (const name of SIGNALS) if (!process.listeners(name).includes(stopAll)) process.on(name, stopAll);
   listeners.add(stop);
   working++;

@@ -1,14 +1,19 @@
 // Queues, workers and topics against a real broker.
 
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import { createServer } from 'node:net';
 import { hostname } from 'node:os';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Client, Job, Queue, Reject, RetryLater, startBroker, Topic } from 'blipmq';
+import { KEEPER_SOURCE } from '../dist/keeper-source.js';
+import { compileKeeper } from '../scripts/keeper-source.js';
 import { Broker, Program } from './support.js';
 
 const broker = new Broker();
@@ -43,7 +48,7 @@ function queueTest(title, body, options = {}) {
         context.after(() => program.kill());
         return program;
       },
-    });
+    }, context);
   });
 }
 
@@ -423,4 +428,66 @@ queueTest('a default test broker serves the queues that exist already', async ({
   }
   await early.enqueue('after');
   assert.equal((await client.request('GET', `/topics/${name}`)).published, 3);
+});
+
+test("the keeper's text is that of its source; if not, run npm run keeper", () => {
+  assert.equal(KEEPER_SOURCE, compileKeeper());
+});
+
+/** Runs a keeper alone, after `prelude`, and gives it the lease of one job to return. */
+async function startKeeper(context, { queue, group, configure }, prelude, apiKey) {
+  await configure({ ack_deadline_ms: 3_600_000 });
+  const job = await queue.enqueue(1);
+  const topic = `/topics/${queue.name}`;
+  const [{ receipt }] = (await client.request('POST', `${topic}/receive?group=workers`)).messages;
+  const settings = { ...new Client({ address: broker.address, apiKey }).connection, paths: { topic, group }, pattern: 'q', limit: 1e9 };
+  const code = `
+    const thread = new worker_threads.Worker(${JSON.stringify(prelude + KEEPER_SOURCE)}, { eval: true });
+    thread.postMessage(['group', 'g', ${JSON.stringify(settings)}]);
+    thread.postMessage(['park', 'g', '${receipt}', new Uint8Array(1)]);`;
+  const program = new Program('sh', ['-c', 'exec "$@" 2>&1', 'sh', process.execPath, '-e', code]);
+  context.after(() => program.kill());
+  return { job, program };
+}
+
+queueTest('the keeper avoids the global agent, which can lead to a proxy', async (stage, context) => {
+  const prelude = "require('node:http').globalAgent.addRequest = () => { throw new Error('the global agent was used'); };";
+  const { job } = await startKeeper(context, stage, prelude, 'secret');
+  while ((await job.status()) !== 'waiting') await sleep(50, undefined, { signal: context.signal });
+});
+
+queueTest('a keeper that never gets through warns', async (stage, context) => {
+  const { program } = await startKeeper(context, stage, '', 'wrong');
+  await program.expect(/lease keeper: cannot reach the broker, .* may run twice: HTTP status 401/);
+});
+
+queueTest('a bundler that rewrites functions leaves the keeper intact', async ({ queue, configure }, context) => {
+  await configure({ ack_deadline_ms: 3_600_000 });
+  const job = await queue.enqueue(1);
+  const code = `
+    Function.prototype.toString = () => 'function () { helperOfTheBundler(); }';
+    const { Queue } = await import('blipmq');
+    const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    new Queue('${queue.name}', { address: '${broker.address}', apiKey: 'secret' }).work(block, { timeout: 1 });`;
+  const program = new Program('sh', ['-c', 'exec "$@" 2>&1', 'sh', process.execPath, '--input-type=module', '-e', code]);
+  context.after(() => program.kill());
+  await program.expect(/lease keeper: a job in .* is not settled after its timeout/);
+  assert.equal(await job.status(), 'running');
+});
+
+queueTest('a second signal ends process 1', async ({ queue }, context) => {
+  const container = ['--pid', '--fork', '--mount-proc', '--kill-child'];
+  if (spawnSync('unshare', [...container, 'true']).status !== 0) return context.skip('needs a PID namespace');
+  await queue.enqueue('held');
+  const env = { ...process.env, BLIPMQ_ADDR: broker.address, BLIPMQ_API_KEY: 'secret', QUEUE: queue.name };
+  const app = fileURLToPath(new URL('worker-app.js', import.meta.url));
+  const program = new Program('unshare', [...container, process.execPath, app], { env });
+  context.after(() => program.kill());
+  await program.expect(/started held/);
+  const { pid } = program.process;
+  const worker = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+  process.kill(worker, 'SIGTERM');
+  await program.expect(/stopping/);
+  process.kill(worker, 'SIGTERM');
+  assert.equal(await program.exited, 143);
 });

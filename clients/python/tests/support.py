@@ -72,9 +72,9 @@ class Broker:
 class Program:
     """A Python process whose output lines can be awaited."""
 
-    def __init__(self, *arguments, **variables):
+    def __init__(self, *arguments, python=(sys.executable,), **variables):
         self.process = subprocess.Popen(
-            [sys.executable, "-u", *arguments],
+            [*python, "-u", *arguments],
             cwd=HERE,
             env={**os.environ, **variables},
             stdin=subprocess.PIPE,

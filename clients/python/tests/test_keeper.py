@@ -1,5 +1,6 @@
 """The lease keeper alone: no thread of the test extends or returns a lease."""
 
+import socket
 from unittest import mock
 
 from blipmq import Queue, _keeper, _starts
@@ -38,3 +39,11 @@ class KeeperTest(BrokerTest):
             pipe.next_ticket += _starts.SLOTS
 
         self.assertEqual(self.returns_only_the_unstarted(park_many), 1)
+
+    def test_a_keeper_that_never_gets_through_warns(self):
+        with socket.socket() as unused:
+            unused.bind(("127.0.0.1", 0))
+            client = f"Client('127.0.0.1:{unused.getsockname()[1]}')"
+            keep = f"_keeper.KeptGroup({client}, 'q', 'g', None).keep(['r'])"
+            code = f"from blipmq import Client, _keeper; {keep}; input()"
+            self.program("-c", code).expect("lease keeper: cannot reach the broker, so a job in q that holds the GIL")

@@ -16,7 +16,7 @@ import time
 import uuid
 from contextlib import suppress
 
-from . import _starts
+from . import _starts, _waits
 from ._background import PerProcess, log
 from ._client import Client
 from ._payload import Json
@@ -32,8 +32,11 @@ import os, signal
 for name in ("SIGINT", "SIGTERM", "SIGHUP"):
     if hasattr(signal, name):
         signal.signal(getattr(signal, name), signal.SIG_IGN)
-if hasattr(os, "fork") and os.fork():
-    os._exit(0)
+if hasattr(os, "fork"):
+    if keeper := os.fork():
+        os.write(int(sys.argv[4]), b"%d" % keeper)
+        os._exit(0)
+    os.close(int(sys.argv[4]))
 package = sys.modules["blipmq"] = type(sys)("blipmq")
 package.__path__ = [sys.argv[1]]
 from blipmq._keeper_process import main
@@ -89,16 +92,30 @@ class _Pipe:
         try:
             self.first_ticket = self.next_ticket
             if shared is None:
-                self._process = subprocess.Popen([*command, "unshared"], stdin=source, stdout=subprocess.DEVNULL)
+                self._spawn([*command, "unshared"], source, subprocess.DEVNULL)
             else:
                 self.slots = _starts.slots(shared)
-                self._process = subprocess.Popen([*command, "shared"], stdin=source, stdout=shared)
+                self._spawn([*command, "shared"], source, shared)
         finally:
             os.close(source)
             if shared is not None:
                 os.close(shared)
-        if hasattr(os, "fork"):
-            self._process.wait()
+
+    def _spawn(self, command: list[str], stdin: int, stdout: int) -> None:
+        if not hasattr(os, "fork"):
+            self._process = subprocess.Popen(command, stdin=stdin, stdout=stdout)
+            return
+        # The first process writes the keeper's id to this pipe, and exits.
+        reader, writer = os.pipe()
+        try:
+            if status := subprocess.call([*command, str(writer)], stdin=stdin, stdout=stdout, pass_fds=[writer]):
+                raise OSError(f"{command[0]} has exited with status {status}")
+            # The space keeps the read from blocking if another thread has taken the status of a failure.
+            os.write(writer, b" ")
+            _waits.hide(int(os.read(reader, 32)))
+        finally:
+            os.close(reader)
+            os.close(writer)
 
     def _close(self) -> None:
         descriptor, self._descriptor, self.slots = self._descriptor, None, None

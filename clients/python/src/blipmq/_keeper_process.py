@@ -95,9 +95,11 @@ class _Group:
         except BlipError as error:
             pause = min(0.5, extender.interval)
             # The worker reports outages. Only a keeper that has never got through needs attention.
-            if not self._has_reported and extender.client._own_context:
+            if not self._has_reported:
                 self._has_reported = True
-                _report(f"{error}; if the broker requires a client certificate, pass it as Client(cert=...)")
+                risk = f"a job in {extender.pattern} that holds the GIL may run twice"
+                advice = "; if the broker requires a client certificate, pass it as Client(cert=...)"
+                _report(f"cannot reach the broker, so {risk}: {error}{advice if extender.client._own_context else ''}")
         finally:
             self._next_attempt = time.monotonic() + pause
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import time
 from collections.abc import Iterator, Sequence
@@ -27,13 +28,18 @@ def sharing_loop(workers: Sequence[Worker]) -> Iterator[None]:
         loop.call_soon_threadsafe(loop.stop)
 
 
+def _exit_by_signal(number: int, frame: object) -> None:
+    """Stands in for a signal's default action, which the system skips for a container's first process."""
+    os._exit(128 + number)
+
+
 def run_until_signal(workers: Sequence[Worker], child_sigterm: bool = False) -> None:
     """Runs workers until SIGTERM or Ctrl+C, and lets their jobs finish. A second signal ends the process."""
     signals = (signal.SIGTERM, signal.SIGINT)
 
     def stop(number: int, frame: object) -> None:
         for each in signals:
-            signal.signal(each, signal.SIG_DFL)
+            signal.signal(each, _exit_by_signal if os.getpid() == 1 else signal.SIG_DFL)
         # Setting the flag takes no lock, which the interrupted code may hold.
         for worker in workers:
             worker._stopping = True
