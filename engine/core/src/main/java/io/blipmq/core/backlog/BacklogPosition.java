@@ -140,6 +140,14 @@ public abstract class BacklogPosition implements BacklogReader.Owner {
     }
   }
 
+  /** Releases the pages from the log until the next poll. */
+  protected void shelve() {
+    if (backlog != null && backlog.holdsPages() && before(partition.visible()) && backlog != null) {
+      backlog.shelve(walker.arrival());
+    }
+    commit();
+  }
+
   /** Returns the number of unread messages. */
   public long count() {
     Chunk memory = chunk;

@@ -160,6 +160,10 @@ public final class BacklogReader extends Timeout implements MessageLog.PageListe
     return partition.topic().name().equals(topic);
   }
 
+  boolean holdsPages() {
+    return current != null || ahead != null;
+  }
+
   /** Whether the cursor has nothing to deliver until the requested page arrives. */
   boolean awaitsPage() {
     return asked > 0 && current == null && ahead == null && !failing;
@@ -276,7 +280,7 @@ public final class BacklogReader extends Timeout implements MessageLog.PageListe
   protected void fire() {
     scheduler.lock.run(() -> {
       MemoryBudget pages = services.pages();
-      boolean holds = !closed && !cursor.isMerged() && (current != null || ahead != null);
+      boolean holds = !closed && !cursor.isMerged() && holdsPages();
       boolean idle = holds && asked == 0 && cursor.position() == restingAt;
       restingAt = cursor.position();
       if (idle && pages.usedBytes() > pages.limitBytes()) {

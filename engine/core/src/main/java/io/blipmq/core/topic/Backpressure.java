@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * retention never evicts an unread message: as long as every append is admitted here, {@code next -
  * retention} does not pass that reader.
  *
+ * <p>A passive reader is never the slowest. While there is no other reader, the passive one that is
+ * furthest ahead makes room.
+ *
  * <p>It uses the readers' positions instead of their settlements, which are guarded by the
  * subscription's lock that a partition must not take. Credit bounds the difference.
  */
@@ -82,17 +85,27 @@ final class Backpressure {
       return true;
     }
     PartitionReader last = last();
+    if (last == null) {
+      readers.forEach(this::noteConsumed);
+    }
     long floor = Math.max(last == null ? consumed : last.position(), history.firstKept());
     Retention most = topic.retention();
     return (most.messages() == 0 || chain.next() - floor + messages <= most.messages())
         && (most.bytes() == 0 || chain.bytes() - bytesBefore(last) + bytes <= most.bytes());
   }
 
-  /** The reader that is furthest behind; null if there is none. */
+  private void noteConsumed(PartitionReader passive) {
+    if (passive.position() > consumed) {
+      consumed = passive.position();
+      consumedBytes = bytesRead(passive);
+    }
+  }
+
+  /** The reader that is furthest behind, without the passive ones; null if there is none. */
   @Nullable PartitionReader last() {
     PartitionReader last = null;
     for (PartitionReader reader : readers) {
-      if (last == null || reader.position() < last.position()) {
+      if (!reader.isPassive() && (last == null || reader.position() < last.position())) {
         last = reader;
       }
     }
@@ -146,7 +159,13 @@ final class Backpressure {
 
   /** Remembers the position of the last reader before it leaves. */
   void leaves(PartitionReader reader) {
-    if (readers.size() == 1 && readers.contains(reader)) {
+    if (readers.stream().anyMatch(other -> !other.equals(reader) && !other.isPassive())
+        || !readers.contains(reader)) {
+      return;
+    }
+    if (reader.isPassive()) {
+      noteConsumed(reader);
+    } else {
       consumed = reader.position();
       consumedBytes = bytesRead(reader);
     }

@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <p>When messages have filled the limit, state may exceed it by an eighth, and consumers with
  * their unsettled messages by a quarter. Otherwise no consumer could connect to drain them.
  *
+ * <p>The state of passive readers is only <em>borrowed</em>. It keeps no other state from being
+ * added, and up to a sixteenth of the limit of it keeps no message out. When more is needed, the
+ * registry ends such readers.
+ *
  * <p>A journal may hold more state than its share, if it was written with a higher limit. The
  * broker then leaves a little room above that state for subscriptions, sessions and messages, so
  * that everything can be read and deleted. That room shrinks with the state.
@@ -47,6 +51,7 @@ public final class MemoryBudget {
   private final AtomicLong outcomes = new AtomicLong();
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong state = new AtomicLong();
+  private final AtomicLong borrowed = new AtomicLong();
   private final AtomicLong stateRefusals = new AtomicLong();
   private volatile @Nullable Thread overdrawing;
 
@@ -81,7 +86,8 @@ public final class MemoryBudget {
 
   /** Charges bytes if they fit within the limit. */
   public boolean tryTake(long bytes) {
-    if (used.addAndGet(bytes) <= limit) {
+    long now = used.addAndGet(bytes);
+    if (now <= limit || now <= limit + Math.min(borrowed.get(), borrowedAllowance())) {
       return true;
     }
     used.addAndGet(-bytes);
@@ -169,8 +175,17 @@ public final class MemoryBudget {
    * @throws BlipException.QueueFull if the share for state or the whole limit is used up
    */
   public void checkState(long bytes, String what) {
+    checkState(bytes, what, false);
+  }
+
+  /** Like {@link #checkState(long, String)}; borrowed state must fit beside all other state. */
+  public void checkState(long bytes, String what, boolean borrows) {
+    checkState(bytes, what, recoveredLimit(), borrows ? 0 : borrowed.get());
+  }
+
+  private long recoveredLimit() {
     long recovered = recoveredState;
-    checkState(bytes, what, recovered == 0 ? 0 : recovered + configuredLimit / 32);
+    return recovered == 0 ? 0 : recovered + configuredLimit / 32;
   }
 
   /**
@@ -178,13 +193,13 @@ public final class MemoryBudget {
    * that is left above oversized recovered state.
    */
   public void checkContent(long bytes, String what) {
-    checkState(bytes, what, 0);
+    checkState(bytes, what, 0, borrowed.get());
   }
 
-  private void checkState(long bytes, String what, long leastLimit) {
+  private void checkState(long bytes, String what, long leastLimit, long ignoredBytes) {
     boolean mayOverdraw = Thread.currentThread().equals(overdrawing);
     long most = Math.max(leastLimit, mayOverdraw ? overdraftBytes() : stateLimitBytes());
-    if (state.get() + bytes > most) {
+    if (state.get() - ignoredBytes + bytes > most) {
       stateRefusals.incrementAndGet();
       throw new BlipException.QueueFull(
           ("no memory for %s: it needs %d bytes, and topics, subscriptions and sessions"
@@ -221,6 +236,28 @@ public final class MemoryBudget {
     if (state.addAndGet(bytes) < recoveredState) {
       stateShrank();
     }
+  }
+
+  /** Like {@link #takeState(long)}, for state that may be borrowed. */
+  public void takeState(long bytes, boolean borrows) {
+    if (borrows) {
+      borrowed.addAndGet(bytes);
+    }
+    takeState(bytes);
+  }
+
+  private long borrowedAllowance() {
+    return configuredLimit / 16;
+  }
+
+  /** Whether some state is borrowed, and all state together exceeds even the raised limit. */
+  public boolean isOverdrawn() {
+    return borrowed.get() > 0 && state.get() > Math.max(overdraftBytes(), recoveredLimit());
+  }
+
+  /** Whether memory is short, and borrowed state takes room from messages. */
+  public boolean hasLentTooMuch() {
+    return borrowed.get() > borrowedAllowance() && isShort(used.get());
   }
 
   /** Like {@link #takeState}, for retained messages. */

@@ -472,6 +472,10 @@ public final class Partition {
     }
     lock.lock();
     try {
+      if (pressure == MemoryPressure.OUT) {
+        // A passive reader may just have skipped to the end.
+        memory.retireTail();
+      }
       memory.release();
       if (!deleted) {
         memory.unlink();
@@ -553,6 +557,11 @@ public final class Partition {
   /** Whether a reader in this chunk is so far behind that it should read from the log. */
   public boolean isBehindMemory(Chunk chunk, MemoryPressure pressure) {
     return memory.isBehind(chunk, pressure);
+  }
+
+  /** Whether a passive reader in this chunk must skip messages, because no log can take them. */
+  public boolean holdsTooMuch(Chunk chunk, MemoryPressure pressure) {
+    return memory.holdsTooMuch(chunk, pressure);
   }
 
   // ---- the log

@@ -145,6 +145,14 @@ final class PartitionMemory {
         && (pressure == MemoryPressure.OUT || chunk.base >= history.firstLogged());
   }
 
+  /** See {@link Partition#holdsTooMuch}. Any thread. */
+  boolean holdsTooMuch(Chunk chunk, MemoryPressure pressure) {
+    long most = pressure == MemoryPressure.OUT ? 0 : window(MemoryPressure.NONE);
+    return !services.journaled()
+        && pressure != MemoryPressure.NONE
+        && chain.bytesAppended() - chunk.bytesBefore > most;
+  }
+
   /** Releases the memory of the messages that no reader needs. */
   void release() {
     long floor = history.head().bytesBefore;

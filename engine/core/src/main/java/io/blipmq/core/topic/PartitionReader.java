@@ -76,6 +76,11 @@ public abstract class PartitionReader {
     return false;
   }
 
+  /** Whether it loses messages rather than make a publisher wait or fail. Any thread. */
+  protected boolean isPassive() {
+    return false;
+  }
+
   /** Whether this reader may still read an inclusive range of offsets from the log. */
   protected abstract boolean needs(long first, long last);
 
