@@ -10,6 +10,7 @@ import io.blipmq.core.context.SubscriptionSettings;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -128,7 +129,9 @@ public final class Backlog extends BacklogPosition {
 
   /** Applies the retention and the overflow policy. */
   public void applyPolicies() {
-    long floor = partition.retentionFloor();
+    // The log keeps nothing for a passive cursor.
+    long floor =
+        cursor.isPassive() && readsLog() ? partition.firstKept() : partition.retentionFloor();
     if (position() < floor) {
       // The retention does not end a running job.
       retire(Math.min(floor, cursor.recovery.nextAwaitingHolder()));
@@ -153,6 +156,28 @@ public final class Backlog extends BacklogPosition {
       dropFrom = dropBelow > position() ? dropFrom : position() + capacity;
       dropBelow = visible;
     }
+  }
+
+  /** A passive cursor also gives up the memory that only it holds, even if it loses messages. */
+  @Override
+  public void leaveMemory(MemoryPressure pressure) {
+    if (cursor.isPassive() && readsLog() && pressure == MemoryPressure.OUT) {
+      shelve();
+    } else if (cursor.isPassive() && partition.holdsTooMuch(walker.chunk, pressure)) {
+      dropBefore(partition.firstInMemory());
+    }
+    super.leaveMemory(pressure);
+  }
+
+  private void dropBefore(long floor) {
+    while (standsBefore(floor)) {
+      Message message = walker.message();
+      if (message != null && cursor.wants(walker.offset, message)) {
+        cursor.counters.countDropped(DropReason.MEMORY, 1);
+      }
+      cursor.passOver(walker.offset++, Outcome.MEMORY);
+    }
+    commit();
   }
 
   /** Skips expired messages, so that they do not pile up while no consumer polls. */

@@ -437,9 +437,14 @@ public final class Cursor extends PartitionReader {
   }
 
   @Override
+  public boolean isPassive() {
+    return subscription.identity().passive();
+  }
+
+  @Override
   public boolean needs(long first, long last) {
     if (!subscription.durable()) {
-      return position() <= last;
+      return !isPassive() && position() <= last;
     }
     return (!isDeadLetterDesk() || subscription.hasConsumers())
         && !subscription.lock.call(() -> settled().contains(first, last + 1));

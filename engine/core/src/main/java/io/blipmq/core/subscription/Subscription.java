@@ -466,8 +466,15 @@ public final class Subscription implements SubscriptionContext {
    * @param pattern the topic or pattern
    * @param group the name, if it has one
    * @param filter the stored filter: the one that it was created with, or last declared
+   * @param passive whether it loses messages rather than make a publisher wait or fail
    */
-  public record Identity(int id, String pattern, Optional<String> group, String filter) {}
+  public record Identity(
+      int id, String pattern, Optional<String> group, String filter, boolean passive) {
+    /** Identifies a subscription that is not passive. */
+    public Identity(int id, String pattern, Optional<String> group, String filter) {
+      this(id, pattern, group, filter, false);
+    }
+  }
 
   /** Publishes to a dead-letter topic. Called without locks. */
   public interface DeadLetterPublisher {
