@@ -101,25 +101,31 @@ final class Compactor {
     return pauseNanos > 2 * FIRST_PAUSE_NANOS;
   }
 
+  boolean isRunning() {
+    return running != null;
+  }
+
   /** Returns whether a segment is being compacted. */
   boolean uses(long segment) {
     return running != null && running.copy().uses(segment);
   }
 
-  /** Begins to compact segments, unless there are none, or they or the compactor are not free. */
-  void begin(List<Long> segments, long roomBytes, LogNeeds needs, LongConsumer replaced) {
+  /** Returns whether there are segments, and they and the compactor are free. */
+  boolean mayBegin(List<Long> segments) {
     long idleNanos = nanos.getAsLong() - lastStepNanos;
     if (running != null && awaitsEngine && idleNanos > MAX_WAIT_NANOS) {
       giveUp();
-      return;
+      return false;
     }
-    if (running != null
-        || segments.isEmpty()
-        || (pauseNanos > 0 && idleNanos < pauseNanos)
-        || context.health().failure().isPresent()
-        || remover.isAnyHeld(segments)) {
-      return;
-    }
+    return running == null
+        && !segments.isEmpty()
+        && (pauseNanos == 0 || idleNanos >= pauseNanos)
+        && context.health().failure().isEmpty()
+        && !remover.isAnyHeld(segments);
+  }
+
+  /** Begins to compact segments. Ask {@link #mayBegin} first. */
+  void begin(List<Long> segments, long roomBytes, LogNeeds needs, LongConsumer replaced) {
     List<LogSegments.View> sources =
         segments.stream().map(id -> Objects.requireNonNull(context.log().view(id))).toList();
     try {

@@ -42,11 +42,15 @@ final class Reclaimer {
   private final SegmentRemover remover;
   private final Compactor compactor;
   private final ReadingThread thread;
+  private final CopyReserve copyReserve;
 
   /** The pins of each segment, from its last scan. */
   private final Map<Long, Held> kept = new HashMap<>();
 
   private int remembered;
+
+  /** What deletion and compaction could free, as of the last round. */
+  private long garbageBytes;
 
   /** The needs for the round that is queued; null if none is. */
   private final AtomicReference<@Nullable LogNeeds> waiting = new AtomicReference<>();
@@ -69,6 +73,7 @@ final class Reclaimer {
     this.remover = remover;
     this.compactor = compactor;
     this.thread = thread;
+    copyReserve = new CopyReserve(context.disk(), context.reserve(), space.segmentBytes());
   }
 
   /** Schedules a round on the reading thread, unless one is already queued. */
@@ -81,6 +86,9 @@ final class Reclaimer {
   private void run(LogNeeds needs) {
     List<LogNeeds.Pin> pins = new ArrayList<>();
     try {
+      if (!compactor.isRunning()) {
+        copyReserve.keep(context.log().usedBytes());
+      }
       reclaim(needs, pins);
     } catch (IOException | RuntimeException | Error e) {
       LOG.error("event=journal_reclaim_failed folder={}", context.disk().place(), e);
@@ -88,10 +96,16 @@ final class Reclaimer {
     context.reserve().keep();
     try {
       needs.pinned(List.copyOf(pins));
-      space.heldBy(space.isShort() ? needs.heaviest(pins) : "");
+      space.heldBy(space.isShort() ? holder(needs, pins) : "");
     } catch (RuntimeException | Error e) {
       LOG.error("event=journal_listener_failed told=pins", e);
     }
+  }
+
+  private String holder(LogNeeds needs, List<LogNeeds.Pin> pins) {
+    return garbageBytes > context.log().usedBytes() / 2
+        ? "%d bytes of it are not needed, and await compaction or deletion".formatted(garbageBytes)
+        : needs.heaviest(pins);
   }
 
   private void reclaim(LogNeeds needs, List<LogNeeds.Pin> pins) throws IOException {
@@ -137,26 +151,59 @@ final class Reclaimer {
   /** Evicts the history that takes too much space, and starts a compaction if one is worthwhile. */
   private void makeSpace(List<SegmentUsage> segments, long fallback, long freeBytes, LogNeeds needs)
       throws IOException {
-    // Sparing quiet topics relies on compaction, and history must never fill the journal.
-    boolean stuck = isDiskFull() || (space.isShort() && compactor.isFailing());
-    long yieldingBytes =
-        CompactionPolicy.maxGarbageBytes(segments) + HistoryPolicy.sampledBytes(segments);
-    var history =
-        new HistoryPolicy(segments, stuck ? 0 : space.maxQuietBytes(freeBytes, yieldingBytes));
     CompactionPolicy policy = space.compactionPolicy(freeBytes);
     List<SegmentUsage> old = segments.stream().filter(one -> one.id() < fallback).toList();
+    Optional<SegmentUsage> cheapest = CompactionPolicy.cheapest(old);
+    garbageBytes = CompactionPolicy.maxGarbageBytes(segments);
+    boolean fits = true;
+    if (isDiskFull() && freeBytes < 2 * space.segmentBytes() && cheapest.isPresent()) {
+      fits = compactOnFullDisk(cheapest.get(), freeBytes, needs);
+    } else {
+      space.lacks(0);
+      // Leave half of the free space to the writer.
+      long roomBytes = freeBytes / 2;
+      List<Long> ids = policy.choose(old, roomBytes).stream().map(SegmentUsage::id).toList();
+      if (compactor.mayBegin(ids)) {
+        compact(ids, roomBytes, needs);
+      }
+    }
+    boolean compacts =
+        fits
+            && (cheapest.isEmpty() || !compactor.isFailing())
+            && !remover.isAnyHeld(old.stream().map(SegmentUsage::id).toList());
+    // Sparing quiet topics relies on compaction, and history must never fill the journal.
+    boolean stuck = isDiskFull() || (space.isShort() && compactor.isFailing());
+    long yieldingBytes = garbageBytes + HistoryPolicy.sampledBytes(segments);
+    long quietBytes = stuck ? 0 : space.maxQuietBytes(freeBytes, yieldingBytes);
+    var history = new HistoryPolicy(segments, quietBytes, compacts);
     space.found(
         policy.garbageBytes(segments.subList(old.size(), segments.size())), history.bytes());
     history.evict(
-        space.maxHistoryBytes(freeBytes),
-        space.isCrowded(freeBytes),
-        context.log(),
-        indexes,
-        needs);
-    // Leave half of the free space to the writer.
-    long roomBytes = freeBytes / 2;
+        space.historyShareBytes(freeBytes),
+        space.sparedBytes(),
+        policy,
+        new HistoryPolicy.Target(context.log(), indexes, needs));
+  }
+
+  /** Compacts one segment in the reserved space; returns false if its copy does not fit. */
+  private boolean compactOnFullDisk(SegmentUsage segment, long freeBytes, LogNeeds needs)
+      throws IOException {
+    long roomBytes = copyReserve.roomBytes(freeBytes);
+    boolean fits = compactor.isRunning() || segment.copyBytes() <= roomBytes;
+    // The size of the copy is an estimate, so ask for an eighth of the segment more.
+    long lacking = segment.copyBytes() + segment.bytes() / 8 - roomBytes;
+    space.lacks(fits && !compactor.isFailing() ? 0 : lacking + context.reserve().wantedBytes() / 2);
+    List<Long> ids = List.of(segment.id());
+    if (compactor.mayBegin(ids) && fits) {
+      copyReserve.lend();
+      compact(ids, roomBytes, needs);
+    }
+    return fits;
+  }
+
+  private void compact(List<Long> segments, long roomBytes, LogNeeds needs) {
     compactor.begin(
-        policy.choose(old, roomBytes).stream().map(SegmentUsage::id).toList(),
+        segments,
         roomBytes,
         needs,
         replaced -> {

@@ -2,10 +2,8 @@ package io.blipmq.journal;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.journal.disk.Disk;
-import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.segment.Checkpoints;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 
 /**
  * A file that reserves disk space. When the disk is full, the file is deleted, and its space is
@@ -21,17 +19,17 @@ final class Reserve {
 
   private static final Logger LOG = Logger.of(Reserve.class);
   private static final long MAX_DEFAULT_BYTES = 4L << 20;
-  private static final int STEP_BYTES = 64 << 10;
-  private static final long UNKNOWN = -1;
 
   private final Disk disk;
   private final Checkpoints checkpoints;
   private final long usualBytes;
 
-  /** The size of the file. Guarded by this. */
-  private long bytes = UNKNOWN;
+  /** Guarded by this. */
+  private final ZeroFile file;
 
   private volatile boolean spent;
+  private volatile boolean postponed;
+  private volatile long missingBytes;
 
   /** Whether the writer has made its first attempt to create the file. */
   private boolean begun;
@@ -39,12 +37,28 @@ final class Reserve {
   Reserve(Disk disk, Checkpoints checkpoints, long segmentBytes) {
     this.disk = disk;
     this.checkpoints = checkpoints;
+    this.file = new ZeroFile(disk, NAME);
     this.usualBytes = Math.min(segmentBytes, MAX_DEFAULT_BYTES);
   }
 
   /** Returns whether the disk was full, and has had no room for the reserve since. */
   boolean isSpent() {
     return spent;
+  }
+
+  /** Returns how much more free space a spent reserve needed at the last attempt. */
+  long missingBytes() {
+    return missingBytes;
+  }
+
+  /** Returns the size that the file should have: enough for two checkpoints. */
+  long wantedBytes() {
+    return Math.max(usualBytes, 2 * checkpoints.lastBytes());
+  }
+
+  /** Keeps a spent reserve from being created again, while a compaction needs the free space. */
+  void postpone(boolean postpone) {
+    postponed = postpone;
   }
 
   /**
@@ -64,25 +78,26 @@ final class Reserve {
   }
 
   /**
-   * Creates or grows the file to hold two checkpoints, if twice that much space is free. On a
-   * smaller disk, the first reserve takes half of the free space.
+   * Creates or grows the file, if twice its size is free. On a smaller disk, the first reserve
+   * takes half of the free space.
    */
   synchronized void keep() {
-    long wanted = Math.max(usualBytes, 2 * checkpoints.lastBytes());
+    long wanted = wantedBytes();
     try {
-      if (held() < wanted) {
+      if (file.bytes() < wanted && !postponed) {
         long half = disk.freeBytes() / 2;
-        if (half >= wanted || (held() == 0 && !spent && half >= STEP_BYTES)) {
-          take(Math.min(half, wanted));
+        if (half >= wanted || (file.bytes() == 0 && !spent && half >= ZeroFile.STEP_BYTES)) {
+          file.resize(Math.min(half, wanted));
+        } else {
+          missingBytes = 2 * (wanted - half);
         }
+      }
+      if (spent && file.bytes() >= wanted) {
+        spent = false;
+        LOG.warn("event=journal_reserve_again folder={} bytes={}", disk.place(), file.bytes());
       }
     } catch (IOException e) {
       LOG.warn("event=journal_reserve_failed folder={} reason=\"{}\"", disk.place(), e.toString());
-      return;
-    }
-    if (spent && bytes >= wanted) {
-      spent = false;
-      LOG.warn("event=journal_reserve_again folder={} bytes={}", disk.place(), bytes);
     }
   }
 
@@ -97,44 +112,19 @@ final class Reserve {
 
   /** Deletes the file; returns false if that frees nothing. */
   synchronized boolean spend() {
+    long bytes;
     try {
-      if (held() == 0) {
+      bytes = file.bytes();
+      if (bytes == 0) {
         return false;
       }
-      disk.delete(NAME);
+      file.resize(0);
     } catch (IOException e) {
       return false;
     }
     LOG.warn("event=journal_reserve_spent folder={} bytes={}", disk.place(), bytes);
-    bytes = 0;
+    missingBytes = 2 * wantedBytes() - bytes;
     spent = true;
     return true;
-  }
-
-  private long held() throws IOException {
-    if (bytes == UNKNOWN) {
-      bytes = disk.holds(NAME) ? size() : 0;
-    }
-    return bytes;
-  }
-
-  private long size() throws IOException {
-    try (SegmentFile file = disk.open(NAME)) {
-      return file.size();
-    }
-  }
-
-  private void take(long wanted) throws IOException {
-    bytes = UNKNOWN;
-    try (SegmentFile file = disk.create(NAME)) {
-      long at = 0;
-      while (at < wanted) {
-        ByteBuffer zeros = ByteBuffer.allocate((int) Math.min(STEP_BYTES, wanted - at));
-        int length = zeros.remaining();
-        file.write(zeros, at);
-        at += length;
-      }
-      bytes = at;
-    }
   }
 }

@@ -42,6 +42,7 @@ final class SpaceLimit {
   private volatile long unneededBytes;
   private volatile long historyBytes;
   private volatile String heldBy = "";
+  private volatile long lackingBytes;
 
   SpaceLimit(JournalConfig config, LogSegments log, Checkpoints checkpoints, Reserve reserve) {
     nanos = config.nanos();
@@ -102,7 +103,8 @@ final class SpaceLimit {
     return "the journal's disk is full, and its reserve is kept for acknowledgements and"
         + " checkpoints"
         + holder()
-        + "; free up disk space, or settle the messages that the journal keeps;"
+        + "; free up %d bytes of disk space, or settle the messages that the journal keeps;"
+            .formatted(Math.max(lackingBytes, reserve.missingBytes()))
         + " publishing resumes automatically";
   }
 
@@ -154,9 +156,14 @@ final class SpaceLimit {
     return reserve.isSpent() || (maxBytes > 0 && isNearLimit(log.usedBytes()));
   }
 
-  /** Sets a description of the group that pins the most space; empty if unknown. */
+  /** Sets a description of what takes the most space; empty if unknown. */
   void heldBy(String holder) {
     heldBy = holder;
+  }
+
+  /** Sets how much more free disk space a compaction needs; 0 if none waits for space. */
+  void lacks(long bytes) {
+    lackingBytes = bytes;
   }
 
   private boolean isNearLimit(long used) {
@@ -165,6 +172,10 @@ final class SpaceLimit {
 
   long maxBytes() {
     return maxBytes;
+  }
+
+  long segmentBytes() {
+    return segmentBytes;
   }
 
   long unneededBytes() {
@@ -181,23 +192,8 @@ final class SpaceLimit {
     historyBytes = history;
   }
 
-  /**
-   * Returns how many bytes history may take now.
-   *
-   * @param freeBytes the disk's free space
-   */
-  long maxHistoryBytes(long freeBytes) {
-    return Math.max(
-        sparedBytes(),
-        Math.min(historyShareBytes(freeBytes), roomForHistory(freeBytes, historyBytes)));
-  }
-
-  /** Returns whether the log is so full that history has to make room, whatever its share. */
-  boolean isCrowded(long freeBytes) {
-    return roomForHistory(freeBytes, 0) == 0;
-  }
-
-  private long sparedBytes() {
+  /** Returns how many bytes of history stay in a full log, because they may be recent results. */
+  long sparedBytes() {
     return sparedUntilNanos - nanos.getAsLong() > 0 ? maxBytes / RESULT_SHARE : 0;
   }
 
@@ -212,7 +208,8 @@ final class SpaceLimit {
         Math.max(sparedBytes(), roomForHistory(freeBytes, yieldingBytes)));
   }
 
-  private long historyShareBytes(long freeBytes) {
+  /** Returns the bytes that history may take, on a disk with that much free space. */
+  long historyShareBytes(long freeBytes) {
     return (long) (capacityBytes(freeBytes) / 100.0 * historyPercent);
   }
 
@@ -260,6 +257,10 @@ final class SpaceLimit {
         && log.usedBytes() > maxBytes / 2
         && unneededBytes > maxBytes / 8
         && checkpoints.sinceBytes() > Math.max(Math.max(segmentBytes, maxBytes / 16), 8 * last)) {
+      return true;
+    }
+    // Nobody knows what is needed of the active segment until a checkpoint has ended it.
+    if (reserve.isSpent() && checkpoints.sinceBytes() > Math.max(reserve.wantedBytes(), 8 * last)) {
       return true;
     }
     return isShort() && unneededBytes > Math.min(4 * last, 2 * last + segmentBytes);

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * A broker through whose journal much traffic passes, while a few messages stay in every segment.
@@ -81,6 +83,69 @@ final class BrokerCompactionTest {
     at.seconds(10);
     at.restart();
     assertThat(at.poll(at.subscribe("events", GROUP))).hasSize(100);
+  }
+
+  /** Alternates between the unread topic "events" and a backlog; returns the number of events. */
+  private int mix(String job, int percentOfLimit) {
+    at.subscribe("backlog", GROUP);
+    int count = LIMIT / 100 * percentOfLimit / (TEXT.length() + job.length() + 150);
+    for (int i = 0; i < count; i++) {
+      assertThat(at.publish("events", TEXT)).isNull();
+      assertThat(at.publish("backlog", job)).isNull();
+      at.advance(Duration.ofMillis(100));
+    }
+    at.seconds(10);
+    return count;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 33", "1, 70", "4000, 33", "4000, 70", "8000, 85", "24000, 95"})
+  void unreadHistoryBesideABacklogStaysUnlessItsSpaceIsWantedAndCanBeFreed(
+      int jobBytes, int percentOfLimit) {
+    int events = mix("j".repeat(jobBytes), percentOfLimit);
+    at.restart();
+    at.seconds(10);
+    at.restart();
+    assertThat(at.poll(at.subscribe("events", GROUP))).hasSize(events);
+  }
+
+  @Test
+  void readHistoryStaysInSegmentsThatABacklogMostlyNeeds() {
+    at.subscribe("backlog", GROUP);
+    ConsumerState reader = at.subscribe("events", GROUP);
+    for (int i = 0; i < 80; i++) {
+      at.publish("events", TEXT);
+      at.publish("backlog", TEXT);
+      at.poll(reader).forEach(Got::accept);
+    }
+    at.seconds(10);
+    at.restart();
+    var late = SubscribeOptions.group("late").from(new StartPosition.Earliest());
+    assertThat(at.poll(at.subscribe("events", late))).hasSize(80);
+  }
+
+  @Test
+  void unreadHistoryBesideABacklogGivesWayOnlyAsFarAsNeeded() {
+    int events = mix("job", 400);
+    assertThat(at.journal().stats().storedBytes()).isLessThan(LIMIT * 9L / 10);
+    at.restart();
+    assertThat(at.poll(at.subscribe("backlog", GROUP))).hasSize(events);
+    List<Got> left = at.poll(at.subscribe("events", GROUP));
+    assertThat(left).hasSizeGreaterThan(LIMIT / 2 / TEXT.length());
+    assertThat(left.getLast().offset()).isEqualTo(events - 1);
+  }
+
+  @Test
+  void historyStaysIfADeletedBacklogFreesEnough() {
+    at.subscribe("backlog", GROUP);
+    for (int i = 0; i < 20; i++) {
+      at.publish("events", TEXT);
+    }
+    while (at.publish("backlog", TEXT) == null) {}
+    at.broker().admin().delete("backlog");
+    at.seconds(10);
+    at.restart();
+    assertThat(at.poll(at.subscribe("events", GROUP))).hasSize(20);
   }
 
   @Test

@@ -1,8 +1,11 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.MessageLog;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** Checks whether the journal accepts messages and can read the stored ones. */
 record LogCheck(EngineView engine) implements Check {
@@ -32,8 +35,21 @@ record LogCheck(EngineView engine) implements Check {
     return new Finding(code, severity, title, sentence(parts[0]) + holder(), remedy);
   }
 
+  /** Names the largest backlog, unless all of them are only a small part of the journal. */
   private String holder() {
-    String heaviest = engine.needs().heaviest(engine.services().pins().get());
+    List<LogNeeds.Pin> pins = engine.services().pins().get();
+    long pinnedBytes =
+        pins.stream()
+            .collect(
+                Collectors.toMap(
+                    pin -> List.of(pin.segment(), pin.topic(), pin.isDelayed()),
+                    LogNeeds.Pin::topicBytes,
+                    Math::max))
+            .values()
+            .stream()
+            .reduce(0L, Long::sum);
+    long storedBytes = engine.services().log().map(log -> log.stats().storedBytes()).orElse(0L);
+    String heaviest = pinnedBytes < storedBytes / 4 ? "" : engine.needs().heaviest(pins);
     return heaviest.isEmpty() ? "" : " " + sentence(heaviest);
   }
 

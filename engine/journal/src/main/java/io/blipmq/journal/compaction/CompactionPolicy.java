@@ -16,17 +16,22 @@ import java.util.function.Predicate;
  * @param capacityBytes the size that its limit and its disk allow
  */
 public record CompactionPolicy(long segmentBytes, long usedBytes, long capacityBytes) {
-  /**
-   * The largest needed share of a segment that is worth copying, with much and with little space.
-   */
+  /** The largest needed share of a segment that is worth copying while there is much space. */
   static final double SPARSE = 0.25;
 
-  private static final double SPARSE_WHEN_FULL = 0.75;
+  static final Level CROWDED = new Level(0.75, 0.5);
+  static final Level NEARLY_FULL = new Level(0.9, 0.75);
 
   private static final int TOLERATED_SEGMENTS = 16;
 
   /** This many adjacent files are merged, if each is smaller than that fraction of a segment. */
   private static final int MERGED_FILES = 8;
+
+  /**
+   * A journal that uses more than one share of its space compacts the segments of which it needs at
+   * most the other.
+   */
+  record Level(double usedShare, double liveShare) {}
 
   /** Returns how much garbage may stay in a journal that is less than half full. */
   public long toleratedBytes() {
@@ -34,21 +39,40 @@ public record CompactionPolicy(long segmentBytes, long usedBytes, long capacityB
   }
 
   private double maxLiveShare() {
-    double full = (double) usedBytes / capacityBytes;
-    if (full > 0.9) {
-      return SPARSE_WHEN_FULL;
+    if (bytesAbove(NEARLY_FULL) > 0) {
+      return NEARLY_FULL.liveShare();
     }
-    return full > 0.75 ? 0.5 : SPARSE;
+    return bytesAbove(CROWDED) > 0 ? CROWDED.liveShare() : SPARSE;
+  }
+
+  long bytesAbove(Level level) {
+    return usedBytes - (long) (capacityBytes * level.usedShare());
+  }
+
+  /** Returns whether that much garbage among needed messages is worth a compaction. */
+  boolean wants(long garbageBytes) {
+    return usedBytes > capacityBytes / 2 || garbageBytes > toleratedBytes();
   }
 
   /** Returns the bytes that deletion and compaction would free in these segments now. */
   public long garbageBytes(List<SegmentUsage> segments) {
-    return segments.stream().mapToLong(one -> one.garbageBytes(maxLiveShare())).sum();
+    return garbageBytes(segments, maxLiveShare());
+  }
+
+  static long garbageBytes(List<SegmentUsage> segments, double liveShare) {
+    return segments.stream().mapToLong(one -> one.garbageBytes(liveShare)).sum();
   }
 
   /** Returns the bytes that they would free in a full journal. */
   public static long maxGarbageBytes(List<SegmentUsage> segments) {
-    return segments.stream().mapToLong(one -> one.garbageBytes(SPARSE_WHEN_FULL)).sum();
+    return garbageBytes(segments, NEARLY_FULL.liveShare());
+  }
+
+  /** Returns the segment with the smallest copy, of those that a full journal would compact. */
+  public static Optional<SegmentUsage> cheapest(List<SegmentUsage> segments) {
+    return segments.stream()
+        .filter(one -> one.isSampled() && one.garbageBytes(NEARLY_FULL.liveShare()) > 0)
+        .min(Comparator.comparingLong(SegmentUsage::liveBytes));
   }
 
   /**
@@ -58,7 +82,7 @@ public record CompactionPolicy(long segmentBytes, long usedBytes, long capacityB
    * @param roomBytes the disk space that the copy may take
    */
   public List<SegmentUsage> choose(List<SegmentUsage> segments, long roomBytes) {
-    if (usedBytes > capacityBytes / 2 || garbageBytes(needed(segments)) > toleratedBytes()) {
+    if (wants(garbageBytes(needed(segments)))) {
       Optional<List<SegmentUsage>> best =
           runs(segments, one -> one.garbageBytes(maxLiveShare()) > 0, roomBytes).stream()
               .max(Comparator.comparingLong(this::garbageBytes));
@@ -72,7 +96,7 @@ public record CompactionPolicy(long segmentBytes, long usedBytes, long capacityB
         .orElse(List.of());
   }
 
-  private static List<SegmentUsage> needed(List<SegmentUsage> segments) {
+  static List<SegmentUsage> needed(List<SegmentUsage> segments) {
     return segments.stream().filter(one -> one.need() != LogNeeds.Need.NONE).toList();
   }
 
@@ -82,8 +106,7 @@ public record CompactionPolicy(long segmentBytes, long usedBytes, long capacityB
     List<List<SegmentUsage>> runs = new ArrayList<>();
     long leftBytes = -1;
     for (SegmentUsage segment : segments) {
-      // A sample can miss what is smaller than one of its points.
-      long bytes = segment.liveBytes() + segment.bytesOf(1);
+      long bytes = segment.copyBytes();
       if (!segment.isSampled() || !eligible.test(segment) || bytes > roomBytes) {
         leftBytes = -1;
         continue;

@@ -1,6 +1,7 @@
 package io.blipmq.journal.compaction;
 
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.journal.compaction.CompactionPolicy.Level;
 import io.blipmq.journal.segment.LogSegments;
 import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
@@ -13,11 +14,15 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Chooses the history to evict in one round: first messages that were read, and the oldest first.
  * It spares the <i>quiet</i> topics, those with the least history, while they fit into a budget of
  * their own. Compaction then moves their messages out of the busy topics' segments.
+ *
+ * <p>History that shares a segment with required messages is evicted only if that segment is then
+ * compacted. Otherwise the eviction would free nothing.
  */
 public final class HistoryPolicy {
   /** Fewer points do not tell a busy topic from one of very many quiet ones. */
@@ -25,15 +30,26 @@ public final class HistoryPolicy {
 
   private final List<SegmentUsage> segments;
   private final boolean sparesQuiet;
+  private final boolean compacts;
   private final Set<Integer> busy = new HashSet<>();
+  private final Set<Long> evicted = new HashSet<>();
   private long quietExcessBytes;
 
-  /** Spares up to {@code quietBytes} of history, which must be 0 if compaction cannot run. */
-  public HistoryPolicy(List<SegmentUsage> segments, long quietBytes) {
+  /** Where the history is, and who evicts it. */
+  public record Target(LogSegments log, SegmentIndexes indexes, LogNeeds needs) {}
+
+  /**
+   * Spares up to {@code quietBytes} of history, which must be 0 if compaction cannot keep up.
+   *
+   * @param compacts whether a compaction could run now
+   */
+  public HistoryPolicy(List<SegmentUsage> segments, long quietBytes, boolean compacts) {
     this.segments = segments;
+    this.compacts = compacts;
     sparesQuiet = quietBytes > 0;
+    List<SegmentUsage> yielding = yielding(CompactionPolicy.NEARLY_FULL.liveShare());
     Map<Integer, LongSummaryStatistics> topics = new HashMap<>();
-    for (SegmentUsage segment : segments) {
+    for (SegmentUsage segment : yielding) {
       segment
           .history()
           .forEach(point ->
@@ -41,7 +57,7 @@ public final class HistoryPolicy {
                   .computeIfAbsent(point.topic(), topic -> new LongSummaryStatistics())
                   .accept(segment.bytesOf(1)));
     }
-    quietExcessBytes = sampledBytes(segments) - quietBytes;
+    quietExcessBytes = sampledBytes(yielding) - quietBytes;
     var largestFirst = new ArrayList<>(topics.entrySet());
     largestFirst.sort(Comparator.comparingLong(topic -> -topic.getValue().getSum()));
     for (var topic : largestFirst) {
@@ -59,7 +75,11 @@ public final class HistoryPolicy {
 
   /** Returns the space that history takes. */
   public long bytes() {
-    return segments.stream().mapToLong(this::chargedBytes).sum();
+    return chargedBytes(segments);
+  }
+
+  private long chargedBytes(List<SegmentUsage> some) {
+    return some.stream().mapToLong(this::chargedBytes).sum();
   }
 
   /** A segment that only history keeps counts as a whole, unless compaction would shrink it. */
@@ -75,25 +95,19 @@ public final class HistoryPolicy {
     };
   }
 
-  /**
-   * Evicts history until {@code maxBytes} are left. A later round frees the space. Unless the log
-   * is crowded, the segments that only history keeps have that limit to themselves.
-   */
-  public void evict(
-      long maxBytes, boolean crowded, LogSegments log, SegmentIndexes indexes, LogNeeds needs)
-      throws IOException {
-    List<SegmentUsage> own = segments.stream().filter(HistoryPolicy::hasOnlyHistory).toList();
-    long ownBytes = own.stream().mapToLong(this::chargedBytes).sum();
-    if (crowded) {
-      evictFrom(segments, bytes() - maxBytes, log, indexes, needs);
-    } else if (ownBytes > maxBytes) {
-      evictFrom(own, ownBytes - maxBytes, log, indexes, needs);
-    } else {
-      // An eviction removes a partition's earlier history too.
-      List<SegmentUsage> older =
-          segments.stream().takeWhile(one -> !hasOnlyHistory(one) || !isEvictable(one)).toList();
-      evictFrom(older, bytes() - maxBytes, log, indexes, needs);
-    }
+  /** Returns the segments that would be deleted or compacted if they had no history. */
+  private List<SegmentUsage> yielding(double liveShare) {
+    return segments.stream()
+        .filter(
+            one -> !evicted.contains(one.id()) && shrinks(one, one.history().count(), liveShare))
+        .toList();
+  }
+
+  private boolean shrinks(SegmentUsage segment, long evictedPoints, double liveShare) {
+    return hasOnlyHistory(segment)
+        || (compacts
+            && evictedPoints > 0
+            && segment.liveBytes() - segment.bytesOf(evictedPoints) <= segment.bytes() * liveShare);
   }
 
   private static boolean hasOnlyHistory(SegmentUsage segment) {
@@ -101,44 +115,102 @@ public final class HistoryPolicy {
         || segment.need() == LogNeeds.Need.UNREAD_HISTORY;
   }
 
+  /**
+   * Evicts the history whose space is wanted. A later round frees that space.
+   *
+   * @param shareBytes the limit for the segments that only history keeps, and for read history
+   * @param sparedBytes the history that stays however full the log is
+   */
+  public void evict(long shareBytes, long sparedBytes, CompactionPolicy policy, Target target)
+      throws IOException {
+    long maxBytes = Math.max(shareBytes, sparedBytes);
+    List<SegmentUsage> own = segments.stream().filter(HistoryPolicy::hasOnlyHistory).toList();
+    long freed = evictFrom(own, chargedBytes(own) - maxBytes, 1, true, target);
+    for (Level level : List.of(CompactionPolicy.CROWDED, CompactionPolicy.NEARLY_FULL)) {
+      List<SegmentUsage> yielding = yielding(level.liveShare());
+      long garbage = CompactionPolicy.garbageBytes(segments, compacts ? level.liveShare() : 0);
+      long wanted = policy.bytesAbove(level) - garbage - freed;
+      long excess = Math.min(wanted, chargedBytes(yielding) - sparedBytes);
+      freed += evictFrom(yielding, excess, level.liveShare(), true, target);
+    }
+    if (freed == 0) {
+      evictRead(maxBytes, policy, target);
+    }
+  }
+
+  /** Evicts read history from among required messages, once that is worth a compaction. */
+  private void evictRead(long maxBytes, CompactionPolicy policy, Target target) throws IOException {
+    List<SegmentUsage> sparse = yielding(CompactionPolicy.SPARSE);
+    // An eviction removes a partition's earlier history too.
+    List<SegmentUsage> older =
+        sparse.stream()
+            .takeWhile(one -> !hasOnlyHistory(one) || !isEvictable(one))
+            .filter(one -> !hasOnlyHistory(one))
+            .toList();
+    long readBytes = older.stream().mapToLong(one -> one.bytesOf(chosen(one, false).count())).sum();
+    long excess = Math.min(readBytes, chargedBytes(sparse) - maxBytes);
+    if (policy.wants(policy.garbageBytes(CompactionPolicy.needed(segments)) + excess)) {
+      evictFrom(older, excess, CompactionPolicy.SPARSE, false, target);
+    }
+  }
+
   private boolean isEvictable(SegmentUsage segment) {
     return evictsAll(segment) || segment.history().anyMatch(this::isBusy);
   }
 
-  private void evictFrom(
-      List<SegmentUsage> candidates,
-      long bytes,
-      LogSegments log,
-      SegmentIndexes indexes,
-      LogNeeds needs)
+  /** Returns the points that an eviction from a segment would remove. */
+  private Stream<SegmentSample.Point> chosen(SegmentUsage segment, boolean unreadToo) {
+    boolean all = evictsAll(segment);
+    return (unreadToo ? segment.history() : segment.points(LogNeeds.Need.HISTORY).stream())
+        .filter(point -> all || isBusy(point));
+  }
+
+  /** Evicts about that many bytes, if the candidates have them; returns how many it has evicted. */
+  private long evictFrom(
+      List<SegmentUsage> candidates, long bytes, double liveShare, boolean unreadToo, Target target)
       throws IOException {
-    long excess = bytes;
-    if (excess <= 0) {
-      return;
+    if (bytes <= 0) {
+      return 0;
     }
     Map<Boolean, List<SegmentUsage>> byUnread =
         candidates.stream()
             .filter(one -> chargedBytes(one) > 0)
-            .collect(Collectors.partitioningBy(this::losesUnread));
+            .collect(Collectors.partitioningBy(one -> unreadToo && losesUnread(one)));
+    long freed = 0;
     for (boolean unread : List.of(false, true)) {
       for (SegmentUsage segment : byUnread.getOrDefault(unread, List.of())) {
-        LogSegments.View view = log.view(segment.id());
-        boolean all = evictsAll(segment);
-        if (excess > 0 && view != null && isEvictable(segment)) {
-          indexes.partitions(
-              view,
-              (topic, partition, first, last) -> {
-                if (all || busy.contains(topic)) {
-                  evictPartition(segment, needs, topic, partition, last);
-                }
-                return true;
-              });
-          long quiet = segment.bytesOf(segment.history().filter(point -> !isBusy(point)).count());
-          excess -= chargedBytes(segment) - (all ? 0 : quiet);
-          quietExcessBytes -= all ? quiet : 0;
+        if (freed < bytes
+            && isEvictable(segment)
+            && shrinks(segment, chosen(segment, unreadToo).count(), liveShare)) {
+          freed += evictSegment(segment, unreadToo, target);
         }
       }
     }
+    return freed;
+  }
+
+  private long evictSegment(SegmentUsage segment, boolean unreadToo, Target target)
+      throws IOException {
+    LogSegments.View view = target.log().view(segment.id());
+    if (view == null) {
+      return 0;
+    }
+    boolean all = evictsAll(segment);
+    target
+        .indexes()
+        .partitions(
+            view,
+            (topic, partition, first, last) -> {
+              if (all || busy.contains(topic)) {
+                evictPartition(segment, target.needs(), topic, partition, last, unreadToo);
+              }
+              return true;
+            });
+    evicted.add(segment.id());
+    long left = segment.history().count() - chosen(segment, unreadToo).count();
+    quietExcessBytes -=
+        segment.bytesOf(chosen(segment, unreadToo).filter(point -> !isBusy(point)).count());
+    return chargedBytes(segment) - segment.bytesOf(left);
   }
 
   private boolean isBusy(SegmentSample.Point point) {
@@ -156,14 +228,21 @@ public final class HistoryPolicy {
         : unread.stream().anyMatch(this::isBusy);
   }
 
-  /** Evicts a partition's history in a segment, but stops short of a backlog that follows it. */
-  private static void evictPartition(
-      SegmentUsage segment, LogNeeds needs, int topic, int partition, long last) {
-    if (needs.need(topic, partition, last, last) != LogNeeds.Need.REQUIRED) {
+  /**
+   * Evicts a partition's history in a segment, but stops short of later messages that must stay.
+   */
+  private void evictPartition(
+      SegmentUsage segment,
+      LogNeeds needs,
+      int topic,
+      int partition,
+      long last,
+      boolean unreadToo) {
+    LogNeeds.Need need = needs.need(topic, partition, last, last);
+    if (need != LogNeeds.Need.REQUIRED && (unreadToo || need != LogNeeds.Need.UNREAD_HISTORY)) {
       needs.evict(topic, partition, last);
     } else {
-      segment
-          .history()
+      chosen(segment, unreadToo)
           .filter(point -> point.topic() == topic && point.partition() == partition)
           .mapToLong(SegmentSample.Point::offset)
           .max()

@@ -71,6 +71,13 @@ public final class SegmentUsage {
     return isSampled() ? bytesOf(points(LogNeeds.Need.REQUIRED).size() + history().count()) : bytes;
   }
 
+  /**
+   * Returns the likely size of a copy. A sample can miss what is smaller than one of its points.
+   */
+  public long copyBytes() {
+    return liveBytes() + bytesOf(1);
+  }
+
   /** Returns the required bytes of a pin's topic: its delayed messages, or else the others. */
   public long requiredBytes(LogNeeds.Pin pin) {
     return isSampled()
