@@ -145,7 +145,7 @@ final class WaitingPositionsTest {
     assertThat(new SubscriptionReport(group()).heldBytes()).isLessThan(20_000);
     assertThat(
             new SubscriptionReport(group()).status(partition(), 9_000, Engine.keyed("k", "behind")))
-        .contains(new MessageStatus.BehindKey("k", 0, ""));
+        .contains(new MessageStatus.BehindKey("k", 0, "", 0, false));
 
     engine.advance(Duration.ofHours(1));
     assertThat(offsets(work(worker::ack))).isEqualTo(upTo(10_001));

@@ -213,7 +213,10 @@ record JobLookup(
         .map(status ->
             switch (status) {
               case MessageStatus.Unread ignored -> JobStatus.of(State.WAITING);
-              case MessageStatus.BehindKey ignored -> JobStatus.of(State.WAITING);
+              case MessageStatus.BehindKey behind ->
+                  behind.failed()
+                      ? JobStatus.of(State.RETRYING).withAttempts(behind.attempts())
+                      : JobStatus.of(State.WAITING);
               case MessageStatus.Ready(int attempts, boolean failed) ->
                   failed
                       ? JobStatus.of(State.RETRYING).withAttempts(attempts)

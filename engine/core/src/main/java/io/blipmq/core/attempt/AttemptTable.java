@@ -63,6 +63,9 @@ public final class AttemptTable {
     final Set<Attempts> stored = new LinkedHashSet<>();
     final List<Range> settled = new ArrayList<>();
     boolean reset;
+
+    /** Whether all rows are written, which takes less memory than a list of them. */
+    boolean all;
   }
 
   /** Creates an empty table. {@code changed} must cause a settlement record for the partition. */
@@ -134,6 +137,25 @@ public final class AttemptTable {
     }
     store.changed(this);
     changed.run();
+  }
+
+  /** Stores that no message waits for a backoff, or for its holder from before the start. */
+  public void endLeasesAndBackoffs() {
+    for (Attempts row = rows.ceiling(0); row != null; row = rows.ceiling(row.offset + 1)) {
+      if (holders.remove(row.offset) != null) {
+        row.leaseEnded(false);
+        store(row, 0);
+      } else if (row.backoffMillis > 0 && !store.writesRows()) {
+        store(row, 0);
+      } else if (row.backoffMillis > 0) {
+        row.backoffMillis = 0;
+        next.all = true;
+      }
+    }
+    if (next.all) {
+      store.changed(this);
+      changed.run();
+    }
   }
 
   /** Stores the row of a message that stays with its holder. */
@@ -208,6 +230,7 @@ public final class AttemptTable {
   /** Writes the changed rows, with those of a refused round. */
   void recording() {
     writing.reset |= next.reset;
+    writing.all |= next.all;
     writing.stored.addAll(next.stored);
     writing.settled.addAll(next.settled);
     next = new Round();
@@ -220,6 +243,9 @@ public final class AttemptTable {
         each.next().encode(numbers);
       }
       store.append(record(false, numbers));
+    }
+    for (long from = writing.all ? 0 : -1; from >= 0; ) {
+      from = checkpoint(from, store::append);
     }
     while (!replaced.isEmpty()) {
       removeEntry(replaced.iterator().next());

@@ -125,7 +125,8 @@ public abstract class MessageEntry extends Timeout {
     return history != null && history.isSuspect();
   }
 
-  public boolean expired(long nowNanos) {
-    return deadlineNanos != 0 && nowNanos >= deadlineNanos;
+  /** Whether the TTL ends at or before a time on the monotonic clock. */
+  public boolean expiresBy(long nanos) {
+    return deadlineNanos != 0 && nanos >= deadlineNanos;
   }
 }

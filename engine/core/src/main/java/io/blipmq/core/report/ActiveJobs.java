@@ -129,8 +129,19 @@ public record ActiveJobs(Subscription group) {
               .withDue(Instant.ofEpochMilli(group.services().millis()).plus(retry.left()));
     } else if (located instanceof MessageStatus.Ready ready && ready.failed()) {
       status = JobStatus.of(State.RETRYING).withAttempts(ready.attempts());
+    } else if (located instanceof MessageStatus.BehindKey behind && behind.failed()) {
+      status = JobStatus.of(State.RETRYING).withAttempts(behind.attempts());
     }
     return new Entry(cursor.partition(), offset, status, message, "", "");
+  }
+
+  /** Returns whether a job that was listed without its message turns out to have ended. */
+  public boolean hasEnded(Entry entry, Message message) {
+    return entry.message() == null
+        && new SubscriptionReport(group)
+            .status(entry.partition(), entry.offset(), message)
+            .filter(MessageStatus.Passed.class::isInstance)
+            .isPresent();
   }
 
   /** Returns whether the group would take a message that arrives in a partition. */

@@ -9,7 +9,9 @@ import io.blipmq.core.lease.KeptLeases;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.DropRules;
 import io.blipmq.core.subscription.UnackedMessage;
+import io.blipmq.core.waiting.RetrySchedule;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -28,10 +30,13 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
             || status instanceof MessageStatus.Ready
             || status instanceof MessageStatus.BehindKey
             || status instanceof MessageStatus.Waiting;
-    // A message that was purged while it ran is dropped instead of being delivered again.
-    return waits && offset < cursor.partition().purged()
-        ? new MessageStatus.Passed(Outcome.PURGED)
-        : status;
+    if (!waits) {
+      return status;
+    }
+    // The group drops an ended message only when it comes to it.
+    UnackedMessage unacked = cursor.taken.find(offset);
+    Outcome ended = unacked == null ? DropRules.of(cursor, offset, message) : DropRules.of(unacked);
+    return ended == null ? status : new MessageStatus.Passed(ended);
   }
 
   private MessageStatus find() {
@@ -53,21 +58,10 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
         return new MessageStatus.InFlight(
             holder.peer(), restored.deliveries, kept.sinceStart(), kept.left(holder));
       }
-      if (restored.canceled) {
-        return new MessageStatus.Passed(Outcome.CANCELED);
+      Duration left = storedWait(restored);
+      if (hasFailed(restored) || left.isPositive()) {
+        return new MessageStatus.Waiting(restored.deliveries, left);
       }
-    }
-    if (message != null && !cursor.subscription.wants(cursor, message)) {
-      return new MessageStatus.Passed(Outcome.FILTERED);
-    }
-    if (message != null && cursor.brokerTopic().isExpired(message)) {
-      return new MessageStatus.Passed(Outcome.EXPIRED);
-    }
-    if (restored != null
-        && (restored.failures + restored.losses > 0
-            || restored.waitMillis(cursor.subscription.services().clock()) > 0)) {
-      long left = restored.waitMillis(cursor.subscription.services().clock());
-      return new MessageStatus.Waiting(restored.deliveries, Duration.ofMillis(left));
     }
     long before = offset - cursor.position();
     return before == 0 ? new MessageStatus.Ready(0, false) : new MessageStatus.Unread(before);
@@ -97,11 +91,11 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
 
   private MessageStatus deferred() {
     Attempts row = cursor.storedAttempts(offset);
-    if (row != null
-        && row.slot >= 0
-        && !Objects.requireNonNull(cursor.taken.deferred()).retries().isDue(row)) {
+    RetrySchedule retries = Objects.requireNonNull(cursor.taken.deferred()).retries();
+    if (row != null && row.slot >= 0 && !retries.isDue(row)) {
       long left = Math.max(0, row.dueNanos - cursor.subscription.services().nanos());
-      return new MessageStatus.Waiting(row.deliveries, Duration.ofNanos(left));
+      return new MessageStatus.Waiting(
+          row.deliveries, retries.isExpiring(row) ? storedWait(row) : Duration.ofNanos(left));
     }
     return pending(
         message == null ? null : cursor.taken.lane(message), row == null ? 0 : row.deliveries, row);
@@ -113,10 +107,18 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
       UnackedMessage first = cursor.taken.findDelivered(lane.firstOffset());
       String holder =
           first != null && first.state == MessageEntry.State.IN_FLIGHT ? peer(first.consumer) : "";
-      return new MessageStatus.BehindKey(lane.key, lane.firstOffset(), holder);
+      return new MessageStatus.BehindKey(
+          lane.key, lane.firstOffset(), holder, deliveries, hasFailed(history));
     }
-    return new MessageStatus.Ready(
-        deliveries, history != null && history.failures + history.losses > 0);
+    return new MessageStatus.Ready(deliveries, hasFailed(history));
+  }
+
+  private static boolean hasFailed(@Nullable Attempts history) {
+    return history != null && history.failures + history.losses > 0;
+  }
+
+  private Duration storedWait(Attempts row) {
+    return Duration.ofMillis(row.waitMillis(cursor.subscription.services().clock()));
   }
 
   private static String peer(@Nullable ConsumerState consumer) {

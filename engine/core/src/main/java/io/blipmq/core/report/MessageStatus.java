@@ -36,8 +36,11 @@ public sealed interface MessageStatus {
    *
    * @param offset the first such message
    * @param consumer the consumer that has it; empty if it waits for redelivery
+   * @param attempts how often this message has been delivered
+   * @param failed whether one of those deliveries has failed, or its worker was lost
    */
-  record BehindKey(String key, long offset, String consumer) implements MessageStatus {}
+  record BehindKey(String key, long offset, String consumer, int attempts, boolean failed)
+      implements MessageStatus {}
 
   /** The message was given up on, and its dead letter has not been stored yet. */
   record GivenUp(int attempts) implements MessageStatus {}

@@ -12,6 +12,7 @@ import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,14 +36,21 @@ public final class Backlog extends BacklogPosition {
     this.subscription = cursor.subscription;
   }
 
-  /** Counts the next messages in memory that pass a test, up to a limit. Moves nothing. */
-  int countWhile(Predicate<Message> test, int max) {
+  /**
+   * Counts the next messages in memory that have ended or pass a test, up to a limit. Moves
+   * nothing.
+   */
+  int countEndedOr(Predicate<Message> test, int max) {
     long visible = partition.visible();
     var ahead = new ChunkWalker(walker.chunk, walker.offset);
     int count = 0;
     for (; count < max && ahead.before(visible); ahead.offset++) {
       Message message = ahead.message();
-      if (message == null || !test.test(message) || cursor.recovery.awaitsHolder(ahead.offset)) {
+      if (message == null || cursor.recovery.awaitsHolder(ahead.offset)) {
+        break;
+      }
+      if (DropRules.of(cursor, ahead.offset, message, ahead.deadlineNanos()) == null
+          && !test.test(message)) {
         break;
       }
       count++;
@@ -112,8 +120,11 @@ public final class Backlog extends BacklogPosition {
 
   /** Returns why the message at the walker's offset is passed over; null if it may be delivered. */
   private @Nullable Outcome whyUnwanted(@Nullable Message message, boolean expired) {
-    if (expired || message == null) {
+    if (message == null) {
       return expired ? Outcome.EXPIRED : Outcome.MEMORY;
+    }
+    if (expired) {
+      return whyEnded(message);
     }
     if (notBeforeMillis > 0) {
       if (message.createdMillis() < notBeforeMillis) {
@@ -125,6 +136,14 @@ public final class Backlog extends BacklogPosition {
       return Outcome.CAPACITY;
     }
     return cursor.wants(walker.offset, message) ? null : Outcome.FILTERED;
+  }
+
+  /** Returns the outcome of the expired message at the walker's offset. */
+  private Outcome whyEnded(Message message) {
+    return cursor.wants(walker.offset, message)
+        ? Objects.requireNonNull(
+            DropRules.of(cursor, walker.offset, message, walker.deadlineNanos()))
+        : Outcome.FILTERED;
   }
 
   /** Applies the retention and the overflow policy. */
@@ -185,13 +204,14 @@ public final class Backlog extends BacklogPosition {
     long visible = partition.visible();
     long now = subscription.services().nanos();
     while (standsBefore(visible)) {
-      boolean empty = walker.message() == null;
+      Message message = walker.message();
       long deadline = walker.deadlineNanos();
-      if (!empty
+      if (message != null
           && (deadline == 0 || now < deadline || cursor.recovery.awaitsHolder(walker.offset))) {
         break;
       }
-      cursor.passOver(walker.offset++, empty ? Outcome.MEMORY : Outcome.EXPIRED);
+      Outcome outcome = message == null ? Outcome.MEMORY : whyEnded(message);
+      cursor.passOver(walker.offset++, outcome);
     }
     commit();
   }

@@ -60,6 +60,9 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
    */
   final Set<Cursor> owed = new LinkedHashSet<>();
 
+  /** Whether the last poll took from {@code owed}, so that the ready cursors go first next. */
+  boolean tookOwed;
+
   public final Poller poller;
   final ConnectedConsumer connection;
 

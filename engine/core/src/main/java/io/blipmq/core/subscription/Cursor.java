@@ -181,9 +181,10 @@ public final class Cursor extends PartitionReader {
     partition.limitChanged(subscription.settings().holdsPublishersBack());
   }
 
+  /** Whether an unread offset is unsettled, and passes the filter as in {@link DropRules}. */
   boolean wants(long offset, Message message) {
     return (offset >= recoveredEnd || !settled().contains(offset))
-        && subscription.wants(this, message);
+        && (subscription.wants(this, message) || storedAttempts(offset) != null);
   }
 
   /** See {@link AttemptTable#generation}. */
@@ -258,11 +259,6 @@ public final class Cursor extends PartitionReader {
   /** Notes that an offset was delivered ahead of the cursor's position. */
   void takenAhead(long offset) {
     recoveredEnd = Math.max(recoveredEnd, offset + 1);
-  }
-
-  /** Whether an offset may have been delivered or settled ahead of the cursor's position. */
-  boolean isOutOfTurn(long offset) {
-    return offset < recoveredEnd;
   }
 
   /** Whether this cursor belongs to the broker's group that tracks pending dead letters. */

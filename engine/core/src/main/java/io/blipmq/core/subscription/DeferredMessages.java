@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The messages of a cursor that wait as positions, with their payloads only in the journal. Guarded
- * by the subscription's lock. Its timer fires when the next retry is due.
+ * by the subscription's lock. Its timer fires when the next retry is due or expires.
  *
  * <p>Invariant: an unsettled offset that the cursor has read is either a position or an entry of
  * {@link UnackedMessages}, never both. A position is either a <i>retry</i>, which is in the
@@ -116,14 +116,18 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     park(key, unacked.offset);
   }
 
-  /** Replaces a waiting entry with a position, and the entries behind its key too. */
-  void schedule(UnackedMessage unacked, long dueNanos) {
+  /**
+   * Replaces a waiting entry with a position, and the entries behind its key too.
+   *
+   * @param expires whether the wait ends with the message's TTL instead of a retry
+   */
+  void schedule(UnackedMessage unacked, long dueNanos, boolean expires) {
     KeyLanes.Lane lane = unacked.lane;
     Attempts retry = unacked.attempts();
     replace(unacked);
     retry.dueNanos = dueNanos;
     positions.add(retry.offset);
-    retries.add(retry);
+    retries.add(retry, expires);
     if (lane != null) {
       retry.key = lane.key;
       lanes.countDeferredWait(lane, 1);
@@ -253,14 +257,19 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     }
     retries.remove(row);
     row.dueNanos = subscription.services().nanos();
-    retries.add(row);
+    retries.add(row, false);
     rows.store(row, 0);
     advance(row.dueNanos);
     return true;
   }
 
-  /** Ends the backoffs that last until this time. */
+  /** Drops the retries that have expired, and ends the backoffs that last until this time. */
   void advance(long nanos) {
+    long now = subscription.services().nanos();
+    for (Attempts row = retries.expired(now); row != null; row = retries.expired(now)) {
+      cursor.counters.countExpired();
+      end(row.offset, row.offset + 1, Outcome.EXPIRED);
+    }
     retries.advance(nanos);
     if (retries.nextNanos() != Long.MAX_VALUE) {
       subscription.services().timers().schedule(this, retries.nextNanos());

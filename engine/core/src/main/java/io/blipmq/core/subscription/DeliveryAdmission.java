@@ -11,7 +11,6 @@ import io.blipmq.core.waiting.DeliveryRate;
 import io.blipmq.core.worker.Isolation;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,24 +115,24 @@ public final class DeliveryAdmission {
     return limits != null && limits.refusal() == Refusal.RUNNING_LIMIT;
   }
 
-  /** Returns whether the whole lag is filtered messages that are unread because of a limit. */
+  /** Returns whether the whole lag is ended messages that are unread because of a limit. */
   public boolean holdsBackOnlyFiltered() {
     if (limits == null || limits.refusal() == null) {
       return false;
     }
     int left = MAX_INSPECTED;
     for (Cursor cursor : subscription.cursors()) {
-      int filtered = countFiltered(cursor, left);
-      if (cursor.taken.count() > 0 || filtered < cursor.backlog().count()) {
+      int ended = countEnded(cursor, left);
+      if (cursor.taken.count() > 0 || ended < cursor.backlog().count()) {
         return false;
       }
-      left -= filtered;
+      left -= ended;
     }
     return true;
   }
 
-  private int countFiltered(Cursor cursor, int max) {
-    return cursor.backlog().countWhile(message -> !subscription.wants(cursor, message), max);
+  private static int countEnded(Cursor cursor, int max) {
+    return cursor.backlog().countEndedOr(message -> false, max);
   }
 
   /** Counts an admitted delivery against the rate limit. A resumed lease starts nothing. */
@@ -259,15 +258,13 @@ public final class DeliveryAdmission {
     int left = MAX_INSPECTED;
     for (Cursor cursor : subscription.cursors()) {
       DeferredMessages deferred = cursor.taken.deferred();
-      Predicate<Message> mustWait =
-          message -> !subscription.wants(cursor, message) || cursor.taken.lane(message) != null;
-      int unread = cursor.backlog().countWhile(mustWait, left);
+      int unread = cursor.backlog().countEndedOr(one -> cursor.taken.lane(one) != null, left);
       if (unread < cursor.backlog().count()
           || cursor.pending.hasMore()
           || (deferred != null && (deferred.isReading() || deferred.hasDue()))) {
         return null;
       }
-      boolean behindKeys = countFiltered(cursor, unread) < unread;
+      boolean behindKeys = countEnded(cursor, unread) < unread;
       found = weightier(found, behindKeys ? Refusal.KEY_BUSY : ofWaiting(cursor));
       left -= unread;
     }

@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * cursor whose messages are bound to one consumer by their key is in that consumer's {@code owed}
  * set.
  *
+ * <p>Ready cursors take turns. A cursor keeps its place at the front only if a refusal has left its
+ * turn unused.
+ *
  * <p>A signalled consumer may poll late, or never. So a timer runs while a cursor is ready and a
  * consumer waits. After each millisecond in which nobody has polled that cursor, it signals further
  * consumers, twice as many each time. A message therefore usually wakes one consumer, however many
@@ -121,8 +124,7 @@ public final class Dispatcher extends Timeout {
       taken += subscription.suspects.deliver(poller, sink, max - taken, null);
     }
     if (!holder.refusedSuspect) {
-      taken += pollOwed(holder, sink, max - taken);
-      taken += pollReady(poller, sink, max - taken, null);
+      taken += pollOwedAndReady(poller, sink, max - taken);
     }
     if (!holder.owed.isEmpty()) {
       // A returned message may already have been redelivered with the rest of its key.
@@ -133,6 +135,16 @@ public final class Dispatcher extends Timeout {
     }
     tellNext();
     return taken;
+  }
+
+  /** Lets each go first in turn, so that a busy key does not keep its consumer for itself. */
+  private int pollOwedAndReady(Poller poller, DeliverySink sink, int max) {
+    ConsumerState consumer = poller.consumer;
+    int taken = consumer.tookOwed ? pollReady(poller, sink, max, null) : 0;
+    int owed = consumer.refusedSuspect ? 0 : pollOwed(consumer, sink, max - taken);
+    consumer.tookOwed = owed > 0;
+    taken += owed;
+    return taken + pollReady(poller, sink, max - taken, null);
   }
 
   private int pollOwed(ConsumerState consumer, DeliverySink sink, int max) {
@@ -192,7 +204,12 @@ public final class Dispatcher extends Timeout {
           ready.remove(cursor);
         }
         cursor.ready = true;
-        ready.addFirst(cursor);
+        // A consumer that was refused a suspect is waiting to run it next.
+        if (got == 0 || poller.consumer.refusedSuspect) {
+          ready.addFirst(cursor);
+        } else {
+          ready.addLast(cursor);
+        }
         return taken;
       }
       if ((more || lingers) && !cursor.ready) {

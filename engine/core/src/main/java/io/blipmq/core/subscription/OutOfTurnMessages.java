@@ -58,21 +58,20 @@ public final class OutOfTurnMessages {
         return false;
       }
     }
-    if (cursor.brokerTopic().isExpired(message)) {
-      cursor.counters.countExpired();
-      new RangeSettlement(cursor).discard(offset, offset + 1, Outcome.EXPIRED);
+    Outcome ended = unacked == null ? DropRules.of(cursor, offset, message) : DropRules.of(unacked);
+    if (ended != null) {
+      if (ended == Outcome.EXPIRED) {
+        cursor.counters.countExpired();
+      }
+      new RangeSettlement(cursor).discard(offset, offset + 1, ended);
       return false;
     }
     if (position) {
-      unacked = new UnackedMessage(cursor, offset, message, 0);
+      unacked = newEntry(offset, message);
       cursor.takenAhead(offset);
       Attempts row = taken.requireDeferred().history(offset);
       taken.requireDeferred().remove(offset);
       taken.enter(unacked, row);
-    }
-    if (unacked == null && !cursor.wants(offset, message)) {
-      new RangeSettlement(cursor).discard(offset, offset + 1, Outcome.FILTERED);
-      return false;
     }
     if (unacked == null) {
       unacked = enterAhead(offset, message);
@@ -94,8 +93,13 @@ public final class OutOfTurnMessages {
     }
   }
 
+  private UnackedMessage newEntry(long offset, Message message) {
+    return new UnackedMessage(
+        cursor, offset, message, DropRules.deadlineNanos(cursor, offset, message));
+  }
+
   private UnackedMessage enterAhead(long offset, Message message) {
-    var unacked = new UnackedMessage(cursor, offset, message, 0);
+    UnackedMessage unacked = newEntry(offset, message);
     Attempts row = cursor.storedAttempts(offset);
     if (row != null) {
       unacked.resume(row);

@@ -122,15 +122,11 @@ final class PendingMessages {
     }
   }
 
-  /** Returns whether a purge covers the entry, so that it must not be redelivered. */
-  boolean isPurged(UnackedMessage unacked) {
-    return unacked.offset < cursor.partition().purged();
-  }
-
   void makePending(UnackedMessage unacked) {
     // A purged or canceled job may run on through a shutdown, and must then keep its lease.
-    if ((isPurged(unacked) || unacked.isCanceled()) && !subscription.hasEnded()) {
-      taken.settle(unacked, Outcome.PURGED);
+    Outcome ended = subscription.hasEnded() ? null : DropRules.of(unacked);
+    if (ended != null) {
+      drop(unacked, ended);
       return;
     }
     unacked.state = MessageEntry.State.PENDING;
@@ -221,30 +217,22 @@ final class PendingMessages {
         return null;
       }
       boolean settled = best.state == MessageEntry.State.SETTLED;
-      if (!settled && (best.isCanceled() || isPurged(best))) {
-        remove(best);
-        taken.settle(best, Outcome.PURGED);
-        continue;
-      }
-      if (!settled && !hasExpired(best)) {
+      Outcome ended = settled ? null : DropRules.of(best);
+      if (!settled && ended == null) {
         return best;
       }
       remove(best);
-      if (!settled) {
-        cursor.counters.countExpired();
-        taken.settle(best, Outcome.EXPIRED);
+      if (ended != null) {
+        drop(best, ended);
       }
     }
   }
 
-  /**
-   * Whether an entry's TTL has ended. An entry that was taken ahead of the backlog has no TTL
-   * deadline, so its topic is asked instead.
-   */
-  private boolean hasExpired(UnackedMessage unacked) {
-    return unacked.deadlineNanos == 0
-        ? cursor.isOutOfTurn(unacked.offset) && cursor.brokerTopic().isExpired(unacked.message)
-        : unacked.expired(subscription.services().nanos());
+  private void drop(UnackedMessage unacked, Outcome why) {
+    if (why == Outcome.EXPIRED) {
+      cursor.counters.countExpired();
+    }
+    taken.settle(unacked, why);
   }
 
   /** Delivers an admitted entry; returns false if the sink refuses it. */

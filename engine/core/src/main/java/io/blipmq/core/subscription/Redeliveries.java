@@ -66,7 +66,10 @@ final class Redeliveries {
     }
   }
 
-  /** Makes all delivered messages pending at once, without counting a failed attempt. */
+  /**
+   * Makes all delivered messages pending at once, without counting a failed attempt. That includes
+   * those from before a restart that the cursor has not reached.
+   */
   void takeBack() {
     for (UnackedMessage unacked : taken.delivered()) {
       if (unacked.state == MessageEntry.State.IN_FLIGHT) {
@@ -78,6 +81,13 @@ final class Redeliveries {
     }
     if (taken.deferred != null) {
       taken.deferred.advance(Long.MAX_VALUE);
+    }
+    boolean leasedPurged = cursor.backlog().needsPurged();
+    if (cursor.attempts != null) {
+      cursor.attempts.endLeasesAndBackoffs();
+    }
+    if (leasedPurged) {
+      new RangeSettlement(cursor).passOverPurged();
     }
   }
 
@@ -97,7 +107,7 @@ final class Redeliveries {
     rewind(unacked);
     taken.leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
     unacked.state = MessageEntry.State.WAITING;
-    if (cursor.pending.isPurged(unacked) || unacked.isCanceled()) {
+    if (DropRules.isWithdrawn(unacked)) {
       backoffOver(unacked);
       return;
     }
@@ -135,7 +145,7 @@ final class Redeliveries {
     rewind(unacked);
     taken.leaveFlight(unacked, true, true);
     unacked.state = MessageEntry.State.WAITING;
-    boolean ends = cursor.pending.isPurged(unacked) || unacked.isCanceled();
+    boolean ends = DropRules.isWithdrawn(unacked);
     if (!ends) {
       unacked.leaseEnded(false);
       unacked.storeWait(delayNanos);
@@ -196,18 +206,25 @@ final class Redeliveries {
     return true;
   }
 
+  /** Lets an entry wait for its backoff, but not beyond its TTL, because it blocks its key. */
   private void waitFor(UnackedMessage unacked, long delayNanos) {
     unacked.state = MessageEntry.State.WAITING;
+    if (DropRules.of(unacked) != null) {
+      backoffOver(unacked);
+      return;
+    }
     unacked.ackDeadlineNanos = subscription.services().nanos() + delayNanos;
+    boolean expires = unacked.expiresBy(unacked.ackDeadlineNanos);
+    long endNanos = expires ? unacked.deadlineNanos : unacked.ackDeadlineNanos;
     boolean readable =
         taken.mayDefer(unacked.message)
             && !cursor.outOfTurn.isAhead(unacked.offset)
             && !cursor.isSettled(unacked.offset);
     if (readable && (delayNanos >= LONG_WAIT_NANOS || taken.memory.isCrowded())) {
-      taken.requireDeferred().schedule(unacked, unacked.ackDeadlineNanos);
+      taken.requireDeferred().schedule(unacked, endNanos, expires);
       taken.resumeIfFull();
     } else {
-      subscription.services().timers().schedule(unacked, unacked.ackDeadlineNanos);
+      subscription.services().timers().schedule(unacked, endNanos);
       unacked.timed = true;
       retrying++;
     }

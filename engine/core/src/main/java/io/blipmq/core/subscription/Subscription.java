@@ -235,7 +235,7 @@ public final class Subscription implements SubscriptionContext {
     return consumers.attach(options, wanted, signal, false);
   }
 
-  /** Replaces the stored filter; it applies at once to the messages that have not been read. */
+  /** Replaces the stored filter; it applies at once to the messages that were never delivered. */
   public void declareFilter(String text) {
     MessageFilter parsed = MessageFilter.parse(text);
     lock.run(() -> {

@@ -64,6 +64,10 @@ final class WaitingSuspects {
         break;
       }
       Cursor cursor = next.cursor;
+      if (DropRules.of(next) != null) {
+        cursor.redeliveries.backoffOver(next);
+        continue;
+      }
       Refusal refusal =
           subscription.admission.admit(
               DeliveryAdmission.Source.PENDING, cursor, next.message, next, consumer);
@@ -71,7 +75,7 @@ final class WaitingSuspects {
         consumer.refusedSuspect = refusal == Refusal.SUSPECT && volunteers(consumer);
         break;
       }
-      // Go through the queue, which also applies the key order and the TTL.
+      // Go through the queue, which also applies the key order.
       consumer.cancelReservation();
       cursor.redeliveries.backoffOver(next);
       cursor.refused = false;

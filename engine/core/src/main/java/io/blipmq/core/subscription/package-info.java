@@ -28,9 +28,9 @@
  * </ul>
  *
  * <p>A message enters flight only through {@code DeliveryAdmission.admit}, and is settled only
- * through its cursor, with an outcome. The packages {@code lease} and {@code report} build on this
- * one, and use its parts under the lock; {@code admin} and {@code explain} also reach single
- * cursors.
+ * through its cursor, with an outcome. {@code DropRules} says whether one has ended undelivered.
+ * The packages {@code lease} and {@code report} build on this one, and use its parts under the
+ * lock; {@code admin} and {@code explain} also reach single cursors.
  *
  * <p>One lock for each subscription; consumers poll on their own threads. A subscription may call a
  * partition while it holds its lock, never the other way round. Calls to other components (dead

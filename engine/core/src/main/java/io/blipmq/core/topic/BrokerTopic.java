@@ -488,7 +488,7 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /** Returns when the TTL of a message from the log ends; 0 for never. */
-  long recoveredDeadlineNanos(Message message) {
+  public long recoveredDeadlineNanos(Message message) {
     long ttl = ttlMillis(message);
     if (ttl == 0) {
       return 0;

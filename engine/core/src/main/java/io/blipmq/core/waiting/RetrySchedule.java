@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RetrySchedule {
   private final Heap waiting = new Heap(retry -> retry.dueNanos);
+
+  /** The positions whose TTL ends before their backoff, by the end of the TTL. */
+  private final Heap expiring = new Heap(retry -> retry.dueNanos);
+
   private final Heap due = new Heap(retry -> retry.offset);
 
   /** How many of the positions that are not due have failed how often. */
@@ -21,12 +25,12 @@ public final class RetrySchedule {
 
   /** Returns the number of positions, due or not. */
   public int size() {
-    return waiting.size + due.size;
+    return waiting.size + expiring.size + due.size;
   }
 
   /** Returns how many positions have failed, and are not due. */
   public int failed() {
-    return waiting.size - byFailures.getOrDefault(0, 0);
+    return waiting.size + expiring.size - byFailures.getOrDefault(0, 0);
   }
 
   /** Returns the most failed attempts of a position that is not due. */
@@ -34,23 +38,37 @@ public final class RetrySchedule {
     return byFailures.isEmpty() ? 0 : byFailures.lastKey();
   }
 
-  /** Returns when the next position becomes due; {@code Long.MAX_VALUE} if none will. */
+  /** Returns when the next position is due or expires; {@code Long.MAX_VALUE} if none waits. */
   public long nextNanos() {
-    return waiting.size == 0 ? Long.MAX_VALUE : waiting.at(0).dueNanos;
+    return Math.min(waiting.lowest(), expiring.lowest());
+  }
+
+  /** Returns a position whose TTL has ended by this time, or null. */
+  public @Nullable Attempts expired(long nanos) {
+    return expiring.size > 0 && expiring.lowest() <= nanos ? expiring.at(0) : null;
+  }
+
+  /** Returns whether a position's time is the end of its TTL, and not of its backoff. */
+  public boolean isExpiring(Attempts retry) {
+    return expiring.contains(retry);
   }
 
   /** Returns the lowest due offset; {@code Long.MAX_VALUE} if none is due. */
   public long firstDue() {
-    return due.size == 0 ? Long.MAX_VALUE : due.at(0).offset;
+    return due.lowest();
   }
 
   public boolean isDue(Attempts retry) {
     return due.contains(retry);
   }
 
-  /** Adds a position. Its time and its failures must not change until it is removed. */
-  public void add(Attempts retry) {
-    waiting.add(retry);
+  /**
+   * Adds a position. Its time and its failures must not change until it is removed.
+   *
+   * @param expires whether its time is the end of its TTL
+   */
+  public void add(Attempts retry, boolean expires) {
+    (expires ? expiring : waiting).add(retry);
     byFailures.merge(retry.failures, 1, Integer::sum);
   }
 
@@ -60,24 +78,26 @@ public final class RetrySchedule {
       due.remove(retry);
       return;
     }
-    waiting.remove(retry);
+    (isExpiring(retry) ? expiring : waiting).remove(retry);
     if (byFailures.merge(retry.failures, -1, Integer::sum) == 0) {
       byFailures.remove(retry.failures);
     }
   }
 
-  /** Makes the positions due whose backoff has ended by this time. */
+  /** Makes the positions due that wait until this time. Remove the {@link #expired} ones first. */
   public void advance(long nanos) {
-    while (waiting.size > 0 && nextNanos() <= nanos) {
-      Attempts retry = waiting.at(0);
-      remove(retry);
-      due.add(retry);
+    for (Heap heap : List.of(waiting, expiring)) {
+      while (heap.size > 0 && heap.lowest() <= nanos) {
+        Attempts retry = heap.at(0);
+        remove(retry);
+        due.add(retry);
+      }
     }
   }
 
   /** Removes all positions. */
   public void clear() {
-    for (Heap heap : List.of(waiting, due)) {
+    for (Heap heap : List.of(waiting, expiring, due)) {
       while (heap.size > 0) {
         remove(heap.at(heap.size - 1));
       }
@@ -98,6 +118,10 @@ public final class RetrySchedule {
 
     Attempts at(int slot) {
       return Objects.requireNonNull(slots[slot]);
+    }
+
+    long lowest() {
+      return size == 0 ? Long.MAX_VALUE : value(0);
     }
 
     boolean contains(Attempts retry) {

@@ -74,7 +74,7 @@ final class PositionsPropertyTest {
         retry.dueNanos = now + random.nextInt(500);
         retry.failures = random.nextInt(50);
         all.put(offset, retry);
-        schedule.add(retry);
+        schedule.add(retry, random.nextBoolean());
       }
       schedule.advance(now);
       List<Attempts> waiting = all.values().stream().filter(one -> one.dueNanos > now).toList();

@@ -116,6 +116,9 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
         job,
         status);
     JobCopy copy = copies.getFirst();
+    if (!job.ambiguous && (state == State.WAITING || state == State.RETRYING)) {
+      waits(copy, status);
+    }
     // A doomed or filtered job can read dropped before its group has come to it.
     if (!job.ambiguous && !((copy.doomed || job.filterChanged) && state == State.DROPPED)) {
       copy.possible.removeIf(phase -> !phase.shows(state));
@@ -133,6 +136,25 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
           "%s is retrying without a last error",
           job);
     }
+  }
+
+  /** Checks a status of {@code waiting} or {@code retrying}. */
+  private void waits(JobCopy copy, JobStatus status) {
+    ModelJob job = copy.job;
+    world.check(!queue.isPastTtl(job), "%s has expired, but reads %s", job, status);
+    boolean inGroup = status.detail().isEmpty();
+    world.check(
+        !inGroup || !queue.isFilteredOut(copy), "%s is filtered out, but reads %s", job, status);
+    boolean mayRetry =
+        copy.maxFailures > 0 || copy.postponed || copy.restored || copy.mayHaveBeen(Phase.DYING);
+    boolean mustRetry = copy.minFailures > 0 || queue.isBackingOff(copy);
+    world.check(
+        status.state() == State.RETRYING ? mayRetry && copy.mayHaveBeen(Phase.HELD) : !mustRetry,
+        "%s has failed %d to %d times, but reads %s",
+        job,
+        copy.minFailures,
+        copy.maxFailures,
+        status);
   }
 
   /** The manual allows {@code unknown} for a job that is gone from its topic's history. */
@@ -158,10 +180,8 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
     world.check(!copy.canceled, "%s was delivered after its cancellation", job);
     queue.limits.delivered(job);
     world.check(!queue.paused, "%s was delivered by a paused group", job);
-    world.check(
-        job.resent || !queue.hasExpired(job, JobQueue.SLACK_MILLIS),
-        "%s was delivered after its TTL",
-        job);
+    world.check(!queue.isPastTtl(job), "%s was delivered after its TTL", job);
+    world.check(!queue.isFilteredOut(copy), "%s was delivered against the filter", job);
     world.check(
         world.time().millis() + JobQueue.SLACK_MILLIS >= copy.earliestRetryMillis,
         "%s was retried early",
@@ -196,7 +216,7 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
       }
     } else if (owed != null) {
       world.check(
-          queue.topics.indexOf(leases.getFirst().topic()) <= queue.topics.indexOf(owed.job.topic),
+          queue.urgency(leases.getFirst().topic()) <= queue.urgency(owed.job.topic),
           "a less urgent job overtook %s",
           owed.job);
     }
@@ -250,7 +270,8 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
               || !world.hasRoom(),
           "the broker has room, but explain says %s",
           cause);
-    } else if (!queue.paused && queue.copies.stream().noneMatch(JobCopy::mayBeOpen)) {
+    } else if (!queue.paused
+        && queue.copies.stream().allMatch(copy -> !copy.mayBeOpen() || queue.hasLapsed(copy))) {
       world.check(
           code.equals("group-up-to-date"), "all jobs have ended, but explain says %s", cause);
     }

@@ -42,6 +42,9 @@ final class JobCopy {
   /** How long its backoff may last from when a worker first reaches it, if the clock is behind. */
   long waitsAgainMillis;
 
+  /** The life of the broker that has ended its backoff early; a crash can undo that. */
+  int hurriedInLife = -1;
+
   int minFailures;
   int maxFailures;
   int maxLosses;

@@ -49,9 +49,7 @@ record JobListingCheck(JobQueue queue, SimulationWorld world, Random random) {
   }
 
   private boolean mustBeListed(JobCopy copy) {
-    return copy.is(Phase.HELD)
-        || (copy.is(Phase.READY)
-            && copy.earliestRetryMillis > world.time().millis() + JobQueue.SLACK_MILLIS);
+    return copy.is(Phase.HELD) || queue.isBackingOff(copy);
   }
 
   private List<ListedJob> readAll() {

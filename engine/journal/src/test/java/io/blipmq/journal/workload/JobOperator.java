@@ -30,6 +30,7 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
   void addActions(JobWorkload.Actions actions) {
     actions.add(1, rarely(2, this::purge));
     actions.add(1, rarely(3, () -> seek(random.nextBoolean())));
+    actions.add(1, rarely(2, this::seekToCommitted));
     actions.add(1, () -> pause(!queue.paused && random.nextInt(3) == 0));
     actions.add(2, this::resend);
     actions.add(1, rarely(3, () -> world.deleteTopic(DeadLetters.topic(anyTopic(), GROUP))));
@@ -126,6 +127,7 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
     for (JobCopy copy : queue.copies) {
       copy.possible.removeIf(Phase::isOpen);
       copy.allow(Phase.EXCLUDED);
+      copy.minFailures = 0;
       copy.job.ambiguous |= copy.mayHaveBeen(Phase.DEAD);
     }
     putGroup(queue.options().from(new StartPosition.Latest()));
@@ -201,6 +203,19 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
         workers.groupMoved();
       }
     }
+  }
+
+  /** Takes all jobs back from their workers, and ends all backoffs. */
+  private void seekToCommitted() {
+    SimulationTrace.say("seek the queue to its committed position");
+    for (JobCopy copy : queue.copies) {
+      copy.holder = null;
+      copy.resumable = false;
+      copy.earliestRetryMillis = 0;
+      copy.move(Phase.HELD, Phase.READY);
+      copy.hurriedInLife = world.life();
+    }
+    admin().seek(queue.pattern, GROUP, new StartPosition.LastCommitted());
   }
 
   private Set<Long> journaledOffsets(Partition partition) {
@@ -319,11 +334,12 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
 
   private void retryNow(JobCopy copy, String id) {
     SimulationTrace.say("retry %s now", copy.job);
-    boolean waits =
-        copy.is(Phase.READY)
-            && copy.earliestRetryMillis > world.time().millis() + JobQueue.SLACK_MILLIS;
+    boolean waits = queue.isBackingOff(copy);
     copy.earliestRetryMillis = 0;
     boolean retried = admin().retryJob(copy.job.topic, id, GROUP);
     world.check(retried || !waits, "%s waits, but was not retried", copy.job);
+    if (retried) {
+      copy.hurriedInLife = world.life();
+    }
   }
 }

@@ -10,9 +10,11 @@ import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +32,7 @@ final class JobQueue {
   final ModelLimits limits = new ModelLimits(this);
   final String pattern;
 
-  /** The topics, the most urgent first. */
+  /** The topics; with priorities, the most urgent first. */
   final List<String> topics;
 
   final List<ModelJob> jobs = new ArrayList<>();
@@ -48,8 +50,8 @@ final class JobQueue {
     this.world = world;
     this.plan = plan;
     filtered = plan.filtered();
-    pattern = plan.priorities() ? "jobs/+" : "jobs";
-    topics = plan.priorities() ? List.of("jobs/urgent", "jobs/normal") : List.of("jobs");
+    pattern = plan.twoTopics() ? "jobs/+" : "jobs";
+    topics = plan.twoTopics() ? List.of("jobs/urgent", "jobs/normal") : List.of("jobs");
   }
 
   SubscribeOptions options() {
@@ -114,6 +116,33 @@ final class JobQueue {
   boolean hasExpired(ModelJob job, long agoMillis) {
     long ttl = job.message.ttlMillis();
     return ttl > 0 && world.time().millis() >= job.sentMillis + ttl + agoMillis;
+  }
+
+  /** Returns whether a job's TTL has certainly ended. A resent job starts a new one. */
+  boolean isPastTtl(ModelJob job) {
+    return !job.resent && hasExpired(job, SLACK_MILLIS);
+  }
+
+  /** Returns whether the filter certainly rejects a copy. It spares one that was delivered. */
+  boolean isFilteredOut(JobCopy copy) {
+    return !matches(copy.job) && !copy.mayHaveBeen(Phase.HELD);
+  }
+
+  /** Returns whether a copy has ended for all clients, even if its group has yet to drop it. */
+  boolean hasLapsed(JobCopy copy) {
+    return !copy.may(Phase.HELD)
+        && !copy.may(Phase.DYING)
+        && (isPastTtl(copy.job) || isFilteredOut(copy));
+  }
+
+  /** Returns whether a copy certainly waits for a retry that is not due. */
+  boolean isBackingOff(JobCopy copy) {
+    return copy.is(Phase.READY) && copy.earliestRetryMillis > world.time().millis() + SLACK_MILLIS;
+  }
+
+  /** Returns the rank of a topic; lower is more urgent. */
+  int urgency(String topic) {
+    return plan.priorities() ? topics.indexOf(topic) : 0;
   }
 
   /** Reads the messages that have become visible. */
@@ -197,7 +226,7 @@ final class JobQueue {
       // A job whose dead letter is refused waits for the longest backoff.
       mayReturn(copy, plan.backoffMillis(Integer.MAX_VALUE));
     }
-    if (copy.job.filterChanged && copy.may(Phase.READY)) {
+    if (copy.job.filterChanged && copy.may(Phase.READY) && copy.minFailures == 0) {
       copy.allow(Phase.EXCLUDED);
     }
     if (copy.doomed && copy.may(Phase.READY)) {
@@ -228,6 +257,7 @@ final class JobQueue {
   /** Notes that a job may have returned to its group, and with it the later jobs of its key. */
   void mayReturn(JobCopy copy, long delayMillis) {
     copy.allow(Phase.READY);
+    copy.hurriedInLife = -1;
     copy.latestRetryMillis =
         Math.max(copy.latestRetryMillis, delayMillis == 0 ? 0 : nowMillis() + delayMillis);
     for (JobCopy later : copy.lane) {
@@ -283,22 +313,24 @@ final class JobQueue {
 
   /** Returns the most urgent job that a free worker must get now, or null. */
   @Nullable JobCopy deliverable() {
-    for (String topic : paused || limits.mayHoldBack() ? List.<String>of() : topics) {
-      for (JobCopy copy : copies) {
-        if (copy.is(Phase.READY) && copy.job.topic.equals(topic) && isFirstOfFreeKey(copy)) {
-          return copy;
-        }
-      }
-    }
-    return null;
+    return paused || limits.mayHoldBack()
+        ? null
+        : available().min(Comparator.comparingInt(copy -> urgency(copy.job.topic))).orElse(null);
+  }
+
+  /** Returns the jobs that wait for nothing but a worker and the group's limits. */
+  Stream<JobCopy> available() {
+    return copies.stream().filter(copy -> copy.is(Phase.READY) && isFirstOfFreeKey(copy));
   }
 
   private boolean isFirstOfFreeKey(JobCopy copy) {
     for (JobCopy other : copy.lane) {
+      boolean mayBackOff =
+          other.hurriedInLife != world.life()
+              && nowMillis() <= other.latestRetryMillis + SLACK_MILLIS;
       if (other.mayBeOpen()
-          && (other.offset < copy.offset
-              || other.may(Phase.HELD)
-              || nowMillis() <= other.latestRetryMillis + SLACK_MILLIS)) {
+          && !hasLapsed(other)
+          && (other.offset < copy.offset || other.may(Phase.HELD) || mayBackOff)) {
         return false;
       }
     }

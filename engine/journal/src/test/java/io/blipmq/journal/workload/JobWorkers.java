@@ -71,6 +71,7 @@ final class JobWorkers {
   void addActions(JobWorkload.Actions actions) {
     actions.always(8, () -> fetchAsNewWorker(1 + random.nextInt(4)));
     actions.add(3, () -> withAny(held, grant -> fetch(grant.worker, 2, false)));
+    actions.add(1, this::workSteadily);
     actions.add(12, () -> withAny(held, this::succeed));
     actions.add(6, () -> withAny(held, this::fail));
     actions.add(
@@ -126,6 +127,25 @@ final class JobWorkers {
   }
 
   // ---- taking
+
+  /** Takes and finishes jobs as fast as the limits allow, and checks that nothing starves. */
+  private void workSteadily() {
+    var turns = new TurnCheck(queue);
+    int max = 1 + random.nextInt(5);
+    for (int i = 0; i < TurnCheck.ROUNDS && turns.isContested(); i++) {
+      world.advance(Duration.ofMillis(queue.limits.intervalMillis));
+      world.runUntil(() -> false);
+      queue.refresh();
+      turns.beforeFetch();
+      int count = fetchAsNewWorker(max);
+      if (count == 0) {
+        return;
+      }
+      List<Grant> got = List.copyOf(held.subList(held.size() - count, held.size()));
+      turns.fetched(got.stream().map(grant -> grant.copy).toList());
+      got.forEach(grant -> settle(grant, new Verdict.Acknowledge()));
+    }
+  }
 
   private int fetchAsNewWorker(int max) {
     return fetch("worker" + ++names, max, true);

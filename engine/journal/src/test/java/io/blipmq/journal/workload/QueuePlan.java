@@ -9,11 +9,14 @@ import java.util.Random;
 /**
  * The settings that a seed gives its queue.
  *
+ * @param twoTopics whether the group reads two topics
+ * @param priorities whether the first of those topics is more urgent
  * @param retention how many messages a partition keeps; 0 for no limit
  * @param keys how many keys the jobs share; 0 for none
  */
 record QueuePlan(
     GroupSettings settings,
+    boolean twoTopics,
     boolean priorities,
     boolean filtered,
     int partitions,
@@ -30,11 +33,13 @@ record QueuePlan(
               .withRetryBackoffMax(Duration.ofSeconds(1 + random.nextInt(20)))
               .withAckDeadline(Duration.ofSeconds(2L << random.nextInt(8)));
     }
+    int shape = random.nextInt(4);
     return new QueuePlan(
         settings,
-        random.nextInt(4) == 0,
+        shape <= 1,
+        shape == 0,
         random.nextInt(5) == 0,
-        random.nextInt(5) == 0 ? 2 : 1,
+        random.nextInt(4) == 0 ? 2 : 1,
         random.nextInt(6) == 0 ? 10 + random.nextInt(30) : 0,
         random.nextInt(5));
   }
