@@ -159,6 +159,9 @@ def a_block_ends_at_the_timeout(stage: Stage) -> None:
 def a_hung_job_is_retried_in_another_slot(stage: Stage) -> None:
     stage.start(timeout=1)
     same(stage.runs(stage.begin("hold")), [2])
+    if stage.kind in PACKAGES:
+        option = "onStuck" if stage.kind == "node" else "on_stuck"
+        stage.until("the advice", lambda: f"is still running; set {option} to prevent that" in stage.log())
     stage.kill()
 
 

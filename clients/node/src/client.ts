@@ -41,13 +41,22 @@ interface Sending {
 interface Run {
   count: number;
   ids?: string[];
+  offset?: number;
+  duplicate?: boolean;
   problem?: { code: number; detail: string };
 }
 
+export interface Confirmed {
+  id: string;
+  /** Whether the broker knew the deduplication id. Undefined if it does not say. */
+  duplicate: boolean | undefined;
+}
+
 interface Pending {
+  isDelayed: boolean;
   text: string;
   timeout: number;
-  resolve: (id: string) => void;
+  resolve: (confirmed: Confirmed) => void;
   reject: (error: unknown) => void;
 }
 
@@ -87,6 +96,11 @@ export function sharedClient({ address, apiKey, tls, timeout }: ClientOptions): 
 
 export function isTemporary(error: unknown): boolean {
   return error instanceof Unavailable || (error instanceof Refused && TEMPORARY_CODES.includes(error.code));
+}
+
+/** Tells whether the broker itself says that a topic or a schedule does not exist. */
+export function isMissing(error: unknown): boolean {
+  return error instanceof Refused && error.code === 404 && !(error instanceof ProxyRefused);
 }
 
 /** Returns a member that every answer of the broker has, and a proxy's own answer lacks. */
@@ -234,12 +248,12 @@ export class Client {
   }
 
   /**
-   * Publishes a batch line and returns its id. Concurrent calls share requests and keep their order,
+   * Publishes a batch line. Concurrent calls share requests and keep their order,
    * and a repeated request stores no duplicates.
    *
    * @internal
    */
-  publish(topic: string, line: Line, timeout = this.timeout): Promise<string> {
+  publish(topic: string, line: Line, timeout = this.timeout): Promise<Confirmed> {
     line.headers['blip-dedup-id'] ??= GENERATED_ID_PREFIX + randomUUID();
     return new Promise((resolve, reject) => {
       let waiting = this.#pending.get(topic);
@@ -248,7 +262,8 @@ export class Client {
         this.#pending.set(topic, created);
         queueMicrotask(() => void this.#drain(topic, created));
       }
-      waiting.push({ text: JSON.stringify(line), timeout, resolve, reject });
+      const isDelayed = Boolean(line.delay_ms) || 'blip-deliver-at' in line.headers;
+      waiting.push({ text: JSON.stringify(line), isDelayed, timeout, resolve, reject });
     });
   }
 
@@ -311,9 +326,11 @@ export class Client {
       return;
     }
     const again: Pending[] = [];
-    for (const { count, ids, problem } of runs) {
+    for (const { count, ids, offset, duplicate, problem } of runs) {
       batch.splice(0, count).forEach((each, index) => {
-        if (!problem) each.resolve(ids?.[index] ?? '');
+        // A duplicate has no offset, but neither has a delayed message.
+        const wasKnown = offset === undefined && (duplicate ?? (each.isDelayed ? undefined : true));
+        if (!problem) each.resolve({ id: ids?.[index] ?? '', duplicate: wasKnown });
         else if (TEMPORARY_CODES.includes(problem.code) && performance.now() < began + each.timeout) again.push(each);
         else each.reject(new Refused(problem.code, problem.detail));
       });

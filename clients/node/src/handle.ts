@@ -27,16 +27,19 @@ export type Cancellation = 'not_started' | 'may_have_started' | 'running' | 'end
 export class JobHandle<Result = unknown> {
   readonly topic: string;
   readonly id: string;
+  /** Whether the broker knew the `dedupId` already, and so added no job. Undefined if that is not known. */
+  readonly duplicate: boolean | undefined;
   readonly #source: Source;
   /** The topics to search for a job whose priority is not known. */
   #candidates: readonly string[];
 
   /** @internal */
-  constructor(source: Source, topic: string, id: string, candidates: readonly string[] = []) {
+  constructor(source: Source, topic: string, id: string, candidates: readonly string[] = [], duplicate?: boolean) {
     this.#source = source;
     this.#candidates = candidates;
     this.topic = topic;
     this.id = id;
+    this.duplicate = duplicate;
   }
 
   async status(): Promise<Status> {

@@ -25,6 +25,7 @@ export interface Fields {
   created?: string;
   ttl_ms?: number;
   attempt?: number;
+  failures?: number;
   key?: string;
   headers?: Record<string, string>;
   encoding: string;

@@ -1,14 +1,16 @@
 // Queues of jobs, and plain topics.
 
 import { type Client, type ClientOptions, NO_GROUP, path, sharedClient } from './client.js';
+import { type DeadLetter, type DeadLetterOptions, type DeadLetterPage, listLetters, resendLetters } from './dead-letters.js';
 import { Refused } from './errors.js';
 import { JobHandle } from './handle.js';
 import type { Handler } from './job.js';
 import type { Source } from './leases.js';
 import { type JobPage, listJobs, type ListOptions } from './listing.js';
 import type { Nodes } from './nodes.js';
-import { warnOfUnknown } from './options.js';
+import { warn, warnOfUnknown } from './options.js';
 import { encode, Message, type PublishOptions } from './payload.js';
+import { Schedules } from './schedules.js';
 import { Worker, type WorkOptions } from './worker.js';
 
 export interface TopicOptions extends ClientOptions {
@@ -40,6 +42,24 @@ export interface Limits {
   maxRunning?: number;
 }
 
+/** A setting that is omitted stays as it is. */
+export interface Retries {
+  /** How often a job is retried before it becomes a dead letter. */
+  maxRetries?: number;
+  /** How many milliseconds to wait before the first retry. Each further wait is twice as long. */
+  backoff?: number;
+  /** The longest wait, in milliseconds. */
+  maxBackoff?: number;
+}
+
+export interface ScheduleOptions {
+  /** Default: UTC. */
+  zone?: string;
+  priority?: string;
+  /** All queues share the names of schedules. With this, the broker's name for it is `queue/name`. */
+  scoped?: boolean;
+}
+
 const TOPIC_OPTIONS = ['client', 'address', 'apiKey', 'tls', 'timeout'];
 const PUBLISH_OPTIONS = ['key', 'delay', 'ttl', 'dedupId', 'headers'];
 const ENQUEUE_OPTIONS = [...PUBLISH_OPTIONS, 'keepResult', 'priority'];
@@ -48,6 +68,7 @@ const ENQUEUE_OPTIONS = [...PUBLISH_OPTIONS, 'keepResult', 'priority'];
 export class Queue<Data = unknown, Result = unknown> {
   readonly name: string;
   readonly #source: Source;
+  readonly #schedules: Schedules;
   #group: Promise<void> | undefined;
   /** Where the group was created. */
   #nodes: Nodes | undefined;
@@ -58,6 +79,7 @@ export class Queue<Data = unknown, Result = unknown> {
     const priority = priorities.map((each) => `${name}/${each}`);
     this.name = name;
     this.#source = { client, group, priority, pattern: priority.length > 0 ? `${name}/+` : name };
+    this.#schedules = new Schedules(client, name, priority);
   }
 
   /** Publishes bytes or a JSON value, and resolves once the broker has stored it. Concurrent calls are batched. */
@@ -67,8 +89,18 @@ export class Queue<Data = unknown, Result = unknown> {
     const topic = this.#topic(options.priority);
     const line = encode(data, options);
     if (options.keepResult) line.headers['blip-keep-result'] = 'true';
+    const hasOwnId = line.headers['blip-dedup-id'] != null;
     await this.#ensureGroup();
-    return new JobHandle(this.#source, topic, await this.#source.client.publish(topic, line));
+    const confirmed = await this.#source.client.publish(topic, line);
+    // A generated id is known only if the request was repeated.
+    const duplicate = hasOwnId && confirmed.duplicate;
+    if (duplicate && options.dedupId === undefined) {
+      warn(
+        `queue ${this.name} has added no job, because it knew the header blip-dedup-id;` +
+          ' remove it from headers that you pass on, or pass it as dedupId if you mean it',
+      );
+    }
+    return new JobHandle(this.#source, topic, confirmed.id, [], duplicate);
   }
 
   /** Returns the handle of a job that was published earlier, in any language. */
@@ -87,9 +119,32 @@ export class Queue<Data = unknown, Result = unknown> {
     }
     if (rateLimit === undefined && per !== 1_000) throw new RangeError(`per is ${per}, but rateLimit is missing; pass both`);
     const rate = rateLimit === undefined ? {} : { rate_limit: rateLimit, rate_period_ms: per };
-    const { client, pattern, group } = this.#source;
-    await this.#ensureGroup();
-    await client.request('PUT', path(['topics', pattern, 'groups', group]), { ...rate, max_running: maxRunning });
+    await this.#configure({ ...rate, max_running: maxRunning });
+  }
+
+  /** Sets how all workers of this queue retry a job. */
+  async setRetries(retries: Retries): Promise<void> {
+    warnOfUnknown('setRetries', retries, ['maxRetries', 'backoff', 'maxBackoff']);
+    const { maxRetries, backoff, maxBackoff } = retries;
+    // JSON would turn NaN and Infinity into null, which restores the broker's default.
+    if (maxRetries !== undefined && !Number.isInteger(maxRetries)) throw new RangeError(`maxRetries is ${maxRetries}; use a whole number`);
+    const [first, longest] = Object.entries({ backoff, maxBackoff }).map(([name, wait]) => {
+      if (wait === undefined) return undefined;
+      if (!(Number.isFinite(wait) && wait > 0)) throw new RangeError(`${name} is ${wait}; use more than 0 milliseconds`);
+      return Math.ceil(wait);
+    });
+    await this.#configure({ max_retries: maxRetries, retry_backoff_ms: first, retry_backoff_max_ms: longest });
+  }
+
+  /** Lists a page of dead letters, by priority and oldest first. */
+  deadLetters(options: DeadLetterOptions = {}): Promise<DeadLetterPage<Data>> {
+    warnOfUnknown('deadLetters', options, ['after', 'limit']);
+    return listLetters(this.#source, options);
+  }
+
+  /** Puts these dead letters, or else all, back into the queue with fresh retries. Resolves to how many. */
+  resendDeadLetters(letters?: Iterable<DeadLetter>): Promise<number> {
+    return resendLetters(this.#source, letters);
   }
 
   /** Lists a page of the running, retrying and scheduled jobs. */
@@ -99,11 +154,17 @@ export class Queue<Data = unknown, Result = unknown> {
   }
 
   /** Declares a recurring job. Declaring it again changes nothing, so call this at every start. */
-  async schedule(name: string, cron: string, data: Data, options: { zone?: string; priority?: string } = {}): Promise<void> {
-    warnOfUnknown('schedule', options, ['zone', 'priority']);
+  async schedule(name: string, cron: string, data: Data, options: ScheduleOptions = {}): Promise<void> {
+    warnOfUnknown('schedule', options, ['zone', 'priority', 'scoped']);
     const body = { cron, zone: options.zone, topic: this.#topic(options.priority), message: encode(data) };
     await this.#ensureGroup();
-    await this.#source.client.request('PUT', path(['schedules', name]), body);
+    await this.#schedules.declare(name, options.scoped ?? false, body);
+  }
+
+  /** Deletes a schedule, but not the jobs that it has added. Resolves to false if this queue has no such schedule. */
+  deleteSchedule(name: string, options: { scoped?: boolean } = {}): Promise<boolean> {
+    warnOfUnknown('deleteSchedule', options, ['scoped']);
+    return this.#schedules.delete(name, options.scoped ?? false);
   }
 
   /** Starts a worker. Returning from the handler finishes the job, and throwing retries it. */
@@ -117,6 +178,12 @@ export class Queue<Data = unknown, Result = unknown> {
     const topic = `${this.name}/${priority}`;
     if (this.#source.priority.includes(topic)) return topic;
     throw new RangeError(`queue ${this.name} has no priority "${priority}"; list it in the option priorities`);
+  }
+
+  async #configure(settings: object): Promise<void> {
+    const { client, pattern, group } = this.#source;
+    await this.#ensureGroup();
+    await client.request('PUT', path(['topics', pattern, 'groups', group]), settings);
   }
 
   #ensureGroup(): Promise<void> {

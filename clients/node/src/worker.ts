@@ -294,6 +294,7 @@ export class Worker {
 
   async #run(held: Held): Promise<void> {
     const { job, receipt } = held;
+    if (job.attempt > 1 && !this.#oneSlotPerJob) warnOfSecondSlot(job, this.#running);
     held.since = performance.now();
     this.#running.add(held);
     if (this.#oneSlotPerJob) inHandlers.add(held.identity);
@@ -423,6 +424,14 @@ function mayPass(error: unknown, hasReceived: boolean): boolean {
   if (error instanceof Unavailable || code > 404) return true;
   // At first, these mean a wrong address or name. Later, a topic or a proxy's route can return.
   return hasReceived && (error instanceof WrongAnswer || code === 404 || (error instanceof ProxyRefused && code <= 400));
+}
+
+function warnOfSecondSlot({ id, topic }: Job, running: Iterable<Held>): void {
+  for (const { job, lost } of running) {
+    if (lost && job.id === id && job.topic === topic) {
+      warn('a job takes a second slot while its earlier attempt is still running; set onStuck to prevent that');
+    }
+  }
 }
 
 /** Looks for the group that a queue had before it was given priorities. Rejects if there is none. */

@@ -491,3 +491,106 @@ queueTest('a second signal ends process 1', async ({ queue }, context) => {
   process.kill(worker, 'SIGTERM');
   assert.equal(await program.exited, 143);
 });
+
+/** Returns a function that gives the warnings so far. */
+function recordWarnings(context) {
+  const { mock } = context.mock.method(process, 'emitWarning', () => {});
+  return () => mock.calls.map((call) => call.arguments[0]);
+}
+
+/** Runs a worker until the jobs are dead. */
+async function failAll(queue, jobs, handler = ({ data }) => Promise.reject(new Reject(`no ${data}`))) {
+  const worker = queue.work(handler, { signals: false, onError() {} });
+  await Promise.all(jobs.map((job) => assert.rejects(job.wait(), /is dead/))).finally(() => worker.close());
+}
+
+queueTest('retries are set for all workers', async ({ queue, group }) => {
+  await queue.setRetries({ maxRetries: 2, backoff: 0.5 });
+  await queue.setRetries({ maxBackoff: 60_000 });
+  const attempts = [];
+  await failAll(queue, [await queue.enqueue(1)], (job) => assert.fail(`attempt ${attempts.push(job.attempt)}`));
+  assert.deepEqual(attempts, [1, 2, 3]);
+  for (const wrong of [{ maxRetries: NaN }, { backoff: 0 }, { maxBackoff: Infinity }]) await assert.rejects(queue.setRetries(wrong), RangeError);
+  const found = await client.request('GET', group);
+  assert.deepEqual([found.max_retries, found.retry_backoff_ms, found.retry_backoff_max_ms, found.keep_leases], [2, 1, 60_000, true]);
+});
+
+queueTest(
+  'dead letters are listed in pages and resent',
+  async ({ queue, work }) => {
+    assert.deepEqual([await queue.deadLetters(), await queue.resendDeadLetters()], [{ letters: [], next: undefined }, 0]);
+    const options = [...numbers(3).map((n) => ({ key: `k${n}`, priority: 'urgent' })), {}, { delay: 10 }];
+    const jobs = await Promise.all(options.map((each, n) => queue.enqueue(n, { keepResult: true, ...each })));
+    await failAll(queue, jobs);
+    const first = await queue.deadLetters({ limit: 2 });
+    const rest = await queue.deadLetters({ after: first.next });
+    const letters = [...first.letters, ...rest.letters];
+    assert.deepEqual([first.letters.length, rest.next], [2, undefined]);
+    assert.deepEqual(letters.map(({ id, topic }) => [id, topic]), jobs.map(({ id, topic }) => [id, topic]));
+    const { data, key, cause, attempts, error, time } = letters[1];
+    assert.deepEqual([data, key, cause, attempts], [1, 'k1', 'rejected', 1]);
+    assert.match(error, /^Reject: no 1/);
+    assert(Math.abs(Date.now() - time) < 600_000);
+
+    assert.equal(await queue.resendDeadLetters([]), 0);
+    for (const other of [{}, { priorities: ['urgent'], group: 'others' }]) {
+      await assert.rejects(new Queue(queue.name, { client, ...other }).resendDeadLetters([letters[1]]), /not from this queue/);
+    }
+    assert.equal(await queue.resendDeadLetters([letters[0], letters[3]]), 2);
+    assert.equal(await queue.resendDeadLetters([letters[0]]), 0);
+    assert.deepEqual((await queue.deadLetters()).letters.map((each) => each.data), [1, 2, 4]);
+    assert.equal(await queue.resendDeadLetters(), 3);
+    assert.deepEqual((await queue.deadLetters()).letters, []);
+    work((job) => job.data);
+    assert.deepEqual(await Promise.all(letters.map(({ id }) => queue.job(id).result())), numbers(5));
+  },
+  { priorities: ['urgent', 'unused', 'normal'] },
+);
+
+queueTest('a queue with a very long name has its dead letters', async ({ queue: { name } }) => {
+  const queue = new Queue(name.padEnd(1020, 'x'), { client });
+  assert.deepEqual((await queue.deadLetters()).letters, []);
+  await failAll(queue, [await queue.enqueue(7)]);
+  assert.deepEqual((await queue.deadLetters()).letters.map((each) => each.data), [7]);
+  assert.equal(await queue.resendDeadLetters(), 1);
+});
+
+queueTest('a handle says whether it is a duplicate', async ({ queue }, context) => {
+  const warnings = recordWarnings(context);
+  const first = await queue.enqueue(1, { dedupId: 'once' });
+  await first.cancel();
+  const later = { dedupId: 'later', delay: 3_600_000 };
+  const batch = [{ dedupId: 'once' }, { delay: 3_600_000 }, later, later, { dedupId: 'new' }];
+  const jobs = await Promise.all(batch.map((options) => queue.enqueue(2, options)));
+  assert.deepEqual(jobs.map((job) => job.duplicate), [true, false, undefined, undefined, false]);
+  assert.deepEqual([first.duplicate, queue.job(first.id).duplicate, await jobs[0].status()], [false, undefined, 'dropped']);
+  assert.deepEqual(warnings(), []);
+  for (const n of numbers(2)) assert.equal((await queue.enqueue(n, { headers: { 'blip-dedup-id': 'once' } })).duplicate, true);
+  assert.deepEqual(warnings().map((text) => text.includes('remove it from headers')), [true]);
+});
+
+test('failures fall back to deliveries with an older broker', (context) => {
+  const warnings = recordWarnings(context);
+  assert.deepEqual([Job.of(1, { attempt: 4 }).failures, Job.of(1, { attempt: 4, failures: 1 }).failures, warnings()], [3, 1, []]);
+  assert.deepEqual([1, 2, 4].map((attempt) => new Job({ attempt }).failures), [0, 1, 3]);
+  assert.deepEqual(warnings().map((text) => text.includes('does not count failures')), [true]);
+});
+
+queueTest('schedules of two queues collide with a warning, unless they are scoped', async ({ queue }, context) => {
+  const warnings = recordWarnings(context);
+  const { name } = queue;
+  const other = new Queue(`${name}b`, { client, priorities: ['low'] });
+  const found = async () =>
+    (await client.request('GET', '/schedules')).schedules.filter(({ topic }) => topic.startsWith(name)).map((each) => [each.name, each.topic]);
+  for (const each of [queue, queue, other]) await each.schedule('yearly', '@yearly', 1);
+  assert.deepEqual(warnings().map((text) => text.includes(`adds no more jobs to ${name}; pass scoped: true`)), [true]);
+  assert.equal(await queue.deleteSchedule('yearly'), false);
+  assert.deepEqual(await found(), [['yearly', `${name}b/low`]]);
+
+  for (const each of [queue, other]) await each.schedule('yearly', '@yearly', 1, { scoped: true });
+  assert.deepEqual(warnings().map((text) => text.includes("so both add jobs; call deleteSchedule('yearly')")), [false, true]);
+  assert.deepEqual([await other.deleteSchedule('yearly'), await other.deleteSchedule('yearly')], [true, false]);
+  assert.deepEqual(await found(), [[`${name}/yearly`, name], [`${name}b/yearly`, `${name}b/low`]]);
+  assert.equal(await other.deleteSchedule('yearly', { scoped: true }), true);
+  assert.deepEqual(await found(), [[`${name}/yearly`, name]]);
+});

@@ -6,7 +6,7 @@ import os
 import signal
 from pathlib import Path
 
-from blipmq import Queue
+from blipmq import Queue, Reject
 
 NAME = os.environ["QUEUE"]
 
@@ -56,3 +56,18 @@ def wait_for_all_children(job):
     except ChildProcessError:
         keepers = sum(b"_keeper_process" in each.read_bytes() for each in Path("/proc").glob("[0-9]*/cmdline"))
         return {"pid": os.getpid(), "reaped": "all" if reaped - {0} == children else list(reaped), "keepers": keepers}
+
+
+shared = asyncio.Event()
+
+
+@Queue(NAME + "e").worker
+@Queue(NAME + "f").worker
+async def use_a_shared_object(job):
+    """Waiting binds the event to the running loop."""
+    asyncio.get_running_loop().call_soon(shared.set)
+    shared.clear()
+    try:
+        await shared.wait()
+    except RuntimeError as error:
+        raise Reject("a library has wrapped the error") from error

@@ -7,7 +7,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from blipmq import Queue
+from blipmq import JobFailed, Queue
 from support import PATIENCE, BrokerTest
 
 CONTAINER = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
@@ -35,3 +35,29 @@ class ProcessTest(BrokerTest):
         container.expect("send the signal again")
         os.kill(worker, signal.SIGINT)
         self.assertEqual(container.process.wait(PATIENCE), 130)
+
+    def stop(self, worker):
+        """Returns all that a worker has written."""
+        worker.process.terminate()
+        worker.expect("send the signal again")
+        return "\n".join(worker.seen)
+
+    def test_a_child_that_ignores_sigterm_names_the_flag_once(self):
+        worker = self.program("-m", "blipmq", "worker", "process_app")
+        Queue(self.name, self.client).enqueue("terminates a child just after the fork, and hangs")
+        worker.expect("ignored SIGTERM, so terminate() does not end it; use --child-sigterm")
+        self.assertEqual(self.call("c"), 0)
+        self.assertEqual(self.stop(worker).count("--child-sigterm"), 1)
+
+    def test_an_object_of_another_loop_names_the_flag_once(self):
+        worker = self.program("-m", "blipmq", "worker", "process_app")
+        self.call("e")
+        for _ in range(2):
+            with self.assertRaisesRegex(JobFailed, "wrapped"):
+                self.call("f")
+        self.assertEqual(self.stop(worker).count("use --shared-loop"), 1)
+
+    def test_the_flags_cure_both(self):
+        worker = self.program("-m", "blipmq", "worker", "--shared-loop", "--child-sigterm", "process_app")
+        self.assertEqual([self.call(suffix) for suffix in ("e", "f", "")], [None, None, -signal.SIGTERM])
+        self.assertNotIn("WARNING", self.stop(worker))

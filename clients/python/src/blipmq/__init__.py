@@ -1,6 +1,7 @@
 """Background jobs and topics on a BlipMQ broker."""
 
 from ._client import Client
+from ._dead_letters import DeadLetter, DeadLetterPage
 from ._errors import BlipError, JobFailed, Refused, Reject, RetryLater, Unavailable
 from ._events import Follower
 from ._handle import Cancellation, JobHandle, Status
@@ -14,6 +15,8 @@ __all__ = [
     "BlipError",
     "Cancellation",
     "Client",
+    "DeadLetter",
+    "DeadLetterPage",
     "Follower",
     "Job",
     "JobFailed",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import heapq
 import itertools
 import logging
@@ -24,6 +25,11 @@ T = TypeVar("T")
 Task = Callable[[], object]
 
 IDLE_SECONDS = 10.0
+
+
+@functools.lru_cache(maxsize=100)
+def warn_once(text: str) -> None:
+    log.warning("%s", text)
 
 
 class PerProcess(Generic[T]):

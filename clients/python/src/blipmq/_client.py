@@ -221,10 +221,17 @@ class Client:
             raise
         return [each for each in ids if each is not None]
 
+    def _publish_unique(self, topic: str, line: Json) -> tuple[str, bool | None]:
+        """Publishes a line with the caller's deduplication id. Returns its id, and whether it was a duplicate."""
+        [run] = self._publish_batch(topic, [_to_json(line).encode()], [0], [None], self.timeout)
+        # A duplicate has no offset, but neither has a delayed message.
+        is_delayed = line.get("delay_ms") or "blip-deliver-at" in line["headers"]
+        return run["ids"][0], "offset" not in run and run.get("duplicate", None if is_delayed else True)
+
     def _publish_batch(
         self, topic: str, texts: list[bytes], batch: list[int], ids: list[str | None], timeout: float
-    ) -> None:
-        """Publishes the texts whose indexes are in `batch`, and fills in their ids."""
+    ) -> list[Json]:
+        """Publishes the texts whose indexes are in `batch`, and fills in their ids. Returns the last answer's runs."""
         target = path("topics", topic, "messages", ids="true")
         problem: Json = {}
         for _ in self._attempts(timeout):
@@ -236,13 +243,13 @@ class Client:
                 if line and len(texts) > 1 and int(line[1]) <= len(batch):
                     refusal.detail = refusal.detail.replace(line[0], f"the item at index {batch[int(line[1]) - 1]}", 1)
                 raise
-            runs = member(answer, "results")
+            runs: list[Json] = member(answer, "results")
             confirmed = [each for run in runs for each in ([None] * run["count"] if "problem" in run else run["ids"])]
             for index, each in zip(batch, confirmed, strict=True):
                 ids[index] = each
             batch = [index for index in batch if ids[index] is None]
             if not batch:
-                return
+                return runs
             problem = next(run["problem"] for run in runs if "problem" in run)
             if problem["code"] not in TEMPORARY_CODES:
                 break

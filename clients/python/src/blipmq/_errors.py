@@ -31,6 +31,11 @@ class Refused(BlipError):
     def __str__(self) -> str:
         return self.detail
 
+    @property
+    def _is_missing(self) -> bool:
+        """Whether the broker itself says that a topic or a schedule does not exist."""
+        return self.code == 404 and not self._from_proxy
+
 
 class Unavailable(BlipError, ConnectionError):
     """No broker answered in time. A message that was being published may have been stored."""

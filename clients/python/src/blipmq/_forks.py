@@ -1,4 +1,4 @@
-"""Keeps the worker's SIGTERM handler out of forked children, so that `terminate()` ends them."""
+"""Chooses the SIGTERM handler of forked children, which decides whether `terminate()` ends them."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from types import FrameType
 SignalHandler = Callable[[int, FrameType | None], object] | int | None
 
 
-def restore_sigterm_in_children(own: SignalHandler, previous: SignalHandler) -> None:
-    """Gives the `previous` handler to each child that is forked while `own` is installed."""
+def set_sigterm_in_children(own: SignalHandler, handler: SignalHandler) -> None:
+    """Gives `handler` to each child that is forked while `own` is installed."""
     if not hasattr(os, "register_at_fork"):
         return
     forking = threading.local()
@@ -29,7 +29,7 @@ def restore_sigterm_in_children(own: SignalHandler, previous: SignalHandler) -> 
 
     def restore() -> None:
         if signal.getsignal(signal.SIGTERM) is own:
-            signal.signal(signal.SIGTERM, previous or signal.SIG_DFL)
+            signal.signal(signal.SIGTERM, handler or signal.SIG_DFL)
         unblock()
 
     os.register_at_fork(before=block, after_in_parent=unblock, after_in_child=restore)

@@ -28,11 +28,16 @@ GRACE_SECONDS = 1.0
 class JobHandle:
     """A published job. Store its `id` to ask for it later with `Queue.job`."""
 
-    def __init__(self, client: Client, topic: str, group: str, job_id: str) -> None:
+    # For a handle that an earlier release has pickled.
+    duplicate: bool | None = None
+
+    def __init__(self, client: Client, topic: str, group: str, job_id: str, duplicate: bool | None = None) -> None:
         self._client = client
         self._group = group
         self.topic = topic
         self.id = job_id
+        #: Whether the broker knew the `dedup_id` already, and so added no job. None if that is not known.
+        self.duplicate = duplicate
         # The topics to search for a job whose priority is not known.
         self._candidates: list[str] = []
 

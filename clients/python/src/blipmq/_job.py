@@ -8,7 +8,9 @@ import time
 import traceback
 from collections.abc import Callable, Mapping
 from datetime import datetime, timezone
+from functools import cached_property
 
+from ._background import warn_once
 from ._errors import Reject, RetryLater
 from ._payload import Json, Message, encode
 from ._settlements import MAX_REASON_LENGTH, RESULT_TTL_MILLIS, Reply
@@ -28,6 +30,13 @@ class Job(Message):
         #: True once the worker has heard that the job was canceled. The handler should then return.
         self.canceled = False
 
+    @cached_property
+    def failures(self) -> int:
+        """How many attempts have failed, which is how many retries the job has used."""
+        if "failures" not in self._fields and self.attempt > 1:
+            warn_once("the broker does not count failures, so job.failures counts all earlier deliveries; upgrade it")
+        return int(self._fields.get("failures", self.attempt - 1))
+
     @classmethod
     def of(
         cls,
@@ -38,9 +47,11 @@ class Job(Message):
         attempt: int = 1,
         id: str = "0:0",
         topic: str = "test",
+        failures: int | None = None,
     ) -> Job:
         """Builds a job for a unit test. The data is encoded and decoded as it is for a real job."""
-        return cls({"encoding": "utf-8", **encode(data, headers, key), "attempt": attempt, "id": id, "topic": topic})
+        counts = {"attempt": attempt, "failures": attempt - 1 if failures is None else failures}
+        return cls({"encoding": "utf-8", **encode(data, headers, key), **counts, "id": id, "topic": topic})
 
 
 Handler = Callable[[Job], object]

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Literal
 
-from ._payload import Json
+from ._payload import Json, read_time
 
 ListedStatus = Literal["running", "retrying", "scheduled"]
 
@@ -48,8 +48,6 @@ def read_page(answer: Json) -> JobPage:
 
 
 def _read_job(job: Json) -> ListedJob:
-    # Python 3.10 reads neither "Z" nor nanoseconds.
-    due = datetime.fromisoformat(job["due"].rstrip("Z")[:26] + "+00:00") if "due" in job else None
     return ListedJob(
         id=job["id"],
         topic=job["topic"],
@@ -58,6 +56,6 @@ def _read_job(job: Json) -> ListedJob:
         age=job["age_ms"] / 1000,
         key=job.get("key"),
         worker=job.get("worker"),
-        due=due,
+        due=read_time(job["due"]) if "due" in job else None,
         last_error=job.get("last_error"),
     )

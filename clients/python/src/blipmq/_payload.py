@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import base64
-import functools
 import gzip
 import json
-import logging
 import math
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Any
 
+from ._background import warn_once
 from ._errors import Reject
 
 Json = dict[str, Any]
@@ -34,6 +33,11 @@ def millis(duration: Duration) -> int:
     """Converts seconds or a timedelta, and rounds up so that a short time never means none."""
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
     return max(0, math.ceil(seconds * 1000))
+
+
+def read_time(text: str) -> datetime:
+    # Python 3.10 reads neither "Z" nor nanoseconds.
+    return datetime.fromisoformat(text.rstrip("Z")[:26] + "+00:00")
 
 
 def encode(data: object, headers: Mapping[str, str] | None = None, key: str | None = None) -> Json:
@@ -61,13 +65,8 @@ def _checked(headers: Mapping[str, str]) -> Mapping[str, str]:
     checked = dict(headers)
     for name in checked:
         if name not in _BROKER_HEADERS and str(name).lower() in _BROKER_HEADERS:
-            _warn_of_capitals(str(name))
+            warn_once(f"the broker ignores the header {name}; write it as {str(name).lower()}")
     return checked
-
-
-@functools.lru_cache(maxsize=100)
-def _warn_of_capitals(name: str) -> None:
-    logging.getLogger("blipmq").warning("the broker ignores the header %s; write it as %s", name, name.lower())
 
 
 def _without_generated(headers: Mapping[str, str], data: object) -> Mapping[str, str]:

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
 from contextlib import aclosing, nullcontext
 from datetime import datetime, timedelta
 from typing import TypeVar, overload
 
+from ._background import warn_once
 from ._client import NO_GROUP, Client, path
+from ._dead_letters import DeadLetter, DeadLetterPage, list_letters, resend
 from ._errors import BlipError, Refused
 from ._events import EventStream, Follower
 from ._handle import JobHandle
@@ -16,6 +19,7 @@ from ._job import Handler
 from ._listing import JobPage, ListedStatus, read_page
 from ._payload import Duration, Json, Message, encode, millis, set_times
 from ._process import run_until_signal, sharing_loop
+from ._schedules import Schedules
 from ._worker import OnStuck, Worker
 
 H = TypeVar("H", bound=Handler)
@@ -95,7 +99,7 @@ class Queue:
         Jobs with the same `key` run one at a time, in order. Times are in seconds; `delay` can also
         be the time to run at. A `dedup_id` that was used in the last two minutes adds no second job.
         """
-        return self._publish([_line(data, key, delay, ttl, headers, dedup_id)], keep_result, priority)[0]
+        return self._publish_one(_line(data, key, delay, ttl, headers, dedup_id), dedup_id, keep_result, priority)
 
     async def aenqueue(
         self,
@@ -111,7 +115,7 @@ class Queue:
     ) -> JobHandle:
         """Like `enqueue`, for async code. A call that is cancelled may still store its job."""
         line = _line(data, key, delay, ttl, headers, dedup_id)
-        return await self.client._in_thread(lambda: self._publish([line], keep_result, priority)[0])
+        return await self.client._in_thread(lambda: self._publish_one(line, dedup_id, keep_result, priority))
 
     def enqueue_many(
         self, items: Iterable[object], *, keep_result: bool = False, priority: str | None = None
@@ -152,6 +156,39 @@ class Queue:
         self._create_group()
         self.client.request("PUT", path("topics", self._pattern, "groups", self.group), body)
 
+    def set_retries(
+        self, *, max_retries: int | None = None, backoff: Duration | None = None, max_backoff: Duration | None = None
+    ) -> None:
+        """Sets how often all workers retry a job. The wait begins at `backoff` seconds, and doubles to `max_backoff`.
+
+        A setting that is omitted stays as it is.
+        """
+        body = {} if max_retries is None else {"max_retries": max_retries}
+        waits = ("backoff", "retry_backoff_ms", backoff), ("max_backoff", "retry_backoff_max_ms", max_backoff)
+        for name, setting, wait in waits:
+            if wait is not None:
+                body[setting] = millis(wait)
+                if body[setting] == 0:
+                    raise ValueError(f"{name} is {wait!r}; use more than 0 seconds")
+        self._create_group()
+        self.client.request("PUT", path("topics", self._pattern, "groups", self.group), body)
+
+    def dead_letters(self, *, after: str | None = None, limit: int = 50) -> DeadLetterPage:
+        """Lists up to 200 dead letters, by priority and oldest first. `after` takes the previous page's `next`."""
+        return list_letters(self.client, self._job_topics, self.group, after, limit)
+
+    async def adead_letters(self, *, after: str | None = None, limit: int = 50) -> DeadLetterPage:
+        """Like `dead_letters`, for async code."""
+        return await self.client._in_thread(lambda: self.dead_letters(after=after, limit=limit))
+
+    def resend_dead_letters(self, letters: Iterable[DeadLetter] | None = None) -> int:
+        """Puts these dead letters, or else all, back into the queue with fresh retries. Returns how many."""
+        return resend(self.client, self._job_topics, self.group, letters)
+
+    async def aresend_dead_letters(self, letters: Iterable[DeadLetter] | None = None) -> int:
+        """Like `resend_dead_letters`, for async code."""
+        return await self.client._in_thread(lambda: self.resend_dead_letters(letters))
+
     def jobs(self, status: ListedStatus | None = None, *, after: str | None = None, limit: int = 50) -> JobPage:
         """Lists up to 200 running, retrying and scheduled jobs. `after` takes the previous page's `next`."""
         target = path("topics", self._pattern, "groups", self.group, "jobs", status=status, after=after, limit=limit)
@@ -162,12 +199,26 @@ class Queue:
         return await self.client._in_thread(lambda: self.jobs(status, after=after, limit=limit))
 
     def schedule(
-        self, name: str, cron: str, data: object = None, *, zone: str = "UTC", priority: str | None = None
+        self,
+        name: str,
+        cron: str,
+        data: object = None,
+        *,
+        zone: str = "UTC",
+        priority: str | None = None,
+        scoped: bool = False,
     ) -> None:
-        """Declares a recurring job. Declaring it again changes nothing, so call this at every start."""
+        """Declares a recurring job. Declaring it again changes nothing, so call this at every start.
+
+        All queues share the names of schedules. With `scoped`, the broker's name for it is `queue/name`.
+        """
         self._create_group()
         body = {"cron": cron, "zone": zone, "topic": self._topic(priority), "message": encode(data)}
-        self.client.request("PUT", path("schedules", name), body)
+        self._schedules.declare(name, scoped, body)
+
+    def delete_schedule(self, name: str, *, scoped: bool = False) -> bool:
+        """Deletes a schedule, but not the jobs that it has added. Returns False if this queue has no such schedule."""
+        return self._schedules.delete(name, scoped)
 
     @overload
     def worker(self, handler: H, /) -> H: ...
@@ -231,6 +282,14 @@ class Queue:
         priority = list(self._topics.values())
         return Worker(self.client, self._pattern, self.group, priority, handler, concurrency, seconds, on_stuck)
 
+    @property
+    def _job_topics(self) -> list[str]:
+        return list(self._topics.values()) or [self.name]
+
+    @property
+    def _schedules(self) -> Schedules:
+        return Schedules(self.client, self.name, {self.name, *self._topics.values()})
+
     def _topic(self, priority: str | None) -> str:
         if priority is None:
             return next(reversed(self._topics.values()), self.name)
@@ -238,17 +297,29 @@ class Queue:
             raise ValueError(f"queue {self.name} has no priority {priority!r}; list it in Queue(priorities=...)")
         return self._topics[priority]
 
+    def _publish_one(self, line: Json, dedup_id: str | None, keep_result: bool, priority: str | None) -> JobHandle:
+        [handle] = self._publish([line], keep_result, priority)
+        if handle.duplicate and dedup_id is None:
+            warn_once(
+                f"queue {self.name} has added no job, because it knew the header blip-dedup-id;"
+                " remove it from headers that you pass on, or pass it as dedup_id if you mean it"
+            )
+        return handle
+
     def _publish(self, lines: list[Json], keep_result: bool, priority: str | None) -> list[JobHandle]:
         topic = self._topic(priority)
+        handle = functools.partial(JobHandle, self.client, topic, self.group)
         if keep_result:
             for line in lines:
                 line["headers"]["blip-keep-result"] = "true"
         try:
             self._create_group()
-            return [JobHandle(self.client, topic, self.group, each) for each in self.client.publish(topic, lines)]
+            if len(lines) == 1 and "blip-dedup-id" in lines[0]["headers"]:
+                return [handle(*self.client._publish_unique(topic, lines[0]))]
+            return [handle(each, False) for each in self.client.publish(topic, lines)]
         except BlipError as error:
             ids = error._ids or [None] * len(lines)
-            error.jobs = [None if each is None else JobHandle(self.client, topic, self.group, each) for each in ids]
+            error.jobs = [None if each is None else handle(each, False) for each in ids]
             raise
 
     def _create_group(self) -> None:

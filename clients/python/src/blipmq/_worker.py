@@ -19,8 +19,10 @@ from contextlib import suppress
 from types import TracebackType
 from typing import Literal, get_args
 
+from . import _traps
 from ._background import PerProcess, Pool, exit_at_once, log, reactor
 from ._client import Client, member, path
+from ._django_hooks import close_broken_async_connections, close_broken_connections, keep_logging
 from ._errors import BlipError, Refused, Reject, RetryLater, Unavailable
 from ._held import Held
 from ._job import Handler, describe, has_expired, needs_logging, never_ran, reply_to, text_of
@@ -104,6 +106,7 @@ class Worker:
 
     def start(self) -> Worker:
         """Starts working in the background."""
+        keep_logging()
         with self._lock:
             if self._ended is None:
                 self._stopping, self._drained_at, self._pid = False, None, os.getpid()
@@ -271,6 +274,8 @@ class Worker:
             if held.parked:
                 # This comes before the check, so the keeper never returns a job that passes it.
                 self._leases.keeper.start(held.receipt, held.ticket)
+            if held.job.attempt > 1 and not self._one_slot_per_job:
+                _traps.check_slots(held, self._running)
             if held.job.lost or held.job.canceled or self._is_overdue(held) or (held.parked and has_expired(held.job)):
                 self._release(held)
             elif self._one_slot_per_job and _in_handlers.get().setdefault(held.identity, held) is not held:
@@ -394,10 +399,12 @@ class Worker:
 
     def _call(self, held: Held, until: float) -> Held | None:
         try:
+            close_broken_connections()
             result = self._handler(held.job)
             if result is not None and inspect.iscoroutine(result):
                 with self._lock:
                     loop = self._loop()
+                close_broken_async_connections()
                 result = asyncio.run_coroutine_threadsafe(result, loop).result()
         except BaseException as error:  # noqa: BLE001 - whatever a handler raises fails its job
             return self._finished(held, None, error)
@@ -412,6 +419,7 @@ class Worker:
 
     async def _call_async(self, held: Held) -> None:
         try:
+            close_broken_async_connections()
             # The loop may have been blocked since the job was launched.
             result = None if held.job.lost else self._handler(held.job)
             result = await result if inspect.isawaitable(result) else result
@@ -438,6 +446,8 @@ class Worker:
         if error is not None and held.timed_out_at is None and needs_logging(error):
             with suppress(Exception):
                 log.error("attempt %d of job %s in %s failed", job.attempt, job.id, job.topic, exc_info=error)
+                if self._own_loop and sum(bool(each._own_loop) for each in tuple(_workers.get())) > 1:
+                    _traps.check_loops(error)
         with self._lock:
             # A handler that has seen `lost` may have returned without doing its work.
             if error is None and not job.lost:

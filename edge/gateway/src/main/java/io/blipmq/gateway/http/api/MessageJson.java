@@ -5,6 +5,7 @@ import io.blipmq.api.Headers;
 import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Json;
@@ -68,6 +69,10 @@ final class MessageJson {
     if (receipt != null) {
       json.name("receipt").value(receipt);
       json.name("id").value(JobId.of(message, place.partition(), place.offset()).text());
+    }
+    String jobId = place.topic().startsWith(DeadLetters.PREFIX) ? DeadLetters.jobId(message) : "";
+    if (!jobId.isEmpty()) {
+      json.name("job_id").value(jobId);
     }
     json.message(message);
     if (payload || place.topic().startsWith("$SYS/")) {

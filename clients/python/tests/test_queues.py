@@ -1,0 +1,144 @@
+"""What a program can ask of a queue: retries, dead letters, duplicates and schedules."""
+
+import asyncio
+import logging
+from datetime import datetime, timedelta, timezone
+from unittest import mock
+
+from blipmq import Client, Job, JobFailed, Queue, Refused, Reject, Unavailable
+from blipmq._client import path
+from support import PATIENCE, BrokerTest
+
+logging.getLogger("blipmq").setLevel(logging.CRITICAL)
+
+
+def reject(job):
+    raise Reject(f"no {job.data}")
+
+
+class QueuesTest(BrokerTest):
+    def setUp(self):
+        super().setUp()
+        self.queue = Queue(self.name, self.client)
+
+    def fail_all(self, queue, jobs, handler=reject):
+        with queue.work(handler):
+            for job in jobs:
+                with self.assertRaises(JobFailed):
+                    job.wait(PATIENCE)
+
+    def schedules(self):
+        found = self.client.request("GET", "/schedules")["schedules"]
+        return {each["name"]: each["topic"] for each in found if self.name in each["topic"]}
+
+    def test_retries_are_set_for_all_workers(self):
+        self.queue.set_retries(max_retries=2, backoff=0.001)
+        self.queue.set_retries(max_backoff=timedelta(minutes=1))
+        attempts = []
+        self.fail_all(self.queue, [self.queue.enqueue(1)], lambda job: attempts.append(job.attempt) or 1 / 0)
+        self.assertEqual(attempts, [1, 2, 3])
+        found = self.client.request("GET", path("topics", self.name, "groups", "workers"))
+        names = "max_retries", "retry_backoff_ms", "retry_backoff_max_ms", "keep_leases"
+        self.assertEqual([found[name] for name in names], [2, 1, 60_000, True])
+        with self.assertRaisesRegex(ValueError, "backoff is 0"):
+            self.queue.set_retries(backoff=0)
+        with self.assertRaisesRegex(Refused, "max_retries"):
+            self.queue.set_retries(max_retries=-1)
+
+    def test_dead_letters_are_listed_in_pages_and_resent(self):
+        queue = Queue(self.name, self.client, priorities=["urgent", "unused", "normal"])
+        self.assertEqual((queue.dead_letters().letters, queue.resend_dead_letters()), ([], 0))
+        jobs = [queue.enqueue(n, key=f"k{n}", priority="urgent", keep_result=True) for n in range(3)]
+        jobs += [queue.enqueue(3, keep_result=True), queue.enqueue(4, delay=0.01, keep_result=True)]
+        self.fail_all(queue, jobs)
+        first = queue.dead_letters(limit=2)
+        rest = asyncio.run(queue.adead_letters(after=first.next))
+        letters = first.letters + rest.letters
+        self.assertEqual((len(first.letters), rest.next), (2, None))
+        self.assertEqual([(each.id, each.topic) for each in letters], [(job.id, job.topic) for job in jobs])
+        one = letters[1]
+        self.assertEqual((one.data, one.key, one.cause, one.attempts), (1, "k1", "rejected", 1))
+        self.assertRegex(one.error, "^Reject: no 1")
+        self.assertLess(abs(datetime.now(timezone.utc) - one.time), timedelta(minutes=10))
+
+        self.assertEqual(queue.resend_dead_letters([]), 0)
+        for other in (self.queue, Queue(self.name, self.client, priorities=["urgent"], group="others")):
+            with self.assertRaisesRegex(ValueError, "is not a dead letter of"):
+                other.resend_dead_letters([one])
+        self.assertEqual(queue.resend_dead_letters([letters[0], letters[3]]), 2)
+        self.assertEqual(queue.resend_dead_letters([letters[0]]), 0)
+        self.assertEqual([each.data for each in queue.dead_letters().letters], [1, 2, 4])
+        self.assertEqual(asyncio.run(queue.aresend_dead_letters()), 3)
+        self.assertEqual(queue.dead_letters().letters, [])
+        with queue.work(lambda job: job.data):
+            self.assertEqual([queue.job(each.id).result(PATIENCE) for each in letters], list(range(5)))
+
+    def test_a_queue_with_a_very_long_name_has_its_dead_letters(self):
+        queue = Queue(self.name.ljust(1020, "x"), self.client)
+        self.assertEqual(queue.dead_letters().letters, [])
+        self.fail_all(queue, [queue.enqueue(7)])
+        self.assertEqual([each.data for each in queue.dead_letters().letters], [7])
+        self.assertEqual(queue.resend_dead_letters(), 1)
+
+    def test_a_handle_says_whether_it_is_a_duplicate(self):
+        first = self.queue.enqueue(1, dedup_id="once")
+        first.cancel()
+        with self.assertNoLogs("blipmq"):
+            again = asyncio.run(self.queue.aenqueue(2, dedup_id="once"))
+        self.assertEqual((first.duplicate, again.duplicate, again.status()), (False, True, "dropped"))
+        self.assertIs(self.queue.enqueue(3, delay=3600).duplicate, False)
+        self.assertIsNone(self.queue.job(first.id).duplicate)
+        self.assertEqual([self.queue.enqueue(4, dedup_id="later", delay=3600).duplicate for _ in "ab"], [None, None])
+
+    def test_a_repeated_request_is_no_duplicate(self):
+        self.queue.enqueue(0)
+        read, lost = Client._read, []
+
+        def lose_one_answer(client, sent):
+            answer = read(client, sent)
+            if not lost and "results" in answer:
+                lost.append(answer)
+                raise Unavailable("cut")
+            return answer
+
+        with mock.patch.object(Client, "_read", lose_one_answer):
+            self.assertEqual((self.queue.enqueue(1).duplicate, len(lost)), (False, 1))
+
+    def test_a_forwarded_id_gets_one_warning(self):
+        self.queue.enqueue("parent", dedup_id="order-7")
+        with self.assertLogs("blipmq") as logs:
+            children = [self.queue.enqueue(n, headers={"blip-dedup-id": "order-7"}) for n in range(2)]
+        self.assertEqual([each.duplicate for each in children], [True, True])
+        self.assertEqual(["remove it from headers" in line for line in logs.output], [True])
+
+    def test_failures_fall_back_to_deliveries_with_an_older_broker(self):
+        self.assertEqual([Job.of(1, attempt=4).failures, Job.of(1, attempt=4, failures=1).failures], [3, 1])
+        with self.assertLogs("blipmq") as logs:
+            self.assertEqual([Job({"attempt": attempt}).failures for attempt in (1, 2, 4)], [0, 1, 3])
+        self.assertEqual(["does not count failures" in line for line in logs.output], [True])
+
+    def test_a_queue_that_takes_another_queues_schedule_warns(self):
+        other = Queue(self.name + "b", self.client)
+        with self.assertNoLogs("blipmq"):
+            for _ in range(2):
+                self.queue.schedule(self.name, "@yearly")
+        with self.assertLogs("blipmq") as logs:
+            other.schedule(self.name, "@yearly")
+        self.assertRegex(logs.output[0], f"adds no more jobs to {self.name}; pass scoped=True")
+        self.assertFalse(self.queue.delete_schedule(self.name))
+        self.assertEqual(self.schedules(), {self.name: other.name})
+        self.assertEqual([other.delete_schedule(self.name) for _ in range(2)], [True, False])
+        self.assertEqual(self.schedules(), {})
+
+    def test_scoped_schedules_share_a_name(self):
+        other = Queue(self.name + "b", self.client, priorities=["low"])
+        self.queue.schedule("daily", "@yearly")
+        with self.assertLogs("blipmq") as logs:
+            for queue in (self.queue, other):
+                queue.schedule("daily", "@yearly", scoped=True)
+        self.assertEqual(["so both add jobs; call delete_schedule('daily')" in line for line in logs.output], [True])
+        self.assertTrue(self.queue.delete_schedule("daily"))
+        kept = {f"{self.name}/daily": self.name}
+        self.assertEqual(self.schedules(), {**kept, f"{other.name}/daily": f"{other.name}/low"})
+        self.assertTrue(other.delete_schedule("daily", scoped=True))
+        self.assertEqual(self.schedules(), kept)
