@@ -1,7 +1,9 @@
 """Namespaces, chords, joins, priorities and bindings of Celery, against a real broker."""
 
 import json
+import os
 import socket
+import ssl
 import tempfile
 import unittest
 from pathlib import Path
@@ -12,8 +14,9 @@ from blipmq._client import path
 from blipmq.celery import Transport
 from celery import Celery, chord, group
 from celery.app.task import Context
-from celery.exceptions import ImproperlyConfigured
+from celery.exceptions import ImproperlyConfigured, TaskRevokedError
 from celery.exceptions import TimeoutError as ResultTimeout
+from full_journal import fill
 from kombu import Connection, Exchange, Queue
 from kombu.exceptions import OperationalError
 from support import PATIENCE, Broker, BrokerTest, until
@@ -102,6 +105,66 @@ class CeleryOptionsTest(BrokerTest):
         url = f"blipmq://{self.broker.address}/1"
         worker = self.worker(broker_url=url, broker_transport_options={"global_keyprefix": "shop:"})
         self.assertRegex(worker.expect("BlipMQ ignores"), "WARNING.*/1.*global_keyprefix.*namespace")
+
+    def test_a_worker_names_the_namespace_once_when_it_meets_unknown_tasks(self):
+        for namespace, warnings in ((None, 1), (self.name, 0)):
+            app = self.app(namespace=namespace)
+            for name in ("other.first", "other.second"):
+                app.send_task(name)
+            app.send_task("celery_app.say", ["the last task"])
+            worker = self.worker("--without-mingle", broker_transport_options={"namespace": namespace})
+            worker.expect("succeeded")
+            self.assertEqual(sum("'namespace': 'NAME'" in line for line in worker.seen), warnings)
+            worker.kill()
+
+    def test_revoking_ends_the_chord_of_a_delayed_or_dead_task(self):
+        app, topic = self.app(), f"celery/apps/{self.name}/queues/{self.name}/0"
+
+        def send(**options):
+            part = app.signature("celery_app.add", (1, 2), **options)
+            return chord([part], app.signature("celery_app.total"), app=app).delay()
+
+        dead, delayed = send(), send(countdown=3600)
+        with app.connection() as connection:
+            until(lambda: connection.default_channel.basic_get(self.name)).reject()
+        self.worker("--without-mingle").expect("ready.")
+        parts = [each.parent.results[0].id for each in (dead, delayed)]
+        app.control.revoke(parts, reply=True, limit=1, timeout=PATIENCE)
+        self.client.request("POST", path("topics", topic, "groups", "workers", "dead-letters", "resend"), {})
+        (waiting,) = self.client.request("GET", path("topics", topic, "delayed"))["delayed"]
+        self.client.request("POST", path("delayed", str(waiting["id"]), "deliver"))
+        for result in (dead, delayed, send(expires=-1)):
+            until(result.ready)
+            self.assertEqual((result.state, result.parent.results[0].state), ("FAILURE", "REVOKED"))
+            self.assertIsInstance(result.parent.results[0].result, TaskRevokedError)
+
+    def test_a_worker_stores_a_result_in_a_full_journal(self):
+        self.broker = Broker(WAL_MAX_BYTES="8M", WAL_SEGMENT_SIZE_BYTES="1M")
+        self.addCleanup(self.broker.close)
+        backend, value = self.app().backend, os.urandom(100_000).hex()
+        backend.mark_as_started("task")
+        fill(backend._client)
+        with self.assertRaisesRegex(Refused, "max_bytes"):
+            backend.mark_as_done("task", value)
+        backend.mark_as_done("task", value, Context())
+        self.assertEqual(backend.get_result("task"), value)
+
+    def test_tls_settings_that_do_not_apply_as_written_are_reported_once(self):
+        def backend(url, **tls):
+            """Creating one performs no I/O."""
+            app = Celery(broker="blipmq://127.0.0.1:1", backend=f"blipmq.celery:Backend+{url}")
+            app.conf.broker_use_ssl = tls
+            return app.backend
+
+        with self.assertLogs("blipmq") as logs:
+            backend("blipmq://127.0.0.1:1", cert_reqs=ssl.CERT_REQUIRED)
+            backend("blipmqs://127.0.0.1:2", cert_reqs=ssl.CERT_REQUIRED)
+            self.assertEqual(logs.output, [])
+            for _ in range(2):
+                client = backend("blipmq://127.0.0.1:2", cert_reqs=ssl.CERT_NONE)._client
+        self.assertEqual(len(logs.output), 2)
+        self.assertRegex(str(logs.output), "ignores cert_reqs.*ca_certs.*applies to result_backend")
+        self.assertEqual((client._current.tls, client._tls_context().verify_mode), (True, ssl.CERT_REQUIRED))
 
     def test_without_options_a_key_needs_only_queues_and_results(self):
         for key in ("queues-key", "listener-key"):

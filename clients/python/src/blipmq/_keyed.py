@@ -1,4 +1,4 @@
-"""Reads stored messages by key, for the Celery and Django backends. Topics have one partition."""
+"""Stores and reads messages by key, for the Celery and Django backends. Topics have one partition."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from ._payload import Json
 
 MAX_QUERIES = 2_000
 MAX_PAGE = 1_000
+STORAGE_FULL = 507
 
 # How soon a broker without the look-up route is asked again; it may have been upgraded.
 RECHECK_SECONDS = 60.0
@@ -88,6 +89,19 @@ class KeyedReader:
         """Returns None at the end of the topic, or if there is no such topic."""
         page = optional(self._client, "GET", path("topics", topic, "messages", **query), 404)
         return page if page.get("searched") else None
+
+
+def publish_state(client: Client, topic: str, line: Json, timeout: float | None = None) -> None:
+    """Publishes the state of a task that exists already, even if the journal is full.
+
+    The broker then has the state in memory, and writes it once there is room.
+    """
+    try:
+        client.publish(topic, [line], timeout=timeout)
+    except Refused as refusal:
+        if refusal.code != STORAGE_FULL:
+            raise
+        client.publish(topic, [{**line, "qos": 0}], timeout=timeout)
 
 
 def optional(client: Client, method: str, target: str, *codes: int, body: Json | None = None) -> Json:

@@ -80,9 +80,15 @@ def publish_task(client: Client, topic: str, line: Json, message_id: str) -> Non
 
 
 def publish(client: Client, topic: str, line: Json, advice: str) -> None:
-    """Publishes a message, and adds the advice to the error if it is too large."""
-    try:
+    with advising(advice):
         client.publish(topic, [line])
+
+
+@contextmanager
+def advising(advice: str) -> Iterator[None]:
+    """Adds the advice to the error for a message that is too large."""
+    try:
+        yield
     except Refused as refusal:
         if refusal.code != 413:
             raise

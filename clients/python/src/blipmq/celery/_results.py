@@ -14,10 +14,10 @@ from celery import states
 from kombu.utils.encoding import ensure_bytes
 
 from .._client import Client, path
-from .._keyed import KeyedReader, Query, optional
+from .._keyed import KeyedReader, Query, optional, publish_state
 from .._payload import Json, encode, millis, set_times
 from ._options import Options
-from ._publishing import LARGE_RESULT, digest, publish
+from ._publishing import LARGE_RESULT, advising, digest
 
 STATE = "celery-state"
 FORGOTTEN = "FORGOTTEN"
@@ -40,11 +40,18 @@ class ResultStore:
         name = digest(key)
         return Query(f"{self._options.results}/{name[: self._options.result_digits]}", name)
 
-    def write(self, key: bytes, value: str | bytes, headers: dict[str, str], expires: float | None) -> None:
+    def write(
+        self, key: bytes, value: str | bytes, headers: dict[str, str], expires: float | None, *, by_worker: bool
+    ) -> None:
+        """A full journal refuses only other callers, because workers must be able to drain it."""
         query = self.query(key)
         line = encode(ensure_bytes(value), headers, query.key)
         set_times(line, None, expires or None)
-        publish(self._client, query.topic, line, LARGE_RESULT)
+        with advising(LARGE_RESULT):
+            if by_worker:
+                publish_state(self._client, query.topic, line)
+            else:
+                self._client.publish(query.topic, [line])
 
     def effective(self, newest: Sequence[Json | None], expires: float | None) -> list[Json | None]:
         """Returns the state that counts, for each key's newest message.

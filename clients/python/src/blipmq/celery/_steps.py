@@ -8,7 +8,7 @@ import weakref
 from typing import Any
 from urllib.parse import urlsplit
 
-from celery import bootsteps
+from celery import bootsteps, signals
 
 from .._errors import BlipError
 from .._leases import log
@@ -62,14 +62,16 @@ class KeepResults(bootsteps.StartStopStep):
 
 
 class WarnOfSharing(bootsteps.StartStopStep):
-    """Reports the settings that separate applications on other brokers, but not here."""
+    """Reports the signs that a worker without a namespace shares its queues with another application."""
 
     requires = ("celery.worker.consumer.connection:Connection",)
+    _has_met_unknown_task = False
 
     def start(self, consumer: Any) -> None:
         transport = consumer.connection.transport
         if transport.driver_type != "blipmq" or transport.options.namespace:
             return
+        signals.task_unknown.connect(self._warn_of_unknown_task, sender=consumer)
         ignored = []
         if name := urlsplit(transport.urls[0]).path.strip("/"):
             ignored.append(f"the path /{name} of broker_url")
@@ -81,6 +83,16 @@ class WarnOfSharing(bootsteps.StartStopStep):
                 " names. Give each application its own broker_transport_options = {'namespace': 'NAME'}; tasks and"
                 " results that are already stored stay outside the namespace.",
                 " and ".join(ignored),
+            )
+
+    def _warn_of_unknown_task(self, name: str, **_: object) -> None:
+        if not self._has_met_unknown_task:
+            self._has_met_unknown_task = True
+            log.warning(
+                "this worker has discarded the unknown task %r. If that belongs to another application, give each"
+                " application its own broker_transport_options = {'namespace': 'NAME'}; tasks and results that are"
+                " already stored stay outside the namespace.",
+                name,
             )
 
 

@@ -24,7 +24,7 @@ from ._chord_log import ADD, ChordLog, Completed
 from ._options import Options
 from ._publishing import deduplicated, insist
 from ._results import FORGOTTEN, STATE, ResultStore
-from ._urls import client_for
+from ._urls import client_for, warn_of_borrowed_tls
 
 MAX_WAIT_SECONDS = 5.0
 
@@ -44,6 +44,8 @@ class Backend(KeyValueStoreBackend):
         super().__init__(url=url, **options)
         self._urls = (url or "blipmq://").split(";")
         self._client = client_for(self._urls, self.app.conf.broker_use_ssl)
+        if self.app.conf.broker_use_ssl:
+            warn_of_borrowed_tls(self._urls, self.app.conf.broker_url)
         self._options = Options(self.app.conf.broker_transport_options)
         self._reader = KeyedReader(self._client)
         self._results = ResultStore(self._client, self._reader, self._options)
@@ -85,11 +87,12 @@ class Backend(KeyValueStoreBackend):
         if request is None:
             self._set_with_state(key, value, state)
         else:
-            insist(f"store the result of task {task_id}", lambda: self._set_with_state(key, value, state))
+            insist(f"store the result of task {task_id}", lambda: self._set_with_state(key, value, state, True))
         return result
 
-    def _set_with_state(self, key: bytes, value: str | bytes, state: str) -> None:
-        self._results.write(key, value, {STATE: state, "content-type": self.content_type}, self.expires)
+    def _set_with_state(self, key: bytes, value: str | bytes, state: str, by_worker: bool = False) -> None:
+        headers = {STATE: state, "content-type": self.content_type}
+        self._results.write(key, value, headers, self.expires, by_worker=by_worker)
 
     # Waiting
 
