@@ -1,9 +1,11 @@
 """Django tasks, and a plain worker that imports a model."""
 
+import multiprocessing
 import os
 import threading
 
-from blipmq import Queue
+from blipmq import Queue, RetryLater
+from blipmq.django import Backend
 from django.contrib.auth.models import User
 from django.tasks import task
 
@@ -23,6 +25,36 @@ def flaky(context, failures):
     if context.attempt <= failures:
         raise OSError("not yet")
     return context.attempt
+
+
+@task(takes_context=True)
+def postponed(context, times):
+    if context.attempt <= times:
+        raise RetryLater(0.01)
+    return context.attempt
+
+
+@task
+def enqueue_in_a_hurry(addresses):
+    backend = Backend("default", {"QUEUES": [], "OPTIONS": {"ADDRESS": addresses, "TIMEOUT": 1e-9}})
+    return backend.enqueue(add, [1, 2], {}).status
+
+
+@task
+def end_child():
+    child = multiprocessing.get_context("fork").Process(target=threading.Event().wait)
+    child.start()
+    child.terminate()
+    child.join()
+    return child.exitcode
+
+
+@task
+def noise(size):
+    """Returns once the test has written a line."""
+    print("waiting", flush=True)
+    input()
+    return os.urandom(size // 2).hex()
 
 
 @task

@@ -9,14 +9,16 @@ import socket
 import subprocess
 import sys
 import tempfile
+import uuid
 from datetime import timedelta
+from functools import partial
 from pathlib import Path
 from unittest import mock
 from urllib.error import URLError
 from urllib.request import ProxyHandler, build_opener
 
 import django
-from blipmq import JobFailed, Queue, Reject
+from blipmq import Client, JobFailed, Queue, Reject, Unavailable
 from blipmq._client import path
 from blipmq.django import Backend
 from django.core.exceptions import ImproperlyConfigured
@@ -24,7 +26,8 @@ from django.core.management import CommandError, call_command
 from django.tasks import task
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.utils import timezone
-from support import HERE, LAUNCHER, PATIENCE, BrokerTest, until
+from full_journal import fill
+from support import HERE, LAUNCHER, PATIENCE, Broker, BrokerTest, until
 
 
 def finished(result):
@@ -116,6 +119,58 @@ class DjangoTest(BrokerTest):
             self.assertIn("had not started", command("job", f"django/default/{self.name}/0", result.id, "--cancel"))
             self.assertEqual(finished(result).status, "FAILED")
             self.assertIn("it was canceled", result.errors[0].traceback)
+            self.assertEqual(result.finished_at, result.enqueued_at)
+
+    def test_a_task_fails_however_the_broker_ends_it(self):
+        topic = f"django/default/{self.name}/0"
+
+        def remove_delayed():
+            (delayed,) = self.client.request("GET", path("topics", topic, "delayed"))["delayed"]
+            self.client.request("DELETE", path("delayed", str(delayed["id"])))
+
+        def skip():
+            target = path("topics", f"django/default/{self.name}/+", "groups", "workers", "seek")
+            self.client.request("POST", target, {"from": "latest"})
+
+        endings = [
+            (timezone.now() + timedelta(hours=1), remove_delayed),
+            (None, skip),
+            (None, lambda: self.client.request("POST", path("topics", topic, "purge"), {})),
+            (None, lambda: self.client.request("DELETE", path("topics", topic))),
+        ]
+        for run_after, end in endings:
+            result = self.task("add", run_after=run_after).enqueue(1, 2)
+            end()
+            result.refresh()
+            self.assertEqual((result.status, [each.exception_class for each in result.errors]), ("FAILED", [JobFailed]))
+        self.client.request("PUT", path("topics", topic), {"default_ttl_ms": 1})
+        self.assertIn("time to live", finished(self.task("add").enqueue(1, 2)).errors[0].traceback)
+
+    def test_a_waiting_task_is_found_without_its_records(self):
+        waiting = self.task("add", priority=55).enqueue(1, 2)
+        later = self.task("add", run_after=timezone.now() + timedelta(days=30)).enqueue(3, 4)
+        canceled = self.task("add").enqueue(5, 6)
+        subprocess.check_output([LAUNCHER, "job", f"django/default/{self.name}/0", canceled.id, "--cancel"])
+        self.client.request("DELETE", path("topics", "results/django/default"))
+        for result in (waiting, later):
+            self.assertEqual(self.tasks.add.get_result(result.id), result)
+        self.assertEqual(self.tasks.add.get_result(canceled.id).status, "FAILED")
+        self.worker()
+        self.assertEqual(finished(waiting).return_value, 3)
+        until(lambda: not self.tasks.add.get_backend()._queue(self.name).jobs("running").jobs)
+        self.client.request("DELETE", path("topics", "results/django/default"))
+        with self.assertRaises(TaskResultDoesNotExist):
+            waiting.refresh()
+
+    def test_retry_later_uses_up_no_attempt(self):
+        self.worker(max_retries=0)
+        result = finished(self.task("postponed").enqueue(3))
+        self.assertEqual((result.status, result.errors), ("SUCCESSFUL", []))
+        self.assertEqual(result.return_value, 4)
+
+    def test_child_sigterm_lets_a_task_end_its_child(self):
+        self.worker("--child-sigterm")
+        self.assertEqual(finished(self.task("end_child").enqueue()).return_value, -15)
 
     def test_the_manuals_task_and_test_use_the_pytest_fixture(self):
         blocks = re.findall(r"```python\n(.*?)```", (HERE.parents[2] / "docs/django.md").read_text(), re.DOTALL)
@@ -153,17 +208,96 @@ class DjangoTest(BrokerTest):
             queue.enqueue({"id": "x", "task": "os.getpid", "status": "READY"}).wait(PATIENCE)
 
     def test_mistakes_get_clear_errors(self):
-        for result_id in (32 * "a", "it's", ""):
+        for result_id in (32 * "a", "it's", "", uuid.uuid4()):
             with self.assertRaises(TaskResultDoesNotExist):
                 self.tasks.add.get_result(result_id)
         with self.assertRaisesRegex(ImproperlyConfigured, "URL.*ADDRESS"):
             Backend("default", {"OPTIONS": {"URL": ""}})
+        for timeout in (0, "2s", 1000):
+            with self.assertRaisesRegex(ImproperlyConfigured, "TIMEOUT"):
+                Backend("default", {"OPTIONS": {"TIMEOUT": timeout}})
         with self.assertRaisesRegex(CommandError, "--queue"):
             call_command("blipmq_worker")
 
     def test_a_plain_worker_can_import_models(self):
         self.program("-m", "blipmq", "worker", "django_app").expect("working on")
         self.assertEqual(Queue(self.name, self.client).enqueue(None, keep_result=True).result(PATIENCE), "User")
+
+    def test_a_task_that_ends_in_a_full_journal_has_its_result(self):
+        self.broker = Broker(WAL_MAX_BYTES="8M", WAL_SEGMENT_SIZE_BYTES="1M")
+        self.addCleanup(self.broker.close)
+        self.client = Client(self.broker.address, timeout=0)
+        self.addCleanup(self.client.close)
+        backend = Backend("default", {"QUEUES": [], "OPTIONS": {"ADDRESS": self.broker.address}})
+        result = backend.enqueue(self.task("noise"), [200_000], {})
+        worker = self.worker()
+        worker.expect("waiting")
+        fill(self.client)
+        print(file=worker.process.stdin, flush=True)
+        worker.expect("state=SUCCESSFUL")
+        self.assertEqual(len(backend.get_result(result.id).return_value), 200_000)
+
+    def test_a_key_that_may_not_watch_finds_the_tasks_of_its_queues(self):
+        config = Path(self.enterContext(tempfile.TemporaryDirectory()), "blipmq.toml")
+        topics = '["django/default/#", "results/django/default"]'
+        config.write_text(
+            f'[auth]\nallowed_api_keys = ["operator-key"]\n'
+            f'[[auth.key]]\nname = "shop"\nkey = "shop-key"\npublish = {topics}\nsubscribe = {topics}\n'
+        )
+        broker = Broker(CONFIG=str(config))
+        self.addCleanup(broker.close)
+        options = {"ADDRESS": broker.address, "API_KEY": "shop-key"}
+        backend = Backend("default", {"QUEUES": [self.name], "OPTIONS": options})
+        result = backend.enqueue(self.task("add", priority=-3), [1, 2], {})
+        operator = Client(broker.address, api_key="operator-key")
+        self.addCleanup(operator.close)
+        operator.request("DELETE", path("topics", "results/django/default"))
+        self.assertEqual(backend.get_result(result.id), result)
+        with self.assertRaises(TaskResultDoesNotExist):
+            backend.get_result(32 * "a")
+
+    def test_timeout_bounds_a_call_to_a_broker_that_refuses_or_stays_silent(self):
+        """The clock moves only by the time that the client asks to wait."""
+        clock = [0.0]
+
+        def wait(seconds):
+            clock[0] += seconds
+
+        def stay_silent(address, timeout, *_):
+            wait(timeout)
+            raise TimeoutError
+
+        def seconds_to_fail(call):
+            began = clock[0]
+            with self.assertRaises(Unavailable):
+                call()
+            return clock[0] - began
+
+        reserved = self.enterContext(socket.socket())
+        reserved.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{reserved.getsockname()[1]}"
+        timer = mock.Mock(monotonic=lambda: clock[0], sleep=wait)
+        for module in ("blipmq._client", "blipmq.django._deadline"):
+            self.enterContext(mock.patch(f"{module}.time", timer))
+        patient = Backend("default", {"QUEUES": [], "OPTIONS": {"ADDRESS": address}})
+        self.assertGreater(seconds_to_fail(lambda: patient.enqueue(self.task("add"), [1, 2], {})), 28)
+        for nodes in (1, 3):
+            backend = Backend("default", {"QUEUES": [], "OPTIONS": {"ADDRESS": nodes * [address], "TIMEOUT": 1.5}})
+            for connect in (socket.create_connection, stay_silent):
+                with mock.patch("socket.create_connection", connect):
+                    enqueuing = seconds_to_fail(partial(backend.enqueue, self.task("add"), [1, 2], {}))
+                    reading = seconds_to_fail(partial(backend.get_result, 32 * "a"))
+                self.assertTrue(0.7 < enqueuing < 1.6 and 0.7 < reading < 1.6, (enqueuing, reading))
+
+    def test_timeout_does_not_apply_within_a_task(self):
+        reserved = self.enterContext(socket.socket())
+        reserved.bind(("127.0.0.1", 0))
+        addresses = [f"127.0.0.1:{reserved.getsockname()[1]}", self.broker.address]
+        with self.assertRaises(Unavailable):
+            self.tasks.enqueue_in_a_hurry.call(addresses)
+        self.worker()
+        result = finished(self.task("enqueue_in_a_hurry").enqueue(addresses))
+        self.assertEqual((result.errors, result.return_value), ([], "READY"))
 
     def test_the_example(self):
         def manage(*arguments):
@@ -190,5 +324,5 @@ class DjangoTest(BrokerTest):
         manage("runserver", "--noreload", address)
         target = "tasks/" + until(lambda: fetch("users/guest", b""))["task"]
         self.assertEqual(fetch(target), {"status": "READY", "value": None})
-        manage("blipmq_worker")
+        manage("blipmq_worker", "--child-sigterm")
         self.assertEqual(until(lambda: fetch(target)["value"]), "Welcome, guest!")

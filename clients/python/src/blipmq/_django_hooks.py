@@ -29,7 +29,11 @@ def close_broken_connections() -> None:
 
     The others stay open whatever their age, because a handler may keep state in their sessions.
     """
-    for connection in _connections():
+    connections: list[Any] = []
+    # A mistake in DATABASES must not fail the jobs that use no database.
+    with suppress(Exception):
+        connections = _connections()
+    for connection in connections:
         if connection.connection is not None and not connection.in_atomic_block and not _works(connection):
             with suppress(Exception):
                 connection.close()

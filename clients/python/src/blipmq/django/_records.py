@@ -26,6 +26,10 @@ def now() -> str:
     return str(timezone.now().isoformat())
 
 
+def is_task_id(text: str) -> bool:
+    return len(text) == ID_LENGTH and text.isalnum()
+
+
 def new_record(task: Task, args: object, kwargs: object) -> Json:
     return {
         "id": get_random_string(ID_LENGTH),

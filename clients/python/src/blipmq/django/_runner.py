@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import logging
+import math
+
 from django.db import close_old_connections, reset_queries
 from django.tasks.base import Task, TaskContext, TaskResultStatus
 from django.tasks.signals import task_finished, task_started
 from django.utils.crypto import get_random_string
 from django.utils.json import normalize_json
 
-from .._errors import Refused, Reject, Unavailable
+from .._errors import Refused, Reject, RetryLater, Unavailable
 from .._job import Job, text_of
 from .._leases import log
 from .._payload import Json
 from ._backend import Backend
+from ._deadline import within
 from ._records import ID_LENGTH, INTERRUPTED, add_error, add_interruption, failures, now, result_of, task_of
 
 
@@ -39,7 +43,9 @@ class Runner:
         reset_queries()
         close_old_connections()
         try:
-            self._attempt(job, task, record)
+            # With TIMEOUT, a restart of the broker would fail a task that enqueues another.
+            with within(math.inf):
+                self._attempt(job, task, record)
         finally:
             close_old_connections()
 
@@ -57,6 +63,9 @@ class Runner:
             value = normalize_json(task.call(*context, *result.args, **result.kwargs))
             done = {**record, "status": TaskResultStatus.SUCCESSFUL, "finished_at": now(), "return_value": value}
             self._finish(job, task, done)
+        except RetryLater:
+            self._store(job, {**record, "status": TaskResultStatus.READY})
+            raise
         except BaseException as error:
             add_error(record, error)
             if failures(record) < self._backend._max_attempts and not isinstance(error, Reject):
@@ -64,8 +73,9 @@ class Runner:
                 raise
             record.update(status=TaskResultStatus.FAILED, finished_at=now())
             rejection = Reject(f"{type(error).__name__}: {text_of(error)}")
-            # Django logs the traceback when it gets the signal.
-            rejection._is_logged = self._finish(job, task, record)
+            # Django logs the traceback when it gets the signal, unless LOGGING has disabled its logger.
+            is_signaled = self._finish(job, task, record)
+            rejection._is_logged = is_signaled and not logging.getLogger("django.tasks").disabled
             raise rejection from error
 
     def _finish(self, job: Job, task: Task, record: Json) -> bool:

@@ -38,9 +38,18 @@ class Command(BaseCommand):
             default="replace",
             help="what to do about a thread that outlasts its timeout (default: replace)",
         )
+        parser.add_argument("--child-sigterm", action="store_true", help="let SIGTERM end processes that tasks fork")
 
     def handle(
-        self, *, backend: str, queue: list[str] | None, concurrency: int, timeout: float, on_stuck: OnStuck, **_: object
+        self,
+        *,
+        backend: str,
+        queue: list[str] | None,
+        concurrency: int,
+        timeout: float,
+        on_stuck: OnStuck,
+        child_sigterm: bool = False,
+        **_: object,
     ) -> None:
         tasks = task_backends[backend] if backend in task_backends.settings else None
         if not isinstance(tasks, Backend):
@@ -60,6 +69,6 @@ class Command(BaseCommand):
         logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s", handlers=[console])
         self.stdout.write(f"working on {', '.join(names)}")
         try:
-            run()
+            run(child_sigterm=child_sigterm)
         except BlipError as error:
             raise CommandError(str(error)) from error
