@@ -146,6 +146,10 @@ final class JobListing {
         Optional.ofNullable(entry.message())
             .or(() ->
                 MessageFinder.at(partition, entry.offset()).map(MessageFinder.Found::message));
+    Place place = new Place(state, rank(partition), entry.offset());
+    if (message.filter(one -> active.hasEnded(entry, one)).isPresent()) {
+      return new Row(place, Optional.empty());
+    }
     // A whole id can contain a hash of the payload.
     Optional<Message> readable = message.filter(ignored -> caller.mayRead(topic));
     String id =
@@ -171,7 +175,7 @@ final class JobListing {
             message.map(this::age).orElse(Duration.ZERO),
             readable.flatMap(JobListing::key),
             worker);
-    return new Row(new Place(state, rank(partition), entry.offset()), Optional.of(job));
+    return new Row(place, Optional.of(job));
   }
 
   private List<Row> scheduled(Place after, int max) {
