@@ -156,6 +156,7 @@ public final class Broker implements AutoCloseable {
   private void reclaimMemory() {
     maintenance.reclaim();
     explainer.finder().reclaim();
+    registry.reclaimFromPassiveReaders();
   }
 
   private void noteActivity() {

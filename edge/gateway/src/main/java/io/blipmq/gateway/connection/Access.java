@@ -1,8 +1,6 @@
 package io.blipmq.gateway.connection;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.OverflowPolicy;
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Token;
@@ -47,13 +45,6 @@ public record Access(Principal principal, GatewayStats stats) {
     if (principal.holdsToken()) {
       throw refused(action, "do that from your server");
     }
-  }
-
-  /**
-   * Returns options with which a token's holder cannot hold publishers back. Others keep theirs.
-   */
-  public SubscribeOptions restrict(SubscribeOptions options) {
-    return principal.holdsToken() ? options.withOverflow(OverflowPolicy.DROP_OLDEST) : options;
   }
 
   /** Throws unless the client may manage the broker. */

@@ -285,6 +285,12 @@ public final class ClientConnection {
     close(Cause.ADMINISTRATOR, "");
   }
 
+  /** Like {@link #close(Cause, String)}, for a caller that holds locks. */
+  void closeLater(Cause cause, String detail) {
+    closing(cause, detail);
+    ChannelExecutor.of(channel).execute(() -> close(cause, detail));
+  }
+
   /** Closes the connection through its protocol's handler. */
   public void close(Cause cause, String detail) {
     closing(cause, detail);

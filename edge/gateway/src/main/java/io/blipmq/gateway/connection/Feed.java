@@ -154,7 +154,10 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   /** Updates {@link Pacing} after a poll; {@code more} says whether the client accepts more. */
   final void pace(boolean more) {
     Cursor cursor = lastCursor;
-    if (cursor == null || !(more || starvedTopics != null) || !cursor.readsFromMemory()) {
+    if (cursor == null
+        || cursor.isPassive()
+        || !(more || starvedTopics != null)
+        || !cursor.readsFromMemory()) {
       stopPacing();
     } else if (more) {
       graceLeft = 0;

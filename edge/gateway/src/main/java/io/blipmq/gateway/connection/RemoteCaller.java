@@ -78,6 +78,18 @@ public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnectio
   }
 
   @Override
+  public boolean isPassive() {
+    return access.principal().holdsToken();
+  }
+
+  @Override
+  public void evicted(BlipException reason) {
+    if (connection != null) {
+      connection.closeLater(Cause.QUEUE_FULL, String.valueOf(reason.getMessage()));
+    }
+  }
+
+  @Override
   public boolean seesPayloads() {
     return access.principal().payloads();
   }

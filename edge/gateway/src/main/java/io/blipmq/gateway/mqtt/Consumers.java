@@ -17,9 +17,7 @@ final class Consumers {
    * Creates the consumer of a session's own filters. It is named only if the session is persistent.
    */
   static ConsumerState ofSet(Peer peer, Optional<String> clientId, Runnable ready) {
-    return withoutDeadline(
-        peer.filters()
-            .subscribe(clientId, peer.access().restrict(SubscribeOptions.unnamed()), ready));
+    return withoutDeadline(peer.filters().subscribe(clientId, SubscribeOptions.unnamed(), ready));
   }
 
   /** Creates a group's consumer. A new group starts at latest, as MQTT clients expect. */

@@ -12,6 +12,8 @@ import io.blipmq.core.port.Environment;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.Limits;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -62,6 +64,7 @@ final class PacingTest {
           new OutboundBuffer(subscriber, stats, services.buffers()),
           new Mailbox(ChannelExecutor.of(subscriber), () -> {}, PacingTest::fail));
   private final CountingFeed feed = new CountingFeed();
+  private Principal reader = Principal.ANYONE;
 
   @AfterEach
   void close() {
@@ -83,6 +86,17 @@ final class PacingTest {
 
     assertThat(feed.delivered).isEqualTo(BACKLOG + 2);
     assertThat(confirmedAfter(0)).containsExactly("first", "second");
+  }
+
+  @Test
+  void aSubscriberWithATokenDelaysNothing() {
+    reader = new Principal("app", Permissions.ALL, false, true, Long.MAX_VALUE);
+    deliverBacklog(
+        Integer.MAX_VALUE,
+        () -> {
+          publish("t", "first");
+          assertThat(confirmed).containsExactly("first");
+        });
   }
 
   @Test
@@ -194,7 +208,9 @@ final class PacingTest {
     publisher.freezeTime();
     subscriber.freezeTime();
     var options = SubscribeOptions.unnamed().withCapacity(2 * BACKLOG);
-    feed.attach(broker.subscribe("t", options, feed::ready));
+    feed.attach(
+        RemoteCaller.detached(services, services.access(reader))
+            .subscribe("t", options, feed::ready));
     scheduler.add(feed);
     for (int i = 0; i < BACKLOG; i++) {
       publish("t", "backlog");

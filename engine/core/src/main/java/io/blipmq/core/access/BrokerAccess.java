@@ -35,6 +35,7 @@ public final class BrokerAccess {
   private final Registry registry;
   private final Administration admin;
   private final Caller caller;
+  private final Subscriber subscriber;
 
   /**
    * Creates the access of a caller.
@@ -45,6 +46,7 @@ public final class BrokerAccess {
     this.registry = registry;
     this.admin = admin;
     this.caller = caller;
+    this.subscriber = new Subscriber(registry, caller);
   }
 
   // ---- publishing
@@ -82,13 +84,13 @@ public final class BrokerAccess {
    */
   public ConsumerState subscribe(String pattern, SubscribeOptions options, Runnable ready) {
     caller.checkSubscribe(pattern);
-    return registry.subscribe(TopicName.checkPattern(pattern), options.group(), options, ready);
+    return subscriber.attach(TopicName.checkPattern(pattern), options.group(), options, ready);
   }
 
   /** Like {@link #subscribe}, but has no group, creates no topic and outlives deleted topics. */
   public ConsumerState subscribeToFilter(String filter, SubscribeOptions options, Runnable ready) {
     caller.checkSubscribe(filter);
-    ConsumerState consumer = registry.subscribe("", Optional.empty(), options, ready);
+    ConsumerState consumer = subscriber.attach("", Optional.empty(), options, ready);
     try {
       registry.addFilter(consumer, filter);
     } catch (BlipException e) {
@@ -153,7 +155,7 @@ public final class BrokerAccess {
   private GroupAccess createGroup(String topic, String name, StartPosition start) {
     TopicName.check(topic);
     SubscribeOptions options = SubscribeOptions.group(name).from(start);
-    ConsumerState first = registry.subscribe(topic, options.group(), options, () -> {});
+    ConsumerState first = subscriber.attach(topic, options.group(), options, () -> {});
     first.close();
     return access(first.subscription())
         .orElseThrow(() -> new BlipException.TopicNotFound("topic " + topic + " was deleted"));
@@ -201,7 +203,7 @@ public final class BrokerAccess {
     }
     // A group's first consumer creates it and sets its filter.
     ConsumerState consumer =
-        registry.subscribe(TopicName.checkPattern(pattern), options.group(), wanted, () -> {});
+        subscriber.attach(TopicName.checkPattern(pattern), options.group(), wanted, () -> {});
     try {
       declared.ifPresent(text -> declareFilter(pattern, name, text));
       admin.alterGroup(pattern, name, changes);
@@ -274,7 +276,7 @@ public final class BrokerAccess {
                 .flatMap(name -> registry.subscriptions().named(pattern, name))
                 .ifPresent(group -> group.requireFilter(options.filter()));
           }
-          return registry.subscribe(
+          return subscriber.attach(
               TopicName.checkPattern(pattern), options.group(), options, () -> {});
         });
     return new Fetch(registry, receipts, consumer, options, worker, ready);

@@ -47,6 +47,14 @@ public interface Caller {
 
   boolean mayRead(String topic);
 
+  /** Whether the caller's consumers lose messages rather than make a publisher wait or fail. */
+  default boolean isPassive() {
+    return false;
+  }
+
+  /** Tells a passive caller that the broker has ended its consumer. Must not block. */
+  default void evicted(BlipException reason) {}
+
   /** Returns false for a caller who sees no payloads, even of topics that it may read. */
   boolean seesPayloads();
 

@@ -39,7 +39,7 @@ final class FilterIndex {
     boolean added =
         filters.computeIfAbsent(subscription, key -> ConcurrentHashMap.newKeySet(4)).add(filter);
     if (added) {
-      budget.takeState(bytes(filter));
+      budget.takeState(bytes(filter), subscription.identity().passive());
       readers.computeIfAbsent(filter, key -> ConcurrentHashMap.newKeySet(1)).add(subscription);
       shapes.add(filter);
     }
@@ -52,7 +52,7 @@ final class FilterIndex {
     if (left == null || !left.remove(filter)) {
       return false;
     }
-    budget.takeState(-bytes(filter));
+    budget.takeState(-bytes(filter), subscription.identity().passive());
     shapes.remove(filter);
     readers.computeIfPresent(
         filter,

@@ -2,6 +2,8 @@ package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
@@ -23,8 +25,10 @@ import io.blipmq.core.topic.PublishListener;
 import io.blipmq.core.topic.TopicRules;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -35,6 +39,8 @@ import java.util.function.Supplier;
  * pattern sees every topic exactly once. Publishing and delivering do not take it.
  */
 public final class Registry {
+  private static final long RECLAIM_PATIENCE_MILLIS = 100;
+
   private final RegistryConfig config;
   private final EngineServices services;
   private final Optional<RetryingLog> state;
@@ -46,6 +52,7 @@ public final class Registry {
   private final PendingDeadLetters deadLetters;
   private final TopicRegistry topics;
   private final SubscriptionRegistry subscriptions;
+  private final PassiveReaders passiveReaders;
   private final TopicExpiry expiry;
   private final ReentrantLock registryLock = new ReentrantLock();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -91,6 +98,7 @@ public final class Registry {
     this.subscriptions =
         new SubscriptionRegistry(
             topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));
+    this.passiveReaders = new PassiveReaders(subscriptions, services.budget());
     this.expiry = new TopicExpiry(this, config, state);
   }
 
@@ -108,6 +116,10 @@ public final class Registry {
 
   public SubscriptionRegistry subscriptions() {
     return subscriptions;
+  }
+
+  PassiveReaders passiveReaders() {
+    return passiveReaders;
   }
 
   public TopicExpiry expiry() {
@@ -193,7 +205,7 @@ public final class Registry {
   public BrokerTopic make(String name, TopicOptions options, TopicOrigin origin) {
     refuseIfClosed();
     creatingTopic.run();
-    return expiry.withRoom(() -> topics.create(name, options, origin));
+    return expiry.withRoomForTopic(() -> topics.create(name, options, origin));
   }
 
   // ---- subscriptions
@@ -201,6 +213,48 @@ public final class Registry {
   /** Attaches a consumer without credit; creates its subscription if that is missing. */
   public ConsumerState subscribe(
       String pattern, Optional<String> group, SubscribeOptions options, Runnable ready) {
+    return subscribe(pattern, group, options, ready, false);
+  }
+
+  /**
+   * Attaches a consumer that never makes a publisher wait or fail; see {@link PassiveReaders}.
+   *
+   * @param evicted told if the broker ends the consumer to free memory; any thread, must not block
+   */
+  public ConsumerState subscribePassively(
+      String pattern, SubscribeOptions options, Runnable ready, Consumer<BlipException> evicted) {
+    SubscribeOptions lossy =
+        options.withQos(QoS.AT_MOST_ONCE).withOverflow(OverflowPolicy.DROP_OLDEST);
+    return locked(() -> {
+      ConsumerState consumer = subscribe(pattern, Optional.empty(), lossy, ready, true);
+      passiveReaders.add(consumer.subscription(), evicted);
+      return consumer;
+    });
+  }
+
+  /** Ends passive readers if messages need their memory. Gives up if the lock stays busy. */
+  public void reclaimFromPassiveReaders() {
+    try {
+      // A publisher may hold a lock that the holder of the registry lock is waiting for.
+      if (services.budget().hasLentTooMuch()
+          && registryLock.tryLock(RECLAIM_PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+        try {
+          passiveReaders.makeRoomForMessages();
+        } finally {
+          registryLock.unlock();
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private ConsumerState subscribe(
+      String pattern,
+      Optional<String> group,
+      SubscribeOptions options,
+      Runnable ready,
+      boolean passive) {
     return locked(() -> {
       Optional<Subscription> existing = group.flatMap(name -> subscriptions.named(pattern, name));
       refuseNewConsumer(existing);
@@ -209,7 +263,7 @@ public final class Registry {
       refuseWrongPriority(pattern, options);
       refuseWrongPartitions(pattern, options);
       Subscription subscription =
-          existing.orElseGet(() -> createSubscription(pattern, group, options, settings));
+          existing.orElseGet(() -> createSubscription(pattern, group, options, settings, passive));
       ConsumerState consumer = subscription.attach(options, settings, ready);
       subscriptions.alter(subscription, options);
       return consumer;
@@ -224,12 +278,13 @@ public final class Registry {
       String pattern,
       Optional<String> group,
       SubscribeOptions options,
-      SubscriptionSettings settings) {
+      SubscriptionSettings settings,
+      boolean passive) {
     Supplier<Subscription> create =
         () -> {
           makeTopic(pattern, group.isPresent(), options);
           wake(pattern);
-          return subscriptions.create(pattern, group, options, settings);
+          return subscriptions.create(pattern, group, options, settings, passive);
         };
     boolean unread = topics.awaitsReader(pattern);
     return expiry.withRoomToSpare(unread ? () -> services.budget().overdraw(create) : create);
@@ -293,6 +348,7 @@ public final class Registry {
     if (!subscription.named()) {
       locked(() -> {
         subscriptions.remove(subscription);
+        passiveReaders.remove(subscription);
         return subscription;
       });
       subscription.end(new BlipException.Closed("this consumer has been closed"));

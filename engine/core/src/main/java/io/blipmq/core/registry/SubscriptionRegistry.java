@@ -96,13 +96,14 @@ public final class SubscriptionRegistry {
       String pattern,
       Optional<String> group,
       SubscribeOptions options,
-      SubscriptionSettings settings) {
+      SubscriptionSettings settings,
+      boolean passive) {
     if (group.isPresent()) {
       log.ifPresent(RetryingLog::refuseIfOwed);
     }
-    var identity = new Subscription.Identity(lastId + 1, pattern, group, options.filter());
+    var identity = new Subscription.Identity(lastId + 1, pattern, group, options.filter(), passive);
     List<BrokerTopic> read = topics.readBy(pattern);
-    checkMemory(bytes(identity), read, "a subscription of " + pattern);
+    checkMemory(bytes(identity), read, "a subscription of " + pattern, passive);
     Subscription subscription = add(identity, settings);
     record(subscription, opened(subscription));
     if (group.isEmpty()) {
@@ -113,9 +114,9 @@ public final class SubscriptionRegistry {
     return subscription;
   }
 
-  private void checkMemory(long bytes, List<BrokerTopic> topics, String what) {
+  private void checkMemory(long bytes, List<BrokerTopic> topics, String what, boolean passive) {
     long cursors = topics.stream().mapToLong(topic -> topic.partitions().size()).sum();
-    services.budget().checkState(bytes + cursors * Subscription.CURSOR_BYTES, what);
+    services.budget().checkState(bytes + cursors * Subscription.CURSOR_BYTES, what, passive);
   }
 
   private static long bytes(Subscription.Identity identity) {
@@ -129,7 +130,7 @@ public final class SubscriptionRegistry {
         new Subscription(identity, settings, services, deadLetters, KeptLeases::new);
     subscription.journal().storeAttemptsIn(attempts);
     lastId = Math.max(lastId, identity.id());
-    services.budget().takeState(bytes(identity));
+    services.budget().takeState(bytes(identity), identity.passive());
     services.budget().take(subscription.times == null ? 0 : TIMES_BYTES);
     byId.put(identity.id(), subscription);
     identity.group().ifPresent(name -> named.put(new Name(identity.pattern(), name), subscription));
@@ -154,7 +155,8 @@ public final class SubscriptionRegistry {
       return;
     }
     List<BrokerTopic> more = unread(subscription, filter);
-    checkMemory(FilterIndex.bytes(filter), more, "filter " + filter);
+    checkMemory(
+        FilterIndex.bytes(filter), more, "filter " + filter, subscription.identity().passive());
     if (subscription.named()) {
       log.ifPresent(RetryingLog::refuseIfOwed);
     }
@@ -273,7 +275,7 @@ public final class SubscriptionRegistry {
     if (byId.remove(subscription.id()) == null) {
       return false;
     }
-    services.budget().takeState(-bytes(subscription.identity()));
+    services.budget().takeState(-bytes(subscription.identity()), subscription.identity().passive());
     services.budget().release(subscription.times == null ? 0 : TIMES_BYTES);
     filters.forget(subscription);
     if (subscription.named()) {

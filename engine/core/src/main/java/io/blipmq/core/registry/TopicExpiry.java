@@ -144,6 +144,7 @@ public final class TopicExpiry {
     for (int i = 0; i < TURNS_PER_NEW_TOPIC && budget.isStateShort(); i++) {
       turn(Urgency.SHORT);
     }
+    registry.passiveReaders().makeRoomForState();
   }
 
   /** Runs an action that adds state. If memory is short, deletes idle topics and retries. */
@@ -163,6 +164,26 @@ public final class TopicExpiry {
         }
       }
     }
+  }
+
+  /** Like {@link #withRoom}, but also ends the passive readers that keep idle topics in use. */
+  BrokerTopic withRoomForTopic(Supplier<BrokerTopic> create) {
+    while (true) {
+      long refusals = budget.stateRefusals();
+      try {
+        return withRoom(create);
+      } catch (BlipException.QueueFull e) {
+        if (budget.stateRefusals() == refusals
+            || !registry.passiveReaders().evictHalf(cursor -> isExpendable(cursor.brokerTopic()))) {
+          throw e;
+        }
+        nextSearchMillis = Long.MIN_VALUE;
+      }
+    }
+  }
+
+  private boolean isExpendable(BrokerTopic topic) {
+    return mayGo(topic) && !mustStay(topic.name());
   }
 
   /**
@@ -203,7 +224,11 @@ public final class TopicExpiry {
     for (Integer id : evictions.keySet()) {
       registry.locked(() -> evictNow(id));
     }
-    int turns = registry.locked(() -> Math.min(TURNS_PER_ROUND, watched.size()));
+    int turns =
+        registry.locked(() -> {
+          registry.passiveReaders().makeRoomForState();
+          return Math.min(TURNS_PER_ROUND, watched.size());
+        });
     for (int i = 0; i < turns; i++) {
       registry.locked(() -> turn(budget.isStateFull() ? Urgency.FULL : Urgency.NONE));
     }

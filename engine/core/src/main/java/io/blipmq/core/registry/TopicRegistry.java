@@ -223,7 +223,8 @@ public final class TopicRegistry {
           "this broker has created " + lastId + " topics and has run out of topic ids");
     }
     Collection<Subscription> readers = registry.subscriptions().reading(name);
-    long cursors = (long) options.partitions() * readers.size();
+    long cursors =
+        options.partitions() * readers.stream().filter(one -> !one.identity().passive()).count();
     services
         .budget()
         .checkContent(
@@ -233,9 +234,18 @@ public final class TopicRegistry {
     var created = new LogRecord.TopicCreated(++lastId, name, options, origin, firstOffset, 0);
     BrokerTopic topic = new BrokerTopic(created, rules);
     record(topic, created);
-    readers.forEach(reader -> reader.addTopic(topic, new StartPosition.Earliest()));
+    readers.forEach(reader -> follow(reader, topic, new StartPosition.Earliest()));
     put(topic);
     return topic;
+  }
+
+  /** Adds a topic to a reader, or ends a passive one if there is no memory to lend it. */
+  private void follow(Subscription reader, BrokerTopic topic, StartPosition start) {
+    if (reader.identity().passive() && services.budget().isOverdrawn()) {
+      registry.passiveReaders().evict(reader);
+    } else {
+      reader.addTopic(topic, start);
+    }
   }
 
   private static long bytes(String name, int partitions) {
@@ -344,7 +354,7 @@ public final class TopicRegistry {
     BrokerTopic topic = new BrokerTopic(dormant.created(), rules);
     topic.partitions().getFirst().recover(dormant.state());
     for (Subscription reader : registry.subscriptions().reading(topic.name())) {
-      reader.addTopic(topic, new StartPosition.Latest());
+      follow(reader, topic, new StartPosition.Latest());
     }
     put(topic);
     return topic;

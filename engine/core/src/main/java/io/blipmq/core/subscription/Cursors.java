@@ -43,7 +43,7 @@ public final class Cursors {
     Cursor cursor = new Cursor(subscription, partition, ++last, place(partition, start));
     cursors.add(cursor);
     byPartition.put(partition, cursor);
-    subscription.services().budget().takeState(Subscription.CURSOR_BYTES);
+    charge(1);
     return cursor;
   }
 
@@ -104,7 +104,7 @@ public final class Cursors {
     }
     cursors.remove(indexOf(cursor.id()));
     if (!released) {
-      subscription.services().budget().takeState(-Subscription.CURSOR_BYTES);
+      charge(-1);
     }
   }
 
@@ -114,8 +114,15 @@ public final class Cursors {
   void release() {
     if (!released) {
       released = true;
-      subscription.services().budget().takeState(-cursors.size() * Subscription.CURSOR_BYTES);
+      charge(-cursors.size());
     }
+  }
+
+  private void charge(int count) {
+    subscription
+        .services()
+        .budget()
+        .takeState(count * Subscription.CURSOR_BYTES, subscription.identity().passive());
   }
 
   @Nullable Cursor byId(int id) {

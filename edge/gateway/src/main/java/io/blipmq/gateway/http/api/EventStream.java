@@ -88,7 +88,7 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
           "a stream with retained=true continues with new messages; omit from");
     }
     boolean numbered = !TopicName.isPattern(topic) && !withRetained;
-    SubscribeOptions options = exchange.access().restrict(FetchParameters.options(query));
+    SubscribeOptions options = FetchParameters.options(query);
     Optional<String> last =
         withRetained ? Optional.empty() : exchange.request().header(LAST_EVENT_ID);
     long resumesAt = 0;

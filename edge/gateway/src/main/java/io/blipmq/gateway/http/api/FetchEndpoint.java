@@ -52,7 +52,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   static void begin(Exchange exchange, Receipts receipts, Duration maxWait) {
     Query query = exchange.request().query();
     exchange.services().refuseIfGoingDown();
-    SubscribeOptions options = exchange.access().restrict(FetchParameters.options(query));
+    SubscribeOptions options = FetchParameters.options(query);
     Duration wait = FetchParameters.wait(query, maxWait);
     new FetchEndpoint(exchange, receipts, options, FetchParameters.max(query)).run(wait);
   }
