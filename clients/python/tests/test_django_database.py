@@ -38,7 +38,8 @@ class PostgreSQL:
         return subprocess.Popen(command, cwd=self.folder.name, user=self.user, stdout=subprocess.DEVNULL)
 
     def start(self):
-        self.process = self.run("postgres", "-F", "-h", "127.0.0.1", "-p", self.port, "-k", "", "--log_min_messages=PANIC")
+        listening = "-h", "127.0.0.1", "-p", self.port, "-k", ""
+        self.process = self.run("postgres", *listening, "-F", "--log_min_messages=PANIC")
         until(self.answers)
 
     def answers(self):
