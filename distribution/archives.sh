@@ -85,8 +85,11 @@ public_authorities() {
   fi
 }
 
-# Jackson and Netty use java.desktop, java.sql and jdk.jfr only if they are present.
-modules=$(used_modules | grep -vxE 'java\.desktop|java\.sql|jdk\.jfr' | sort -u | paste -sd ,)
+# Jackson uses java.desktop and java.sql only if they are present.
+modules=$(used_modules | grep -vxE 'java\.desktop|java\.sql' | sort -u | paste -sd ,)
+# Monitoring tools turn on agents, JMX or the flight recorder for every Java on a machine, and a runtime
+# without their modules refuses to start.
+modules+=,java.instrument,jdk.management.agent,jdk.jfr
 "$java_home/bin/jlink" "${short_lived[@]}" --add-modules "$modules" \
   --strip-debug --no-header-files --no-man-pages --dedup-legal-notices error-if-not-same-content \
   --compress zip-0 --output "$home/runtime"

@@ -75,6 +75,8 @@ search_java() {
 
 # --- flags of the JVM -------------------------------------------------------------------------------
 
+user_options="${BLIPMQ_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}"
+
 # Nothing of the JVM's own on standard output, where messages go, and no word about a start-up cache
 # that does not fit because of an option in BLIPMQ_JAVA_OPTS.
 quiet='-Xlog:disable -Xlog:all=error:stderr -Xlog:aot*=off:stderr -Xlog:cds*=off:stderr'
@@ -85,7 +87,8 @@ daemon_flags="-XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError -XX:TrimN
 daemon_flags="$daemon_flags -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=1"
 # An array for a large payload is not cleared before it is filled: a tenth of what such a message costs.
 daemon_flags="$daemon_flags -Dio.netty.uninitializedArrayAllocationThreshold=4096"
-daemon_flags="$daemon_flags $quiet"
+# Netty would load the flight recorder at every start.
+daemon_flags="$daemon_flags -Dio.netty.jfr.enabled=false $quiet"
 command_flags="-XX:+UseSerialGC $quiet"
 cache_flags=''
 
@@ -149,7 +152,7 @@ choose_memory() {
     *-Xm[nsx]* | *HeapSize=* | *NewSize=* | *RAM*) ;;
     *) [ "$kib" -lt 65536 ] || memory_flags="$memory_flags -Xms56m" ;;
   esac
-  case "${BLIPMQ_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
+  case $user_options in
     *-Xm[nsx]* | *HeapSize=* | *NewSize* | *NewRatio=* | *SurvivorRatio=* | *RAM*) ;;
     *) [ "$kib" -lt 262144 ] || memory_flags="$memory_flags $young_flags" ;;
   esac
@@ -163,7 +166,7 @@ choose_memory() {
 read_collector() {
   collector=''
   for name in Serial Parallel G1 Z Shenandoah Epsilon; do
-    case "${BLIPMQ_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
+    case $user_options in
       *"-XX:+Use${name}GC"*) collector=$name ;;
     esac
   done
@@ -258,7 +261,11 @@ run() {
   aot=$(cache $role)
   # "cluster demo" starts brokers itself.
   set -- "-Dblipmq.command=$called" "-Dblipmq.daemon=$daemon_flags $g1_flags" -jar "$home/blipmq.jar" "$@"
-  [ ! -s "$aot" ] || set -- "-XX:AOTCache=$aot" "$@"
+  # Java refuses to start with a cache if the user has set an option for sharing classes.
+  case $user_options in
+    *-Xshare:* | *SharedArchiveFile* | *SharedClassListFile* | *DumpLoadedClassList*) ;;
+    *) [ ! -s "$aot" ] || set -- "-XX:AOTCache=$aot" "$@" ;;
+  esac
   set -f
   # shellcheck disable=SC2086 # both are words
   exec "$java_home/bin/java" $flags ${BLIPMQ_JAVA_OPTS:-} "$@"

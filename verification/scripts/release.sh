@@ -51,6 +51,19 @@ expect "billing after a restart" "$(seq 61 100)" "$(blip sub orders --group bill
 blip seek orders --group billing --to earliest --dry-run >/dev/null
 stop second
 
+# Monitoring tools set these options for every Java on a machine.
+# shellcheck source=verification/scripts/programs.sh
+jdk=$(source "$repository/verification/scripts/programs.sh" && echo "${java%/java}")
+echo 'public class Agent { public static void premain(String options) {} }' >"$work/Agent.java"
+echo 'Premain-Class: Agent' >"$work/manifest"
+"$jdk/javac" "$work/Agent.java"
+"$jdk/jar" --create --file "$work/agent.jar" --manifest "$work/manifest" -C "$work" Agent.class
+launcher=$(compgen -G "$work/opt/$home/bin/blipmq" || echo "$work/root/opt/$home/bin/blipmq")
+for option in -Xshare:off "-javaagent:$work/agent.jar" -Dcom.sun.management.jmxremote \
+  "-XX:StartFlightRecording=filename=$work/recording.jfr"; do
+  JAVA_TOOL_OPTIONS=$option "$launcher" --version >"$work/option.err" 2>&1 || fail "no start with $option"
+done
+
 # The runtime trusts the authorities of the system that it runs on, and none of the build machine's.
 if [[ -d $work/root ]]; then
   security=$work/root/opt/$home/runtime/lib/security

@@ -228,6 +228,24 @@ final class LauncherSystemTest {
         .doesNotContainPattern("-XX:\\+Use\\w+GC");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "JAVA_TOOL_OPTIONS=-Dregion=north, true",
+    "JAVA_TOOL_OPTIONS=-Xshare:off, false",
+    "JDK_JAVA_OPTIONS=-Xshare:auto, false",
+    "_JAVA_OPTIONS=-XX:SharedArchiveFile=all.jsa, false",
+    "BLIPMQ_JAVA_OPTS=-XX:DumpLoadedClassList=classes.txt, false",
+  })
+  void theStartUpCacheIsLeftOutWhereJavaWouldRefuseIt(String setting, boolean used)
+      throws Exception {
+    built(false);
+    file(BUILD + "command-25.aot", "a cache");
+
+    String command = run("env", setting, "./blipmq", "stats");
+
+    assertThat(command.contains(" -XX:AOTCache=")).as(command).isEqualTo(used);
+  }
+
   /** On a busy machine, compilers with a low priority would leave the broker interpreted. */
   @Test
   void theCompilersKeepTheirPriority() throws Exception {
