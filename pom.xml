@@ -82,12 +82,12 @@
 
     <!-- Product libraries -->
     <flatbuffers.version>25.2.10</flatbuffers.version>
-    <jackson.version>3.3.0</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <jctools.version>4.0.7</jctools.version>
     <jspecify.version>1.0.0</jspecify.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.8</logback.version>
     <micrometer.version>1.17.2</micrometer.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <ratis.version>3.3.0</ratis.version>

@@ -8,7 +8,10 @@ release=$root/distribution/target/release
 source "$root/distribution/release.sh"
 cd "$release"
 
-changes >"blipmq-$version.changes.md"
+{
+  changes
+  printf '\nThe Linux packages contain Java %s.\n' "$(packed_java)"
+} >"blipmq-$version.changes.md"
 cp "$root"/distribution/monitoring/{alerts.yaml,grafana.json} "$root"/distribution/examples/*.yaml .
 
 # A Maven repository of what has a POM to publish.

@@ -24,6 +24,11 @@ changes() {
     shown' "$root/CHANGELOG.md"
 }
 
+# packed_java: the version of the runtime in the Linux packages
+packed_java() {
+  sed -n 's/^JAVA_VERSION="\(.*\)"/\1/p' "$stage/blipmq-$version-$platform/runtime/release"
+}
+
 # normalize <folder>: its files get the same time and permissions wherever they were made
 normalize() {
   chmod -R u=rwX,go=rX "$1"

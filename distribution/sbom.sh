@@ -19,8 +19,7 @@ debian_package() {
 # Prints a line for each component: the start of its package URL, its name, its version, and a licence if known.
 components() {
   local file
-  echo "generic openjdk $(sed -n 's/^JAVA_VERSION="\(.*\)"/\1/p' "$home/runtime/release")" \
-    'GPL-2.0-only WITH Classpath-exception-2.0'
+  echo "generic openjdk $(packed_java)" 'GPL-2.0-only WITH Classpath-exception-2.0'
   sed -n -e 's|.*<lit-html.version>\(.*\)<.*|npm lit-html \1 BSD-3-Clause|p' \
     -e 's|.*<uplot.version>\(.*\)<.*|npm uplot \1 MIT|p' "$root/pom.xml"
   for file in "$home"/{lib,cluster}/*.jar; do
