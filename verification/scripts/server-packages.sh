@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs blipmq-server with pip and npm outside the checkout, and runs each README's job and the test
-# fixtures with it. If this user may mount, the machine's Java is hidden from the commands under test.
+# fixtures with it. Then publishes the npm packages to a registry on the loopback, and installs them with
+# npm, pnpm and Yarn. If this user may mount, the machine's Java is hidden from the commands under test.
 #
 #   verification/scripts/server-packages.sh FOLDER
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
@@ -11,7 +12,9 @@ source "$repository/verification/scripts/manual.sh"
 
 release=$(realpath "$1")
 unset BLIPMQ_LAUNCHER
-mkdir "$work"/{app,empty,tmp}
+mkdir "$work"/{app,empty,node,tmp}
+# The machine's Node.js may lie in a folder that is hidden with Java.
+cp "$(node --print process.execPath)" "$work/node"
 cd "$work/app"
 
 hides_java=true
@@ -25,7 +28,7 @@ use() {
   blipmq=$work/without-java
   cat >"$blipmq" <<EOF
 #!/bin/sh
-exec env -u JAVA_HOME HOME="$work/empty" PATH=/usr/bin:/bin unshare --mount sh -c '
+exec env -u JAVA_HOME HOME="$work/empty" PATH="$work/node:/usr/bin:/bin" unshare --mount sh -c '
   mount --bind "\$HOME" /usr/lib/jvm && mount --bind "\$HOME" /opt && exec "\$0" "\$@"' "$1" "\$@"
 EOF
   chmod +x "$blipmq"
@@ -100,6 +103,48 @@ for portable in "$work"/portable/{bin,node_modules/.bin}/blipmq; do
   use "$portable"
   ! $hides_java || [[ $("$blipmq" --version 2>&1) == *'requires Java 25'* ]] || fail "$portable does not ask for Java"
 done
+
+tools=$repository/verification/installers/node_modules/.bin
+registry=127.0.0.1:$(free_port)
+cat >"$work/registry.yaml" <<EOF
+storage: $work/registry
+max_body_size: 500mb
+packages: { '**': { access: \$all, publish: \$all } }
+EOF
+"$tools/verdaccio" --config "$work/registry.yaml" --listen "$registry" &>"$work/registry.err" &
+started+=($!)
+curl --silent --noproxy '*' --retry 60 --retry-delay 1 --retry-connrefused "http://$registry/-/ping" >/dev/null
+printf '%s\n' "registry=http://$registry" "//$registry/:_authToken=none" "cache=$work/npm" loglevel=error \
+  audit=false fund=false update-notifier=false "store-dir=$work/pnpm" "cache-dir=$work/pnpm" >"$work/npmrc"
+unset "${!npm_config_@}" "${!NPM_CONFIG_@}" "${!YARN_@}"
+export NPM_CONFIG_USERCONFIG=$work/npmrc YARN_NPM_REGISTRY_SERVER=http://$registry YARN_UNSAFE_HTTP_WHITELIST=127.0.0.1 \
+  YARN_GLOBAL_FOLDER=$work/yarn YARN_ENABLE_TELEMETRY=0 YARN_ENABLE_IMMUTABLE_INSTALLS=0 YARN_NPM_MINIMAL_AGE_GATE=0
+publish=$(snippet distribution/README.md 'npm publish')
+platform=${linux%.tgz}
+(cd "$release" && bash -e <<<"${publish//linux-x64/linux-${platform##*-linux-}}") >"$work/publish.err"
+
+# install_and_run <folder> <command> <the installer's command line> ...
+install_and_run() {
+  local command=$2 status=0
+  mkdir "$work/$1"
+  cd "$work/$1"
+  echo '{}' >package.json
+  touch yarn.lock
+  "${@:3}" &>"$work/install.err" || fail "${*:3} failed"
+  printf '#!/bin/sh\nexec %s "$@"\n' "$command" >run
+  chmod +x run
+  use "$PWD/run"
+  start broker
+  stop broker
+  "$blipmq" nonsense &>/dev/null || status=$?
+  expect "the exit code of $command nonsense" 2 "$status"
+}
+
+install_and_run by-npm node_modules/.bin/blipmq npm install blipmq-server
+expect "blipmq-server/bin/blipmq" "$wanted" "$(node_modules/blipmq-server/bin/blipmq --version)"
+install_and_run by-pnpm node_modules/.bin/blipmq "$tools/pnpm" add blipmq-server
+install_and_run by-yarn "$tools/yarn blipmq" "$tools/yarn" add blipmq-server
+YARN_ENABLE_NETWORK=0 install_and_run by-yarn-offline "$tools/yarn blipmq" "$tools/yarn" add "blipmq-server@file:$linux"
 
 # pip starts processes without end on a shallow clone, which the checkout may be, so this is a new repository.
 git init --quiet "$work/git"
