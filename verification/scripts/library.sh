@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # The libraries in a Maven project of its own, as the documentation says: made of the dependencies, the
-# programs and the test of README.md, docs/library.md and docs/testing.md, with the libraries of this
-# build from a local repository that lasts as long as this script. The programs run on the class path
-# and on the module path, on each Java from 21 that is installed, and print nothing but their own lines.
+# programs and the test of README.md, docs/jobs.md, docs/library.md and docs/testing.md, with the
+# libraries of this build from a local repository that lasts as long as this script. The programs
+# run on the class path and on the module path, on each Java from 21 that is installed, and print
+# nothing but their own lines.
 # The application of docs/spring.md gets what it publishes, and the examples run from their jar.
 #
 #   verification/scripts/library.sh
@@ -72,7 +73,7 @@ project() {
     <maven.compiler.release>21</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
-  $(versions README.md)
+  $(versions docs/library.md)
   <dependencies>
     $(for page in "$@"; do dependencies "$page"; done)
   </dependencies>
@@ -88,9 +89,11 @@ project() {
 END
 }
 
-expect "the BOM in README.md" "$(versions docs/library.md)" "$(versions README.md)"
-project shop README.md docs/library.md docs/testing.md
-source_of shop/src/main/java/shop/FirstJob.java README.md
+project shop docs/library.md docs/testing.md
+sed -i 's|^  <dependencies>$|&<dependency><groupId>io.blipmq</groupId><artifactId>blipmq-client</artifactId></dependency>|' \
+  "$work/shop/pom.xml"
+source_of shop/src/main/java/shop/Chat.java README.md
+source_of shop/src/main/java/shop/FirstJob.java docs/jobs.md
 source_of shop/src/main/java/shop/FirstBill.java docs/library.md
 source_of shop/src/test/java/shop/BillingTest.java docs/testing.md
 echo "module shop { requires io.blipmq.api; }" >"$work/shop/src/main/java/module-info.java"
@@ -119,12 +122,24 @@ for home in "$JAVA_HOME" /usr/lib/jvm/*; do
     # shellcheck disable=SC2086 # options and their values
     run "billed: one pair of shoes" ${path}FirstBill
     # shellcheck disable=SC2086
+    run hello ${path}Chat
+    # shellcheck disable=SC2086
     run "shipped: two hats" ${path}FirstJob
     set +f
     runs=$((runs + 1))
   done
 done
 expect "jobs" "$(yes 'two hats' | head -n "$runs")" "$(blip sub parcels --from earliest --count "$runs")"
+
+# The README's own command, for the program as it stands and with the line that makes it remote.
+command=$(snippet README.md 'java -cp')
+remote=$(snippet README.md 'BlipMQ.connect(')
+for opening in 'BlipMQ.open()' "${remote/localhost:7878/127.0.0.1:$port}"; do
+  block java README.md | sed "s/BlipMQ.open()/$opening/" >"$work/Chat.java"
+  expect "Chat.java with $opening" hello \
+    "$(cd "$root" && PATH=$JAVA_HOME/bin:$PATH bash -c "${command/Chat.java/$work/Chat.java}" 2>&1)"
+done
+expect "the message of the remote Chat.java" hello "$(blip sub news --from earliest --count 1)"
 
 project spring docs/spring.md
 source_of spring/src/main/java/shop/ShopApplication.java docs/spring.md application

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the README's job on the x64 archive, on an emulated processor without AVX. The archive's start-up
+# Runs the first job of docs/jobs.md on the x64 archive, on an emulated processor without AVX. The archive's start-up
 # caches must not depend on the processor that built them. Requires qemu-user.
 #
 #   verification/scripts/older-processor.sh FOLDER     FOLDER has the archives
@@ -32,7 +32,7 @@ export BLIPMQ_ADDR=127.0.0.1:$port PYTHONPATH=$repository/clients/python/src
 
 "$blipmq" --version || fail "the command does not run"
 start_seconds=300 start broker
-snippet README.md '@greetings.worker' >hello.py
+snippet docs/jobs.md '@greetings.worker' >hello.py
 python3 -B -m blipmq worker hello 2>"$work/worker.err" &
 started+=($!)
 producer='from hello import greetings; print(greetings.enqueue({"name": "Ann"}, keep_result=True).result())'

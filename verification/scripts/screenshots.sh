@@ -4,7 +4,7 @@
 #
 #   verification/scripts/screenshots.sh [folder]
 #
-# Without a folder, the picture of the README and docs/console.md is renewed. Looks best with the font
+# Without a folder, the pictures of the README and docs/console.md are renewed. Looks best with the font
 # Inter (Debian: fonts-inter).
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
@@ -22,5 +22,5 @@ if (($# > 0)); then
   cp "$pictures"/*.png "$1"
 else
   mkdir -p "$root/docs/images"
-  cp "$pictures"/overview.png "$root/docs/images"
+  cp "$pictures"/{healthy,overview}.png "$root/docs/images"
 fi

@@ -36,6 +36,16 @@ final class BusyShop implements AutoCloseable {
         clock.scheduleAtFixedRate(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
+  /** Opens a shop whose groups acknowledge everything. */
+  static BusyShop healthy(Daemon daemon) {
+    BusyShop shop = new BusyShop(daemon.client());
+    shop.consume(ORDERS, "billing", 0);
+    shop.consume(ORDERS, "shipping", 0);
+    shop.consume("clicks", "reports", 0);
+    shop.consume("home/#", "dashboard", 0);
+    return shop;
+  }
+
   static BusyShop open(Daemon daemon) throws IOException {
     BusyShop shop = new BusyShop(daemon.client());
     shop.consume(ORDERS, "billing", 0);
@@ -58,7 +68,7 @@ final class BusyShop implements AutoCloseable {
 
   /** Reads for a group; rejects one of so many messages, or none. */
   private void consume(String topic, String group, int rejected) {
-    Consumer consumer = broker.topic(topic).subscribe(SubscribeOptions.group(group));
+    Consumer consumer = broker.subscribe(topic, SubscribeOptions.group(group));
     Thread.startVirtualThread(() -> {
       int count = 0;
       for (var delivery : consumer) {

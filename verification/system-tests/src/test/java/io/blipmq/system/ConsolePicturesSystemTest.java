@@ -83,6 +83,24 @@ final class ConsolePicturesSystemTest {
     }
   }
 
+  @Test
+  void showsAHealthyBroker() throws Exception {
+    try (Browser browser = Browser.open(folder);
+        Daemon daemon = Daemon.in(folder).start();
+        BusyShop shop = BusyShop.healthy(daemon)) {
+      browser.watch();
+      browser.look(1280, 800, false);
+      ConsoleWindow window = ConsoleWindow.open(browser, daemon.port()).see("No problems found.");
+      if (PICTURES != null) {
+        window.stay(SECONDS);
+        Path into = Files.createDirectories(Path.of(PICTURES));
+        Files.write(into.resolve("healthy.png"), window.picture());
+      }
+      shop.expectBusy();
+      assertThat(browser.complaints()).isEmpty();
+    }
+  }
+
   private static void savePictures(Screen screen, Browser browser, ConsoleWindow window, Path into)
       throws Exception {
     Files.write(into.resolve(screen.name() + ".png"), window.picture());
