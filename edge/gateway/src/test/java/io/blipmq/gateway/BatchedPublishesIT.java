@@ -1,6 +1,7 @@
 package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
@@ -13,6 +14,7 @@ import io.blipmq.wire.PublishHeader;
 import io.blipmq.wire.ServerFrame;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -68,6 +70,29 @@ final class BatchedPublishesIT {
 
     for (int id = 1; id <= 220; id++) {
       writer.expect(0x40, "%04x10".formatted(id));
+    }
+  }
+
+  @Test
+  void aBurstBeyondTheReceiveMaximumWaitsForASlowJournal() {
+    HeldLog slow = new HeldLog();
+    try (RunningGateway held = RunningGateway.withLog(slow)) {
+      MqttPeer writer = MqttPeer.five(held.port(), "w").raw(mqttPublishes(1_000));
+      var confirmed =
+          CompletableFuture.runAsync(() -> {
+            for (int id = 1; id <= 1_000; id++) {
+              writer.expect(0x40, "%04x10".formatted(id));
+            }
+          });
+
+      await()
+          .until(() -> {
+            slow.store();
+            return confirmed.isDone();
+          });
+
+      confirmed.join();
+      assertThat(held.broker().topic("a").endOffset(0)).isEqualTo(1_000);
     }
   }
 

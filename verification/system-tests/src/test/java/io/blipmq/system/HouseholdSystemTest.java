@@ -10,6 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -75,14 +77,15 @@ final class HouseholdSystemTest {
     assertThat(daemon.output()).doesNotContain("protocol version");
   }
 
-  @Test
-  void nodeRedRunsAFlow() throws IOException {
+  private Running nodeRed(int mqttVersion) throws IOException {
     Path program = CLIENTS.resolve("node_modules/node-red/red.js");
     assumeTrue(
         Files.exists(program), "no Node-RED: npm ci --prefix verification/third-party-clients");
-    Path home = Files.createDirectory(folder.resolve("node-red"));
+    Path home = Files.createTempDirectory(folder, "node-red");
     String flow = Files.readString(CLIENTS.resolve("node-red-flow.json"));
-    Files.writeString(home.resolve("flows.json"), flow.replace("${PORT}", "" + daemon.port()));
+    Files.writeString(
+        home.resolve("flows.json"),
+        flow.replace("${PORT}", "" + daemon.port()).replace("${VERSION}", "" + mqttVersion));
     // Without its editor it listens nowhere, and it reports to nobody.
     Files.writeString(
         home.resolve("settings.js"),
@@ -93,10 +96,31 @@ final class HouseholdSystemTest {
           externalModules: {autoInstall: false, palette: {allowInstall: false}},
         };
         """);
+    return Running.of(folder, "node", program.toString(), "--userDir", home.toString());
+  }
+
+  /** Its MQTT client ignores the broker's receive maximum. */
+  @Test
+  void nodeRedPassesOnABurstOverMqtt5() throws IOException {
+    try (MqttWire house = subscriber(daemon.port(), "house", "flow/out/+");
+        Running _ = nodeRed(5)) {
+      house.publish(message("flow/in/first", "{\"celsius\":17}", true)).settle();
+      house.through("flow/out/first");
+      List<Message> wanted = new ArrayList<>();
+      for (int meter = 1; meter <= 3_000; meter++) {
+        house.publish(message("flow/in/" + meter, "{\"celsius\":17}", false));
+        wanted.add(message("flow/out/" + meter, "heat", false));
+      }
+
+      assertThat(house.through("flow/out/3000")).containsSequence(wanted);
+    }
+  }
+
+  @Test
+  void nodeRedRunsAFlow() throws IOException {
     try (MqttWire house = subscriber(daemon.port(), "house", "flow/out/+")) {
       house.publish(message("flow/in/kitchen", "{\"celsius\":17}", true)).settle();
-      try (Running _ =
-          Running.of(folder, "node", program.toString(), "--userDir", home.toString())) {
+      try (Running _ = nodeRed(4)) {
         assertThat(house.through("flow/out/kitchen"))
             .containsExactlyInAnyOrder(
                 message("flow/out/status", "online", false),

@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 final class PublishFlow {
   /**
    * The most QoS 1 and 2 publishes that a client may have in progress. The engine can track 256.
+   * Some clients ignore the limit, so only open QoS 2 exchanges end the connection; a burst at QoS
+   * 1 is slowed down instead.
    */
   static final int RECEIVE_MAXIMUM = 200;
 
@@ -52,9 +54,6 @@ final class PublishFlow {
 
   private long lastSequence;
 
-  /** The number of QoS 1 publishes without a PUBACK. */
-  private int unconfirmed;
-
   /** The number of QoS 2 publishes without a PUBCOMP, not counting those of earlier connections. */
   private int received;
 
@@ -70,31 +69,21 @@ final class PublishFlow {
     String topic = topic(publish);
     int qos = publish.qos();
     payloadBytes += publish.payload().length;
-    if (qos > 0 && peer.five() && isAtReceiveMaximum()) {
+    if (qos > 0 && peer.five() && received >= RECEIVE_MAXIMUM) {
       Session.Incoming known = qos == 2 ? session.incoming.get(publish.packetId()) : null;
       if (known == null || known.receiver != producer) {
         // [MQTT-3.3.4-7]
         throw MalformedPacketException.of(
             ReasonCode.RECEIVE_MAXIMUM_EXCEEDED,
-            "more than " + RECEIVE_MAXIMUM + " publishes without an acknowledgement");
+            RECEIVE_MAXIMUM
+                + " QoS 2 publishes are not complete; wait for PUBCOMP before the next");
       }
     }
     if (qos == 2) {
       publishOnce(publish, topic);
     } else {
-      unconfirmed += qos;
       handOver(publish, topic, null);
     }
-  }
-
-  /**
-   * Whether the client's limit is reached. Flushes first: batched publishes may confirm at once.
-   */
-  private boolean isAtReceiveMaximum() {
-    if (unconfirmed + received >= RECEIVE_MAXIMUM) {
-      answers.flush();
-    }
-    return unconfirmed + received >= RECEIVE_MAXIMUM;
   }
 
   /** Publishes at QoS 2. A repeat is answered again, but not published again [MQTT-4.3.3-10]. */
@@ -270,7 +259,6 @@ final class PublishFlow {
 
     @Override
     protected void write() {
-      unconfirmed -= qos == 1 ? 1 : 0;
       ErrorCode refusal = refusal();
       Session.Incoming incoming = qos == 2 ? session.incoming.get(packetId) : null;
       if (incoming != null) {
