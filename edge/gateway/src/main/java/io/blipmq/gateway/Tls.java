@@ -14,19 +14,15 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -34,13 +30,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * TLS using the JDK, with certificates from files. Any thread.
  *
- * <p>The JDK's key manager selects a certificate by the server name that the client asks for. A new
- * connection triggers a check for changed files, at most every 10 seconds. Reloaded files apply to
- * new connections; if they cannot be read, the old ones stay.
+ * <p>The JDK's key manager selects a certificate by the server name that the client asks for. Each
+ * new connection checks the files' times first, so that it gets a renewed certificate. If changed
+ * files cannot be read, the old ones stay, and the same files are tried again after 10 seconds.
  */
 final class Tls {
   private static final Logger LOG = Logger.of(Tls.class);
-  private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final String[] VERSIONS = {"TLSv1.3", "TLSv1.2"};
 
   private static final List<String> BETWEEN_NODES = List.of("blipmq-relay");
@@ -48,8 +44,12 @@ final class Tls {
   private final TlsConfig config;
   private final List<String> protocols;
   private final Duration handshakeLimit;
-  private final AtomicLong lastLook = new AtomicLong(System.nanoTime());
   private volatile Loaded loaded;
+
+  /** The times of the files that last failed to load, and when they did. Guarded by this. */
+  private List<FileTime> failedTimes = List.of();
+
+  private long failedNanos;
 
   /** The loaded contexts. The client context exists only for connections between nodes. */
   private record Loaded(SslContext context, @Nullable SslContext client, List<FileTime> times) {}
@@ -113,21 +113,29 @@ final class Tls {
   }
 
   private void lookForChanges() {
-    long now = System.nanoTime();
-    long last = lastLook.get();
-    if (now - last >= LOOK_NANOS && lastLook.compareAndSet(last, now)) {
-      Thread.ofVirtual().name("blipmq-tls-files").start(this::reloadIfChanged);
+    List<FileTime> times = times(config);
+    if (!times.equals(loaded.times())) {
+      reloadUnlessJustFailed(times);
+    }
+  }
+
+  private synchronized void reloadUnlessJustFailed(List<FileTime> times) {
+    if (!times.equals(failedTimes) || System.nanoTime() - failedNanos >= RETRY_NANOS) {
+      reloadIfChanged();
     }
   }
 
   /** Reads the files again if one has changed. */
-  void reloadIfChanged() {
+  synchronized void reloadIfChanged() {
+    List<FileTime> times = times(config);
     try {
-      if (!times(config).equals(loaded.times())) {
+      if (!times.equals(loaded.times())) {
         loaded = load(config, protocols);
         LOG.info("event=tls_reloaded certificates={}", config.certificates());
       }
     } catch (IOException e) {
+      failedTimes = times;
+      failedNanos = System.nanoTime();
       LOG.warn("event=tls_reload_failed reason=\"{}\"", e.getMessage());
     }
   }
@@ -207,16 +215,12 @@ final class Tls {
     return factory;
   }
 
-  private static List<FileTime> times(TlsConfig config) throws IOException {
-    List<FileTime> times = new ArrayList<>();
-    List<Path> files =
-        Stream.of(
-                config.certificates().stream(), config.keys().stream(), config.clientCa().stream())
-            .flatMap(each -> each)
-            .toList();
-    for (Path file : files) {
-      times.add(Files.exists(file) ? Files.getLastModifiedTime(file) : FileTime.fromMillis(0));
-    }
-    return times;
+  /** Returns when each file was last changed, or the epoch for one that is missing. */
+  private static List<FileTime> times(TlsConfig config) {
+    return Stream.of(
+            config.certificates().stream(), config.keys().stream(), config.clientCa().stream())
+        .flatMap(each -> each)
+        .map(file -> FileTime.fromMillis(file.toFile().lastModified()))
+        .toList();
   }
 }

@@ -298,6 +298,26 @@ final class TlsIT {
   }
 
   @Test
+  void theFirstClientAfterARenewalGetsTheNewCertificate() throws Exception {
+    TlsConfig served = tls("a.example", "EC");
+    TlsConfig renewed = tls("b.example", "EC");
+    try (RunningGateway server = RunningGateway.start(config -> config.withTls(served))) {
+      replace(served.certificates().getFirst(), renewed.certificates().getFirst());
+      replace(served.keys().getFirst(), renewed.keys().getFirst());
+
+      try (SSLSocket first = connect(server.port(), renewed, "b.example")) {
+        exchange(first, SUBSCRIBE, SUCCESS);
+        assertThat(subject(first)).isEqualTo("CN=b.example");
+      }
+    }
+  }
+
+  private static void replace(Path file, Path source) throws IOException {
+    Files.write(file, Files.readAllBytes(source));
+    Files.setLastModifiedTime(file, FileTime.fromMillis(1_000));
+  }
+
+  @Test
   void saysWhatIsWrongWithAFile() throws Exception {
     TlsConfig a = tls("a.example", "EC");
     TlsConfig b = tls("b.example", "EC");
