@@ -65,6 +65,11 @@ public final class ChannelExecutor implements Executor {
         : loop.schedule(bind(task), delay, unit);
   }
 
+  /** Returns the time of the clock that {@link #schedule} follows. */
+  public long nanoTime() {
+    return channel.eventLoop().ticker().nanoTime();
+  }
+
   /** Whether the caller is on the event loop of the connection. */
   boolean inEventLoop() {
     return channel.eventLoop().inEventLoop();

@@ -183,6 +183,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     }
   }
 
+  /** Called when a part of the client's next message has arrived. May be overridden. */
+  protected void arriving() {}
+
   @Override
   public final void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (event == ShutdownEvent.BEGUN) {
@@ -192,6 +195,8 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
           goingDown();
         }
       });
+    } else if (event == ArrivalEvent.PARTIAL) {
+      arriving();
     } else {
       ctx.fireUserEventTriggered(event);
     }

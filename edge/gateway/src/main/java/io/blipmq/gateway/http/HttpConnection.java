@@ -179,6 +179,7 @@ final class HttpConnection extends Connection {
     if (!bytes.isReadable()) {
       return;
     }
+    watch().received(bytes.readableBytes());
     try {
       if (!(requestAdmission instanceof RequestAdmission.Admitted admitted
           && admitted.route().body())) {

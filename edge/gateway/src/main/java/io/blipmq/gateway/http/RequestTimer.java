@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * the current deadline and reschedules itself. Used on the connection's event loop.
  */
 final class RequestTimer {
+  /** How much of a request must arrive within the limit, so that a trickle cannot last for ever. */
+  static final int MIN_PROGRESS_BYTES = 4 << 10;
+
   private final Channel channel;
   private final ChannelExecutor executor;
   private final Runnable expired;
@@ -26,6 +29,9 @@ final class RequestTimer {
 
   private long unsentBytes;
 
+  /** What has arrived since the deadline was last set. */
+  private int receivedBytes;
+
   RequestTimer(Channel channel, Runnable expired) {
     this.channel = channel;
     this.executor = ChannelExecutor.of(channel);
@@ -35,7 +41,17 @@ final class RequestTimer {
   /** Requires input within this time. */
   void receiving(long limitMillis) {
     sending = false;
+    receivedBytes = 0;
     start(limitMillis);
+  }
+
+  /** Counts a part of a request's body, and starts the time anew if enough has arrived. */
+  void received(int bytes) {
+    receivedBytes += bytes;
+    if (receivedBytes >= MIN_PROGRESS_BYTES) {
+      receivedBytes = 0;
+      deadlineNanos = executor.nanoTime() + limitNanos;
+    }
   }
 
   /** Requires the peer to read some output within each such interval. */
@@ -61,7 +77,7 @@ final class RequestTimer {
 
   private void start(long limitMillis) {
     limitNanos = TimeUnit.MILLISECONDS.toNanos(limitMillis);
-    deadlineNanos = System.nanoTime() + limitNanos;
+    deadlineNanos = executor.nanoTime() + limitNanos;
     on = true;
     if (timer == null) {
       schedule(limitNanos);
@@ -77,10 +93,10 @@ final class RequestTimer {
     if (!on || !channel.isActive()) {
       return;
     }
-    long left = deadlineNanos - System.nanoTime();
+    long left = deadlineNanos - executor.nanoTime();
     if (left <= 0 && sending && unsent() < unsentBytes) {
       unsentBytes = unsent();
-      deadlineNanos = System.nanoTime() + limitNanos;
+      deadlineNanos = executor.nanoTime() + limitNanos;
       left = limitNanos;
     }
     if (left > 0) {

@@ -5,12 +5,16 @@ import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Detects a client that has been silent for 1.5 times its keep alive. Used on the event loop. */
+/**
+ * Detects a client that has been silent for 1.5 times its keep alive. A part of a packet counts as
+ * a sign of life, because a client on a slow link cannot ping in the middle of a large message.
+ * Used on the event loop.
+ */
 final class KeepAlive {
   private final ChannelExecutor executor;
   private final long limitNanos;
   private final Runnable silent;
-  private long lastHeardNanos = System.nanoTime();
+  private long lastHeardNanos;
   private @Nullable Future<?> timer;
 
   /** Starts the timer; 0 seconds disables it. */
@@ -18,17 +22,18 @@ final class KeepAlive {
     this.executor = executor;
     this.limitNanos = TimeUnit.SECONDS.toNanos(seconds) * 3 / 2;
     this.silent = silent;
+    heard();
     if (seconds > 0) {
       look();
     }
   }
 
   void heard() {
-    lastHeardNanos = System.nanoTime();
+    lastHeardNanos = executor.nanoTime();
   }
 
   private void look() {
-    long left = lastHeardNanos + limitNanos - System.nanoTime();
+    long left = lastHeardNanos + limitNanos - executor.nanoTime();
     if (left <= 0) {
       silent.run();
     } else {

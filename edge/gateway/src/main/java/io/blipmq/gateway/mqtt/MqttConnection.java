@@ -40,9 +40,6 @@ final class MqttConnection extends StreamConnection {
   private @Nullable KeepAlive keepAlive;
   private Runnable whenLeft = () -> {};
 
-  /** Whether the current read has contained a complete packet. */
-  private boolean heard;
-
   /** Whether CONNACK has been written. From then on, errors are reported with DISCONNECT. */
   private boolean acknowledged;
 
@@ -81,15 +78,18 @@ final class MqttConnection extends StreamConnection {
       if (open != null) {
         open.packetsRead();
       }
-      if (keepAlive != null && heard) {
-        keepAlive.heard();
-      }
-      heard = false;
+      arriving();
+    }
+  }
+
+  @Override
+  protected void arriving() {
+    if (keepAlive != null) {
+      keepAlive.heard();
     }
   }
 
   private boolean packet(ClientPacket packet) {
-    heard = true;
     if (packet instanceof ClientPacket.Connect opening) {
       connect = opening;
       pause();

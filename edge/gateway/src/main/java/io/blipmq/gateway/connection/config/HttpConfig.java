@@ -13,8 +13,8 @@ import java.util.List;
  * @param maxBufferedBytes the total size of bodies being received on all connections
  * @param maxConsumers the most receive requests that may have unsettled messages at one time
  * @param maxWait the longest that a request may wait for a message
- * @param requestTimeout the time for a request to arrive once it has begun, and for a peer to read
- *     some output
+ * @param requestTimeout the time for each 4 KiB of a request to arrive, and for a peer to read some
+ *     output
  * @param idleTimeout how long a connection may wait for its next request
  * @param heartbeat the interval of keep-alive messages on event streams
  */

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.websocket;
 
+import io.blipmq.gateway.connection.ArrivalEvent;
 import io.blipmq.gateway.connection.BufferMemory;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -21,5 +22,8 @@ final class FrameDecoder extends WebSocket13FrameDecoder {
   public void channelRead(ChannelHandlerContext ctx, Object read) throws Exception {
     super.channelRead(ctx, read);
     begun.changed();
+    if (internalBuffer().isReadable()) {
+      ctx.fireUserEventTriggered(ArrivalEvent.PARTIAL);
+    }
   }
 }
