@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Explainer;
@@ -28,6 +29,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -52,6 +54,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The listeners and their connections. Any thread. */
 public final class Gateway implements AutoCloseable {
+  private static final Logger LOG = Logger.of(Gateway.class);
   private static final int BACKLOG = 1_024;
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final Duration LAST_WRITES = Duration.ofSeconds(2);
@@ -282,30 +285,52 @@ public final class Gateway implements AutoCloseable {
   }
 
   private void bind(int listener, BiPredicate<Integer, Channel> diverted) throws IOException {
-    InetSocketAddress address = config.listeners().get(listener).bind();
-    ChannelFuture bound =
+    Listener settings = config.listeners().get(listener);
+    ServerBootstrap bootstrap =
         new ServerBootstrap()
             .group(loops)
             .channel(transport.listener())
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .option(ChannelOption.SO_REUSEADDR, true)
+            .childHandler(entrances.get(listener));
+    Predicate<Channel> taken = client -> diverted.test(listener, client);
+    InetSocketAddress address = bind(bootstrap, settings.bind(), taken);
+    addresses.add(address);
+    if (settings.alsoIpv6Loopback()) {
+      try {
+        var ignored =
+            bind(bootstrap, new InetSocketAddress(NetUtil.LOCALHOST6, address.getPort()), taken);
+      } catch (CannotListenException e) {
+        LOG.info(
+            "event=ipv6_loopback_unavailable port={} reason=\"{}\"",
+            address.getPort(),
+            e.getMessage());
+      }
+    }
+  }
+
+  private InetSocketAddress bind(
+      ServerBootstrap bootstrap, InetSocketAddress address, Predicate<Channel> taken)
+      throws CannotListenException {
+    ChannelFuture bound =
+        bootstrap
+            .clone()
             .handler(
                 new ChannelInboundHandlerAdapter() {
                   @Override
                   public void channelRead(ChannelHandlerContext ctx, Object accepted) {
-                    if (!diverted.test(listener, (Channel) accepted)) {
+                    if (!taken.test((Channel) accepted)) {
                       ctx.fireChannelRead(accepted);
                     }
                   }
                 })
-            .childHandler(entrances.get(listener))
             .bind(address)
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw new CannotListenException(address, bound.cause());
     }
     listeners.add(bound.channel());
-    addresses.add((InetSocketAddress) bound.channel().localAddress());
+    return (InetSocketAddress) bound.channel().localAddress();
   }
 
   /** Serves a connection that another gateway has accepted on the listener with this index. */

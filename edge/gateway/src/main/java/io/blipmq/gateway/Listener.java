@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param ignoresUnknownLogins whether an MQTT login that is neither a key nor a user is anonymous
  * @param proxyProtocol whether every connection must come from a trusted proxy and begin with a
  *     PROXY header
+ * @param alsoIpv6Loopback whether to listen on the same port of ::1 too, if that can be bound
  */
 public record Listener(
     InetSocketAddress bind,
@@ -20,7 +21,8 @@ public record Listener(
     Encryption encryption,
     boolean anonymous,
     boolean ignoresUnknownLogins,
-    boolean proxyProtocol) {
+    boolean proxyProtocol,
+    boolean alsoIpv6Loopback) {
 
   /** Whether a connection is encrypted. */
   public enum Encryption {
@@ -34,27 +36,36 @@ public record Listener(
 
   /** Returns a listener that detects the protocol, and whether TLS is used. */
   public static Listener auto(InetSocketAddress bind) {
-    return new Listener(bind, Optional.empty(), Encryption.TOLD, false, false, false);
+    return new Listener(bind, Optional.empty(), Encryption.TOLD, false, false, false, false);
   }
 
   /** Returns a listener for one protocol, without TLS. */
   public static Listener fixed(InetSocketAddress bind, String protocol) {
-    return new Listener(bind, Optional.of(protocol), Encryption.NONE, false, false, false);
+    return new Listener(bind, Optional.of(protocol), Encryption.NONE, false, false, false, false);
   }
 
   public Listener withEncryption(Encryption changed) {
-    return new Listener(bind, protocol, changed, anonymous, ignoresUnknownLogins, proxyProtocol);
+    return new Listener(
+        bind, protocol, changed, anonymous, ignoresUnknownLogins, proxyProtocol, alsoIpv6Loopback);
   }
 
   public Listener withAnonymous(boolean changed) {
-    return new Listener(bind, protocol, encryption, changed, ignoresUnknownLogins, proxyProtocol);
+    return new Listener(
+        bind, protocol, encryption, changed, ignoresUnknownLogins, proxyProtocol, alsoIpv6Loopback);
   }
 
   public Listener withIgnoresUnknownLogins(boolean changed) {
-    return new Listener(bind, protocol, encryption, anonymous, changed, proxyProtocol);
+    return new Listener(
+        bind, protocol, encryption, anonymous, changed, proxyProtocol, alsoIpv6Loopback);
   }
 
   public Listener withProxyProtocol(boolean changed) {
-    return new Listener(bind, protocol, encryption, anonymous, ignoresUnknownLogins, changed);
+    return new Listener(
+        bind, protocol, encryption, anonymous, ignoresUnknownLogins, changed, alsoIpv6Loopback);
+  }
+
+  public Listener withAlsoIpv6Loopback(boolean changed) {
+    return new Listener(
+        bind, protocol, encryption, anonymous, ignoresUnknownLogins, proxyProtocol, changed);
   }
 }

@@ -1,10 +1,13 @@
 package io.blipmq.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blipmq.server.config.ServerConfig;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -38,6 +41,52 @@ final class BlipServerIT {
       assertThat(client.auth("dev-key-3").code()).isEqualTo(401);
       assertThat(client.auth("dev-key-2").type()).isEqualTo(RawClient.ACK);
       assertThat(client.subscribe("demo")).isPositive();
+    }
+  }
+
+  @Test
+  void answersOnBothLoopbacksUnlessAnAddressIsSet() throws Exception {
+    assumeTrue(canListen(NetUtil.LOCALHOST6), "this machine has no IPv6");
+    try (BlipServer server = start(Map.of());
+        Socket six = new Socket(NetUtil.LOCALHOST6, server.port());
+        RawClient four = RawClient.greeted(server.port())) {
+      six.getOutputStream().write("*1\r\n$4\r\nPING\r\n".getBytes(UTF_8));
+      assertThat(six.getInputStream().readNBytes(5)).asString(UTF_8).isEqualTo("+PONG");
+      assertThat(four.ping().correlation()).isEqualTo(6);
+    }
+    try (BlipServer server = start(Map.of("server.bind_addr", "127.0.0.1"));
+        ServerSocket free = new ServerSocket(server.port(), 1, NetUtil.LOCALHOST6)) {
+      assertThat(free.isBound()).isTrue();
+    }
+  }
+
+  @Test
+  void startsWhenAnotherProgramHasItsPortOnTheIpv6Loopback() throws Exception {
+    assumeTrue(canListen(NetUtil.LOCALHOST6), "this machine has no IPv6");
+    int port;
+    try (ServerSocket probe = new ServerSocket(0)) {
+      port = probe.getLocalPort();
+    }
+    try (ServerSocket other = new ServerSocket(port, 1, NetUtil.LOCALHOST6);
+        BlipServer server = start(Map.of("server.port", "" + other.getLocalPort()));
+        RawClient client = RawClient.greeted(server.port())) {
+      assertThat(client.ping().correlation()).isEqualTo(6);
+    }
+  }
+
+  @Test
+  void aTrustedProxyOnTheLoopbackMayComeOverIpv6() throws Exception {
+    Map<String, String> options = Map.of("server.trusted_proxies", "127.0.0.1");
+
+    assertThat(ServerConfig.load(Optional.empty(), Map.of(), options).gateway().trustedProxies())
+        .anyMatch(range -> range.contains(NetUtil.LOCALHOST6));
+  }
+
+  private static boolean canListen(InetAddress address) {
+    try (ServerSocket socket = new ServerSocket(0, 1, address)) {
+      return socket.isBound();
+    } catch (IOException e) {
+      return false;
     }
   }
 

@@ -49,7 +49,8 @@ final class ConfigKeys {
           "server.bind_addr",
           address(),
           loopback(),
-          "The address for client connections, with an optional port.",
+          "The address for client connections, with an optional port. Unless it is set, the broker"
+              + " also listens on ::1 where it can.",
           "bind_addr");
   static final ConfigKey<Integer> SERVER_PORT =
       key(
@@ -411,8 +412,8 @@ final class ConfigKeys {
           "http.request_timeout_ms",
           integer(10, HOUR_MS),
           30_000,
-          "How long a request body may take to arrive, or a client may stop reading, before the"
-              + " connection is closed.");
+          "How long each 4 KiB of a request body may take to arrive, or a client may stop reading,"
+              + " before the connection is closed.");
   static final ConfigKey<Integer> HTTP_IDLE_TIMEOUT_MS =
       key(
           "http.idle_timeout_ms",

@@ -8,6 +8,7 @@ import io.blipmq.core.context.SubscriptionSettings;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
 import io.blipmq.gateway.TlsConfig;
+import io.blipmq.gateway.connection.config.AddressRange;
 import io.blipmq.gateway.connection.config.AllowedHosts;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.Limits;
@@ -108,9 +109,21 @@ final class ConfigLoader {
     return SettingInForce.of(key, setting(key));
   }
 
+  /** A trusted proxy on 127.0.0.1 that connects to "localhost" may arrive from ::1 instead. */
+  private List<AddressRange> trustedProxies(Listener own) {
+    List<AddressRange> proxies = new ArrayList<>(get(ConfigKeys.TRUSTED_PROXIES));
+    if (own.alsoIpv6Loopback()
+        && proxies.stream().anyMatch(range -> range.contains(own.bind().getAddress()))) {
+      proxies.add(AddressRange.parse("::1").orElseThrow());
+    }
+    return proxies;
+  }
+
   private GatewayConfig gateway() {
     List<Listener> listeners = new ArrayList<>();
-    Listener own = Listener.auto(address(SERVER_BIND_ADDR));
+    Listener own =
+        Listener.auto(address(SERVER_BIND_ADDR))
+            .withAlsoIpv6Loopback(setting(SERVER_BIND_ADDR).isEmpty());
     listeners.add(get(TLS_REQUIRED) ? own.withEncryption(Listener.Encryption.TLS) : own);
     get(LISTENERS).forEach(each -> listeners.add(listener(each)));
     return new GatewayConfig(
@@ -136,7 +149,7 @@ final class ConfigLoader {
                 .withStrictPacing(get(ConfigKeys.MQTT_STRICT_PACING))
                 .withMaxKeepAlive(millis(MQTT_MAX_KEEP_ALIVE_MS)),
             tls())
-        .withTrustedProxies(get(ConfigKeys.TRUSTED_PROXIES))
+        .withTrustedProxies(trustedProxies(own))
         .withRelay(get(ConfigKeys.CLUSTER_RELAY))
         .withRedis(
             new RedisConfig(
