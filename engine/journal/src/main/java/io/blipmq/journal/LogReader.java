@@ -7,15 +7,19 @@ import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.MalformedRecordException;
+import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.format.StoredMessageDecoder;
 import io.blipmq.journal.segment.IndexEntries;
 import io.blipmq.journal.segment.LogSegments;
 import io.blipmq.journal.segment.RecordView;
+import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentIndexes;
 import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * Reads a partition's messages from the log, one page at a time, using the segments' indexes to
@@ -40,6 +44,8 @@ final class LogReader {
   /** The segment that is being read. */
   private long segmentId;
 
+  private record Read(ReadRequest request, PageBuilder page, PageLosses losses) {}
+
   LogReader(Disk disk, LogSegments segments, SegmentIndexes indexes, ReadDamage damage) {
     this.disk = disk;
     this.segments = segments;
@@ -55,17 +61,17 @@ final class LogReader {
     long firstFound = 0;
     long place = id;
     beyond = false;
-    damage.begin(request, page);
+    var losses = new PageLosses(request, page, damage);
     while (id != 0 && next < request.to() && !page.isFull() && !beyond) {
       LogSegments.View segment = segments.view(id);
       if (segment != null) {
         place = id;
-        next = readSegment(segment, request, next, page);
+        next = readSegment(segment, new Read(request, page, losses), next);
         firstFound = firstFound == 0 && next > request.from() ? id : firstFound;
       }
       id = segments.after(id);
     }
-    damage.end(request.to());
+    losses.end();
     LogPage read = page.toPage(page.isFull() ? next : Math.max(request.to(), next), place);
     // Later reads must come across damage too, to report it.
     if (request.place() == 0 && read.size() > 0 && read.lost().isEmpty()) {
@@ -75,94 +81,100 @@ final class LogReader {
   }
 
   /** Adds a segment's messages to the page; returns the next offset to read. */
-  private long readSegment(
-      LogSegments.View segment, ReadRequest request, long from, PageBuilder page)
-      throws IOException {
+  private long readSegment(LogSegments.View segment, Read read, long from) throws IOException {
+    ReadRequest request = read.request();
     long next = from;
     IndexEntries entries = indexes.entries(segment, request.topic(), request.partition(), next);
-    if (entries.positions().length == 0) {
-      return next;
-    }
-    try (SegmentFile file = open(segment)) {
-      SegmentReader records = reading.on(file, segment.end());
-      damage.in(segment);
-      segmentId = segment.firstId();
-      boolean more = true;
-      while (more) {
-        for (int i = 0; i < entries.positions().length; i++) {
-          beyond |= entries.offsets()[i] >= request.to();
-          if (page.isFull() || beyond || next >= request.to()) {
-            return next;
+    long last = entries.last();
+    read.losses().enter(segment.firstId(), indexes.unexplained(segment), entries);
+    if (!entries.isEmpty()) {
+      try (SegmentFile file = open(segment)) {
+        reading.on(file, segment.end());
+        segmentId = segment.firstId();
+        while (!entries.isEmpty()) {
+          long[] offsets = entries.offsets();
+          for (int i = 0; i < offsets.length; i++) {
+            read.losses().reached(entries.positions()[i], offsets[i], next);
+            beyond |= offsets[i] >= request.to();
+            next = beyond ? next : readBlock(entries.positions()[i], offsets[i], read, next);
+            if (read.page().isFull() || beyond || next >= request.to()) {
+              return next;
+            }
           }
-          next = readBlock(records, entries.positions()[i], request, next, page);
-        }
-        more = entries.more();
-        long behind = Math.max(next, entries.offsets()[entries.offsets().length - 1] + 1);
-        if (more) {
+          if (!entries.more()) {
+            break;
+          }
+          long behind = Math.max(next, offsets[offsets.length - 1] + 1);
           entries = indexes.entries(segment, request.topic(), request.partition(), behind);
-          more = entries.positions().length > 0;
         }
       }
-      return next;
     }
+    read.losses().leave(last, next);
+    return next;
   }
 
   private SegmentFile open(LogSegments.View segment) throws IOException {
     return disk.open(SegmentDescriptor.name(segment.firstId()));
   }
 
-  private long readBlock(
-      SegmentReader records, long position, ReadRequest request, long from, PageBuilder page)
-      throws IOException {
-    long end = IndexDescriptor.blockEnd(position);
+  /** Reads from the record with the offset {@code first} to the end of its block. */
+  private long readBlock(long position, long first, Read read, long from) throws IOException {
+    ReadRequest request = read.request();
+    long end = Math.min(IndexDescriptor.blockEnd(position), reading.size());
     long next = from;
     long at = position;
-    while (at >= 0 && at < Math.min(end, records.size()) && !page.isFull()) {
-      int bytes = records.record(at, 1, Long.MAX_VALUE);
-      if (bytes == 0 && records.contentEnd(at) == at) {
-        return next;
-      }
+    while (at < end && !read.page().isFull() && !beyond && next < request.to()) {
+      int bytes = reading.record(at, 1, Long.MAX_VALUE);
       if (bytes == 0) {
-        long behind = records.findInSegment(at + 1, segmentId);
-        damage.found(records, at, behind < 0 ? records.size() : behind, next);
-        at = behind;
+        Optional<SegmentAudit.Hole> hole = indexes.holeAt(segmentId, at);
+        if (hole.isEmpty() || hole.get().kind() == SegmentAudit.Kind.PADDING) {
+          return next;
+        }
+        read.losses().crossed(Math.max(next, first));
+        at = hole.get().to();
         continue;
       }
-      ByteBuffer record = records.bytes(at, bytes);
-      if (view.on(record) && view.isOf(request.topic(), request.partition()) && view.end() > next) {
-        damage.goesOn(view.first());
-        next = addMessages(record, at, request, next, page);
-        beyond |= view.end() > request.to();
-      }
-      if (beyond || next >= request.to()) {
-        return next;
+      ByteBuffer record = reading.bytes(at, bytes);
+      if (RecordDescriptor.isGap(record)) {
+        read.losses().crossed(Math.max(next, first));
+      } else if (view.on(record) && view.isOf(request.topic(), request.partition())) {
+        read.losses().reached(at, view.first(), next);
+        if (view.end() > next) {
+          next = addMessages(record, at, read, next);
+          beyond |= view.end() > request.to();
+        }
       }
       at += bytes;
     }
     return next;
   }
 
-  private long addMessages(
-      ByteBuffer record, long at, ReadRequest request, long from, PageBuilder page)
-      throws IOException {
+  private long addMessages(ByteBuffer record, long at, Read read, long from) throws IOException {
     long next = from;
     int start = record.position();
     int end = record.limit();
     record.position(start + view.messages());
     try {
-      for (long offset = view.first(); offset < view.end() && offset < request.to(); offset++) {
+      for (long offset = view.first();
+          offset < view.end() && offset < read.request().to();
+          offset++) {
         if (offset < next) {
           StoredMessageDecoder.skip(record);
           continue;
         }
         Message message = StoredMessageDecoder.decode(record);
         next = offset + 1;
-        if (page.add(offset, message, view.arrival())) {
+        if (read.page().add(offset, message, view.arrival())) {
           return next;
         }
       }
     } catch (MalformedRecordException | java.nio.BufferUnderflowException e) {
-      damage.found(reading, at, at + end - start, next);
+      long first = Math.max(next, view.first());
+      read.page().lost(first, view.end());
+      damage.damaged(
+          segmentId,
+          new SegmentAudit.Hole(SegmentAudit.Kind.DAMAGE, at, at + end - start, reading.id(at), 1),
+          List.of(new SegmentAudit.Range(view.topic(), view.partition(), first, view.end() - 1)));
       next = Math.max(next, view.end());
     }
     return next;

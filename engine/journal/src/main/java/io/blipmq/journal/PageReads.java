@@ -27,9 +27,9 @@ final class PageReads {
     this.thread = thread;
     disk = context.disk();
     health = context.health();
-    indexes = new SegmentIndexes(disk, context.log());
     var salvage = new Salvage(disk, config.recovery(), context.health());
-    var damage = new ReadDamage(salvage, context.log(), context.health(), context.names());
+    var damage = new ReadDamage(salvage, context.health(), context.names());
+    indexes = new SegmentIndexes(disk, context.log(), context.checkpoints(), damage);
     reader = new LogReader(disk, context.log(), indexes, damage);
   }
 

@@ -206,12 +206,20 @@ final class SegmentWriter {
       index = index.next();
     }
     String name = SegmentDescriptor.name(nextId);
-    Segment next = new Segment(nextId, disk.create(name), 0, 0);
+    SegmentFile file = disk.create(name);
+    Segment next = new Segment(nextId, file, 0, 0);
     active = next;
     log.began(nextId, index);
     sinceMark.add(next);
     syncer.began(next);
     SegmentDescriptor.putHeader(buffer);
+    if (nextId == 1) {
+      // With this header on disk, no power cut can leave a journal that is all zeros.
+      next.write(buffer.flip());
+      buffer.clear();
+      file.sync();
+      disk.syncFolder();
+    }
     return next;
   }
 

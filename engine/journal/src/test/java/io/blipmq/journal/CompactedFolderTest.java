@@ -105,6 +105,8 @@ final class CompactedFolderTest {
   void aDamagedHeaderCostsNoMessage() throws IOException {
     damage(first, 0, SegmentDescriptor.HEADER_BYTES);
     assertThat(offsets(RecoveryPolicy.SALVAGE)).containsExactlyElementsOf(KEPT);
+    assertThat(repair()).as("the start has repaired it").isEmpty();
+    damage(first, 0, SegmentDescriptor.HEADER_BYTES);
     assertThat(repair()).containsExactly(Finding.Kind.HEADER);
     assertThat(offsets(RecoveryPolicy.STRICT)).containsExactlyElementsOf(KEPT);
   }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.testkit.Configs;
 import java.io.IOException;
 import java.time.Duration;
@@ -80,9 +81,13 @@ final class FailureTest {
 
   @Test
   void aFailedIntervalSyncRefusesWhatComesAfter() {
-    var failing = new AtomicBoolean(true);
+    // A new journal would sync its first header before it confirms anything.
+    disk.put(
+        SegmentDescriptor.name(1), LogOnDisk.with("earlier").content(SegmentDescriptor.name(1)));
+    var failing = new AtomicBoolean();
     fail(disk, "sync", failing);
     try (Journal journal = LogOnDisk.open(LogOnDisk.config("interval_ms:1"), disk)) {
+      failing.set(true);
       append(journal, 1);
       assertThat(answers.await(1)).allMatch(Answers.Answer::stored);
       await().until(() -> !journal.health().healthy());

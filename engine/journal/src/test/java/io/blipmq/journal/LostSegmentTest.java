@@ -168,6 +168,40 @@ final class LostSegmentTest {
   }
 
   @Test
+  void norAreUnsyncedBlocksThatItLeftZero() throws Exception {
+    MemoryDisk running = new MemoryDisk();
+    fill(open(SALVAGE, running), Durability.MEMORY);
+    MemoryDisk left = running.afterProcessEnd();
+    byte[] end = left.content(segmentOf(left, 2));
+    Arrays.fill(end, end.length - 512, end.length, (byte) 0);
+    left.put(segmentOf(left, 2), end);
+    byte[] start = left.content(segmentOf(left, 4));
+    Arrays.fill(start, 0, 512, (byte) 0);
+    left.put(segmentOf(left, 4), start);
+
+    for (int i = 0; i < 3; i++) {
+      Journal journal = open(STRICT, left);
+      assertThat(Pages.read(journal, 1, 0, 0, MESSAGES, 2_000))
+          .hasSize(MESSAGES - 2)
+          .doesNotContainKeys(8L, 12L);
+      assertThat(journal.health().reason()).isEmpty();
+      journal.close();
+    }
+  }
+
+  /** A power cut can undo the truncation of a full segment's preallocated space. */
+  @Test
+  void zerosAfterItsLastRecordAreNoDamage() throws Exception {
+    byte[] bytes = disk.content(segment(2));
+    disk.put(segment(2), Arrays.copyOf(bytes, bytes.length + 900));
+
+    Journal journal = open(STRICT);
+    assertThat(Pages.read(journal, 1, 0, 0, MESSAGES, 2_000)).hasSize(MESSAGES);
+    assertThat(journal.health().reason()).isEmpty();
+    journal.close();
+  }
+
+  @Test
   void oneThatWasReplacedIsNotBelieved() throws Exception {
     disk.put(segment(2), disk.content(segment(3)));
     check("is damaged at offset 0", "orders partition 0 offsets 6 to 8");

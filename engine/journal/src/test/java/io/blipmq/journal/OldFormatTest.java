@@ -165,6 +165,8 @@ final class OldFormatTest {
     Path segment = folder.resolve(SegmentDescriptor.name(1));
     byte[] bytes = Files.readAllBytes(segment);
     bytes[SegmentDescriptor.VERSION_OFFSET] = SegmentDescriptor.COMPACTED_VERSION + 1;
+    // A later version has its own checksum here, which tells it from a flipped bit.
+    bytes[SegmentDescriptor.VERSION_OFFSET + Integer.BYTES] ^= 0x5A;
     var _ = Files.write(segment, bytes);
 
     try (Journal journal = Journal.open(config(folder))) {

@@ -48,11 +48,6 @@ final class RecoveryTest {
       flipped[bit / 8] ^= (byte) (1 << (bit % 8));
       var disk = new MemoryDisk();
       disk.put(FIRST, flipped);
-      if (bit / 8 >= 8 && bit / 8 < 12 && (flipped[8] != 0 || bit / 8 > 8)) {
-        assertThatThrownBy(() -> LogOnDisk.read(SALVAGE, disk))
-            .hasMessageContaining("use a newer BlipMQ");
-        continue;
-      }
       List<String> read = new ArrayList<>();
       try (Journal journal = LogOnDisk.open(SALVAGE, disk, read)) {
         if (bit / 8 < SegmentDescriptor.HEADER_BYTES) {
@@ -252,6 +247,8 @@ final class RecoveryTest {
     MemoryDisk disk = LogOnDisk.with("one");
     byte[] bytes = disk.content(FIRST);
     bytes[SegmentDescriptor.VERSION_OFFSET] = 3;
+    // A later version has its own checksum here, which tells it from a flipped bit.
+    bytes[SegmentDescriptor.VERSION_OFFSET + Integer.BYTES] = 0x5A;
     disk.put(FIRST, bytes);
     assertThatThrownBy(() -> LogOnDisk.read(SALVAGE, disk))
         .isInstanceOf(BlipException.StorageFailed.class)

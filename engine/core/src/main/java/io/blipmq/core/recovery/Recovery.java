@@ -161,7 +161,13 @@ public final class Recovery implements MessageLog.Reader {
 
   @Override
   public void lost(int topic, int partition, long from, long to) {
-    topics.partition(topic, partition).ifPresent(found -> found.lost(from, to));
+    topics
+        .partition(topic, partition)
+        .ifPresent(found -> {
+          // If these were its last messages, their offsets must not go to new ones.
+          found.skipTo(to);
+          found.lost(from, to);
+        });
   }
 
   /** Ends recovery, after the last record. */
@@ -186,6 +192,8 @@ public final class Recovery implements MessageLog.Reader {
   }
 
   private void publish(LogRecord.Publish publish) {
+    // If damage has taken the topic's creation, a new topic must not inherit its records.
+    topics.recoverLast(publish.topic());
     producers.recover(publish.producer(), publish.sequence());
     dedup.recover(publish);
     scheduler.recover(publish);
@@ -200,6 +208,7 @@ public final class Recovery implements MessageLog.Reader {
   }
 
   private void delay(LogRecord.Delay delay) {
+    topics.recoverLast(delay.topic());
     producers.recover(delay.producer(), delay.sequence());
     dedup.recover(delay);
     messages++;
@@ -225,6 +234,7 @@ public final class Recovery implements MessageLog.Reader {
   }
 
   private void settle(LogRecord.Settle settle) {
+    subscriptions.recoverLast(settle.subscription());
     Optional<Subscription> subscription = subscriptions.byId(settle.subscription());
     Optional<Partition> partition = topics.partition(settle.topic(), settle.partition());
     if (subscription.isPresent() && partition.isPresent()) {

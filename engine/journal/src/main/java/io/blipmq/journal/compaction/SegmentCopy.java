@@ -11,6 +11,7 @@ import io.blipmq.journal.segment.CompactedHeader;
 import io.blipmq.journal.segment.IndexBuilder;
 import io.blipmq.journal.segment.LogSegments;
 import io.blipmq.journal.segment.RecordView;
+import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentIndexes;
 import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
@@ -115,7 +116,10 @@ public final class SegmentCopy implements AutoCloseable {
     while (at < Math.min(IndexDescriptor.blockEnd(start), reader.size())) {
       int bytes = reader.record(at, segment, Long.MAX_VALUE);
       if (bytes == 0) {
-        if (at > start && reader.contentEnd(at) == at) {
+        if (indexes
+            .holeAt(segment, at)
+            .filter(hole -> hole.kind() == SegmentAudit.Kind.PADDING)
+            .isPresent()) {
           break;
         }
         throw new MalformedRecordException("no valid record at offset " + at);

@@ -53,6 +53,28 @@ public final class CheckpointFinder {
     return Optional.empty();
   }
 
+  /**
+   * Returns the newest segment with the first or last record of any checkpoint but the first, even
+   * a damaged one; 0 if there is none. Earlier segments may have been deleted on purpose.
+   */
+  long lastTrace(List<Long> segments) throws IOException {
+    for (long id : segments.reversed()) {
+      try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {
+        SegmentReader segment = reading.on(file);
+        long at = segment.findInSegment(SegmentDescriptor.HEADER_BYTES, id);
+        while (at >= 0) {
+          ByteBuffer record = segment.bytes(at, segment.record(at, id, Long.MAX_VALUE));
+          if (number(record, CHECKPOINT_BEGIN).orElse(0) > 1
+              || number(record, CHECKPOINT_END).orElse(0) > 1) {
+            return id;
+          }
+          at = segment.findInSegment(at + record.remaining(), id);
+        }
+      }
+    }
+    return 0;
+  }
+
   /** Returns the number of the checkpoint that begins a segment, if one does. */
   private OptionalLong checkpointAt(long id) throws IOException {
     try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {

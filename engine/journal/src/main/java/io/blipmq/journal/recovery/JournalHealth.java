@@ -3,6 +3,8 @@ package io.blipmq.journal.recovery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.journal.segment.SegmentAudit;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 /** A journal's health: the failure that refuses appends, and the known damage. Thread-safe. */
 public final class JournalHealth {
-  private static final Logger LOG = Logger.of(JournalHealth.class);
   private static final int MAX_DESCRIBED = 1_000;
   private static final int MAX_LISTED = 16;
 
   private final String place;
+  private final Logger log;
   private final List<Damage> damages = new CopyOnWriteArrayList<>();
   private volatile @Nullable BlipException failure;
   private volatile String readFailure = "";
@@ -28,8 +30,24 @@ public final class JournalHealth {
   /** Descriptions of lost messages, by the name of the damage file. Guarded by itself. */
   private final Map<String, Set<String>> lostMessages = new LinkedHashMap<>();
 
+  /** The number of those descriptions. Guarded by {@link #lostMessages}. */
+  private int described;
+
+  /** The offsets that they name. Guarded by {@link #lostMessages}. */
+  private final List<SegmentAudit.Range> named = new ArrayList<>();
+
   public JournalHealth(String place) {
+    this(place, Logger.of(JournalHealth.class));
+  }
+
+  public JournalHealth(String place, Logger log) {
     this.place = place;
+    this.log = log;
+  }
+
+  /** Returns the logger for damage and torn tails. */
+  public Logger log() {
+    return log;
   }
 
   /** Returns the reason why all appends are refused now, if they are. */
@@ -66,9 +84,10 @@ public final class JournalHealth {
     return refusesDamage;
   }
 
-  /** Returns whether any earlier segment is known to be damaged. */
-  boolean isDamagedBefore(long segment) {
-    return damages.stream().anyMatch(one -> one.segment() < segment);
+  /** Returns whether known damage lies in a segment, or begins with it. */
+  boolean isDamaged(long segment) {
+    return damages.stream()
+        .anyMatch(one -> one.segment() == segment || one.firstLostId() == segment);
   }
 
   /** Returns whether damage at that position is already known. */
@@ -77,34 +96,45 @@ public final class JournalHealth {
         .anyMatch(one -> one.segment() == damage.segment() && one.offset() == damage.offset());
   }
 
-  /** Records which messages were lost to damage; returns false if that needs no new log line. */
-  public boolean describe(Damage damage, String lost) {
+  /** Records lost offsets; returns their description, unless that needs no new log line. */
+  public Optional<String> describe(Damage damage, SegmentAudit.Range lost, TopicNames names) {
+    Optional<String> text = names.describe(lost);
     synchronized (lostMessages) {
-      return lostMessages.size() < MAX_DESCRIBED
-          && lostMessages.computeIfAbsent(damage.file(), key -> new LinkedHashSet<>()).add(lost);
+      if (text.isEmpty()
+          || named.stream().anyMatch(one -> one.contains(lost))
+          || !describe(damage, text.get())) {
+        return Optional.empty();
+      }
+      named.add(lost);
+      return text;
     }
   }
 
-  /** Records and logs the offsets that a replay found missing at each damaged range. */
-  void lost(LostOffsets offsets, TopicNames names) {
-    for (Damage damage : damages) {
-      List<LostOffsets.Lost> here = offsets.found(gap -> gap == damage.firstLostId());
-      for (LostOffsets.Lost one : here.subList(0, Math.min(here.size(), MAX_LISTED))) {
-        lost(
-            damage,
-            "%s partition %d offsets %d to %d"
-                .formatted(names.of(one.topic()), one.partition(), one.from(), one.to()));
+  private boolean describe(Damage damage, String lost) {
+    synchronized (lostMessages) {
+      if (described == MAX_DESCRIBED
+          || !lostMessages.computeIfAbsent(damage.file(), key -> new LinkedHashSet<>()).add(lost)) {
+        return false;
       }
-      if (here.size() > MAX_LISTED) {
-        lost(damage, "and more");
-      }
+      described++;
+      return true;
     }
   }
 
-  private void lost(Damage damage, String what) {
+  /** Records and logs offsets that a start has found missing. */
+  void lost(Damage damage, SegmentAudit.Range offsets, TopicNames names) {
+    describe(damage, offsets, names).ifPresent(what -> logLost(damage, what));
+  }
+
+  /** Records and logs something else that a start has found missing. */
+  void lost(Damage damage, String what) {
     if (describe(damage, what)) {
-      LOG.error("event=journal_messages_lost set_aside={} lost=\"{}\"", damage.file(), what);
+      logLost(damage, what);
     }
+  }
+
+  private void logLost(Damage damage, String what) {
+    log.error("event=journal_messages_lost set_aside={} lost=\"{}\"", damage.file(), what);
   }
 
   /** Sets the reason why the last read failed; an empty string after a successful read. */
@@ -114,13 +144,11 @@ public final class JournalHealth {
 
   private String described() {
     synchronized (lostMessages) {
-      String lost =
-          lostMessages.values().stream()
-              .flatMap(Set::stream)
-              .distinct()
-              .limit(MAX_LISTED)
-              .collect(Collectors.joining("; "));
-      return lost.isEmpty() ? "" : " (lost: " + lost + ")";
+      List<String> lost = lostMessages.values().stream().flatMap(Set::stream).distinct().toList();
+      String listed = lost.stream().limit(MAX_LISTED).collect(Collectors.joining("; "));
+      return lost.isEmpty()
+          ? ""
+          : " (lost: " + listed + (lost.size() > MAX_LISTED ? "; and more)" : ")");
     }
   }
 

@@ -1,8 +1,8 @@
 package io.blipmq.journal.recovery;
 
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.format.IndexDescriptor;
+import io.blipmq.journal.segment.SegmentAudit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongPredicate;
@@ -40,18 +40,8 @@ public final class LostOffsets {
   private final List<Skipped> skipped = new ArrayList<>();
   private long more;
 
-  /**
-   * Offsets of a partition that may be lost.
-   *
-   * @param from the first offset
-   * @param to the last offset, inclusive
-   * @param gap the first missing id of the gap that may have held them; of the last such gap, if
-   *     there are several
-   */
-  public record Lost(int topic, int partition, long from, long to, long gap) {}
-
   /** Offsets that were skipped across a range of gaps. */
-  private record Skipped(Lost lost, int fromGap, int toGap) {}
+  private record Skipped(SegmentAudit.Range lost, int fromGap, int toGap) {}
 
   /** Notes a gap that starts at the given record id. */
   public void gap(long id) {
@@ -61,6 +51,14 @@ public final class LostOffsets {
   /** Notes that earlier records were not read, so a new partition may begin at any offset. */
   public void incomplete() {
     unseen = UNKNOWN;
+  }
+
+  /** Notes that records were deleted on purpose here, so every partition may skip offsets. */
+  public void reclaimed() {
+    incomplete();
+    for (int i = 0; i < next.length; i++) {
+      next[i] = Math.min(next[i], UNKNOWN);
+    }
   }
 
   /** Takes the next record of the log. */
@@ -93,11 +91,15 @@ public final class LostOffsets {
 
   /** Notes a partition's messages from {@code first} (inclusive) to {@code end} (exclusive). */
   public void see(int topic, int partition, long first, long end) {
+    if (partition == LogRecord.Delay.PARTITION) {
+      // All topics share the numbers of delayed messages, so each topic skips some.
+      return;
+    }
     int at = place(IndexDescriptor.key(topic, partition));
     long expected = next[at] - KNOWN;
     if (gaps.size() > gapsSeen[at] && expected >= 0 && first > expected) {
       if (skipped.size() < MAX_RANGES) {
-        var lost = new Lost(topic, partition, expected, first - 1, gaps.getLast());
+        var lost = new SegmentAudit.Range(topic, partition, expected, first - 1);
         skipped.add(new Skipped(lost, gapsSeen[at], gaps.size()));
       } else {
         more++;
@@ -108,19 +110,12 @@ public final class LostOffsets {
   }
 
   /** Returns the offsets lost in those gaps whose first missing id the predicate accepts. */
-  public List<Lost> found(LongPredicate isLoss) {
+  public List<SegmentAudit.Range> found(LongPredicate isLoss) {
     return skipped.stream()
         .filter(one ->
             gaps.subList(one.fromGap(), one.toGap()).stream().anyMatch(gap -> isLoss.test(gap)))
         .map(Skipped::lost)
         .toList();
-  }
-
-  /** Reports all lost offsets to the log's reader. */
-  void tell(MessageLog.Reader reader) {
-    for (Lost one : found(lost -> true)) {
-      reader.lost(one.topic(), one.partition(), one.from(), one.to() + 1);
-    }
   }
 
   /** Returns the number of lost ranges that were left out because of the limit. */

@@ -5,20 +5,25 @@ import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.IndexWriter;
+import io.blipmq.journal.segment.RecordView;
+import io.blipmq.journal.segment.SegmentAudit;
+import io.blipmq.journal.segment.SegmentHeaders;
 import io.blipmq.journal.segment.SegmentIndex;
 import io.blipmq.journal.segment.SegmentIndexes;
 import io.blipmq.journal.segment.SegmentList;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Checks, at startup, the segments before the checkpoint where the replay starts. It does not read
- * them, but handles missing parts like other damage, and works out which offsets were lost. Not
- * thread-safe.
+ * Checks, at startup, the segments before the checkpoint where the replay starts. It reads only
+ * those that are short, lack a header, have known damage or may be unsynced. It handles missing
+ * parts like other damage, and works out which offsets were lost. Not thread-safe.
  *
  * <p>Checkpoints of early format versions have no list of segments; such a journal is not checked
  * until its next checkpoint.
@@ -28,50 +33,128 @@ final class OlderSegments {
 
   private final Disk disk;
   private final Salvage salvage;
-  private final LostOffsets lost;
+  private final JournalHealth health;
+  private final Losses losses;
 
   /** The size of each segment, updated by this class. */
   private final SortedMap<Long, Long> sizes;
 
-  OlderSegments(Disk disk, Salvage salvage, LostOffsets lost, SortedMap<Long, Long> sizes) {
+  OlderSegments(
+      Disk disk,
+      Salvage salvage,
+      JournalHealth health,
+      Losses losses,
+      SortedMap<Long, Long> sizes) {
     this.disk = disk;
     this.salvage = salvage;
-    this.lost = lost;
+    this.health = health;
+    this.losses = losses;
     this.sizes = sizes;
   }
 
-  /** Checks and repairs the segments; returns the checkpoint's list of them. */
-  SegmentList check(long checkpoint, JournalHealth health) throws IOException {
+  /**
+   * Checks and repairs the segments; returns the checkpoint's list of them.
+   *
+   * @param replayed the segments from the checkpoint on
+   */
+  SegmentList check(List<Long> replayed) throws IOException {
+    long checkpoint = replayed.getFirst();
     var segments = new ListedSegments(disk);
     SegmentList listed = segments.of(checkpoint);
-    List<SegmentLoss> losses = new ArrayList<>(segments.losses(listed));
-    // A segment that compaction has replaced is not needed, whatever its file holds.
-    losses.removeIf(
-        loss -> loss.kind() != SegmentLoss.Kind.MISSING && !sizes.containsKey(loss.segment()));
-    if (!losses.isEmpty()) {
-      long synced = SyncMarks.newest(disk, sizes.keySet());
-      for (SegmentLoss loss : List.copyOf(losses)) {
-        if (loss.firstLostId() > synced
-            && (loss.end() == 0 || CompactedHeader.read(disk, loss.segment()).isEmpty())) {
-          losses.remove(loss);
-          cutUnsynced(loss);
+    SortedMap<Long, SegmentLoss> missing = new TreeMap<>();
+    for (SegmentLoss loss : segments.losses(listed)) {
+      // A segment that compaction has replaced is not needed, whatever its file holds.
+      if (loss.kind() == SegmentLoss.Kind.MISSING || sizes.containsKey(loss.segment())) {
+        missing.put(loss.segment(), loss);
+      }
+    }
+    Map<Long, Long> endIds = new HashMap<>();
+    listed.segments().forEach(one -> endIds.put(one.firstId(), one.nextId()));
+    if (!SyncMarks.coverEarlier(disk, replayed)) {
+      mendUnsynced(listed, missing);
+    }
+    SortedMap<Long, Boolean> suspect = new TreeMap<>();
+    for (long id : sizes.headMap(checkpoint).keySet()) {
+      suspect.put(id, health.isDamaged(id) || !SegmentHeaders.isThere(disk, id));
+    }
+    missing.keySet().forEach(id -> suspect.put(id, true));
+    if (suspect.containsValue(true)) {
+      losses.skipped().incomplete();
+      for (var one : suspect.entrySet()) {
+        long id = one.getKey();
+        if (one.getValue()) {
+          mend(id, endIds.getOrDefault(id, 0L), Optional.ofNullable(missing.get(id)));
+        } else {
+          showIndex(id);
         }
       }
     }
-    if (!losses.isEmpty() || health.isDamagedBefore(checkpoint)) {
-      showOffsets(checkpoint, losses);
-    }
-    mend(losses);
     return listed;
   }
 
-  /** Sets the damaged bytes aside, and writes gap records in their place. */
-  private void mend(List<SegmentLoss> losses) throws IOException {
-    for (SegmentLoss loss : losses) {
-      String name = SegmentDescriptor.name(loss.segment());
-      long size = sizes.getOrDefault(loss.segment(), 0L);
-      salvage.setAside(name, loss.end(), size, loss.damage());
-      writeGap(loss);
+  /** Notes what a segment has lost, sets new damage aside, and writes gap records in its place. */
+  private void mend(long id, long endId, Optional<SegmentLoss> loss) throws IOException {
+    String name = SegmentDescriptor.name(id);
+    long size = sizes.getOrDefault(id, 0L);
+    long end = loss.map(SegmentLoss::end).orElse(size);
+    SegmentAudit audit = SegmentAudit.of(disk, id, end, endId);
+    boolean changed = loss.isPresent();
+    if (end > 0) {
+      show(id, audit, end);
+      if (!SegmentHeaders.isThere(disk, id)) {
+        salvage.setAside(name, 0, SegmentDescriptor.HEADER_BYTES, new Damage(id, 0, id, 0));
+        salvage.writeHeader(name);
+      }
+    }
+    for (SegmentAudit.Hole hole : audit.holes().headMap(end).values()) {
+      var damage = new Damage(id, hole.from(), hole.firstLostId(), hole.lostRecords());
+      if (hole.kind() == SegmentAudit.Kind.DAMAGE && !health.knows(damage)) {
+        salvage.setAside(name, hole.from(), hole.to(), damage);
+        writeGap(id, hole);
+        changed = true;
+      }
+    }
+    if (loss.isPresent()) {
+      long position = Math.max(end, SegmentDescriptor.HEADER_BYTES);
+      losses.hole(id, audit, position, loss.get().firstLostId());
+      salvage.setAside(name, end, size, loss.get().damage());
+      writeGap(loss.get());
+    }
+    if (changed) {
+      long bytes = sizes.getOrDefault(id, 0L);
+      var ignored = IndexWriter.write(disk, id, bytes, audit.index(bytes));
+    }
+  }
+
+  /** Closes the holes that a power cut left in unsynced records before the checkpoint. */
+  private void mendUnsynced(SegmentList listed, Map<Long, SegmentLoss> missing) throws IOException {
+    long synced = SyncMarks.newest(disk, sizes.keySet());
+    for (SegmentList.Entry one : listed.segments()) {
+      long id = one.firstId();
+      SegmentLoss loss = missing.get(id);
+      boolean copy = sizes.containsKey(id) && CompactedHeader.read(disk, id).isPresent();
+      if (loss != null && loss.firstLostId() > synced && (loss.end() == 0 || !copy)) {
+        missing.remove(id);
+        cutUnsynced(loss);
+      }
+      if (one.nextId() - 1 > synced && !copy && sizes.containsKey(id) && !missing.containsKey(id)) {
+        closeHoles(one, synced);
+      }
+    }
+  }
+
+  private void closeHoles(SegmentList.Entry listed, long synced) throws IOException {
+    long id = listed.firstId();
+    if (id > synced && !SegmentHeaders.isThere(disk, id)) {
+      salvage.writeHeader(SegmentDescriptor.name(id));
+    }
+    long size = sizes.getOrDefault(id, 0L);
+    for (SegmentAudit.Hole hole :
+        SegmentAudit.of(disk, id, size, listed.nextId()).holes().values()) {
+      if (hole.kind() == SegmentAudit.Kind.DAMAGE && hole.firstLostId() > synced) {
+        writeGap(id, hole);
+        logUnsynced(id, hole.from(), hole.firstLostId(), hole.lostRecords());
+      }
     }
   }
 
@@ -83,13 +166,26 @@ final class OlderSegments {
       salvage.cutUnsynced(name, loss.end(), size);
     }
     writeGap(loss);
+    logUnsynced(loss.segment(), loss.end(), loss.firstLostId(), loss.lostRecords());
+  }
+
+  private static void logUnsynced(long segment, long at, long firstLostId, long lostRecords) {
     LOG.warn(
         "event=journal_unsynced_lost segment={} offset={} first_lost={}"
             + " lost_records={} reason=\"lost in a power cut before it was synced\"",
-        name,
-        loss.end(),
-        loss.firstLostId(),
-        loss.lostRecords());
+        SegmentDescriptor.name(segment),
+        at,
+        firstLostId,
+        lostRecords);
+  }
+
+  private void writeGap(long id, SegmentAudit.Hole hole) throws IOException {
+    if (hole.to() < sizes.getOrDefault(id, 0L)) {
+      salvage.writeGap(
+          SegmentDescriptor.name(id), hole.from(), hole.to() - hole.from(), hole.firstLostId());
+    } else {
+      sizes.put(id, salvage.writeGapAtEnd(id, hole.from(), hole.firstLostId()));
+    }
   }
 
   private void writeGap(SegmentLoss loss) throws IOException {
@@ -100,36 +196,33 @@ final class OlderSegments {
             : salvage.writeGapAtEnd(loss.segment(), loss.end(), loss.firstLostId()));
   }
 
-  /**
-   * Feeds {@link LostOffsets} with the offsets and gaps of the segments before a checkpoint.
-   *
-   * @param losses the losses that have not been repaired yet
-   */
-  private void showOffsets(long checkpoint, List<SegmentLoss> losses) throws IOException {
-    lost.incomplete();
-    SortedMap<Long, Optional<SegmentLoss>> all = new TreeMap<>();
-    sizes.headMap(checkpoint).keySet().forEach(id -> all.put(id, Optional.empty()));
-    losses.forEach(loss -> all.put(loss.segment(), Optional.of(loss)));
-    for (var one : all.entrySet()) {
-      if (one.getValue().isPresent()) {
-        showLoss(one.getValue().get());
-      } else {
-        showSegment(one.getKey(), sizes.getOrDefault(one.getKey(), 0L));
-      }
-    }
+  /** Passes a damaged segment's offsets and holes on, in their order. */
+  private void show(long id, SegmentAudit audit, long end) throws IOException {
+    audit.walk(
+        end,
+        new SegmentAudit.Visitor() {
+          @Override
+          public void messages(RecordView record, long position) {
+            losses.skipped().see(record.topic(), record.partition(), record.first(), record.end());
+          }
+
+          @Override
+          public void hole(long firstLostId, long position) {
+            losses.hole(id, audit, position, firstLostId);
+          }
+        });
   }
 
-  private void showSegment(long id, long end) throws IOException {
-    List<Long> gaps = new ArrayList<>();
+  /** Passes an intact segment's offsets on, which bound the losses of its neighbors. */
+  private void showIndex(long id) throws IOException {
     SegmentIndex.Visitor visitor =
         (topic, partition, first, last) -> {
-          if (topic == IndexDescriptor.GAPS) {
-            gaps.add(last);
-          } else {
-            lost.see(topic, partition, first, last + 1);
+          if (topic != IndexDescriptor.GAPS) {
+            losses.skipped().see(topic, partition, first, last + 1);
           }
           return true;
         };
+    long end = sizes.getOrDefault(id, 0L);
     Optional<SegmentIndex> found = SegmentIndex.open(disk, id, end, false);
     if (found.isPresent()) {
       try (SegmentIndex index = found.get()) {
@@ -139,32 +232,6 @@ final class OlderSegments {
       SegmentIndexes.make(disk, id, end)
           .partitions((topic, partition, first, last, entries) ->
               visitor.partition(topic, partition, first, last));
-    }
-    // The index does not order gaps among messages. They are usually at the segment's end.
-    gaps.forEach(lost::gap);
-  }
-
-  /** Uses the surviving index to learn which offsets a lost segment held. */
-  private void showLoss(SegmentLoss loss) throws IOException {
-    if (loss.end() > 0) {
-      showSegment(loss.segment(), loss.end());
-    }
-    Optional<SegmentIndex> found =
-        SegmentIndex.open(disk, loss.segment(), loss.listedBytes(), false);
-    if (found.isEmpty()) {
-      lost.gap(loss.firstLostId());
-      return;
-    }
-    try (SegmentIndex index = found.get()) {
-      index.partitions((topic, partition, first, last) -> {
-        lost.see(topic, partition, first, first);
-        return true;
-      });
-      lost.gap(loss.firstLostId());
-      index.partitions((topic, partition, first, last) -> {
-        lost.see(topic, partition, last + 1, last + 1);
-        return true;
-      });
     }
   }
 }

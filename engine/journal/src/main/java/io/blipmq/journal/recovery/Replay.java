@@ -1,11 +1,11 @@
 package io.blipmq.journal.recovery;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.SegmentFile;
+import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.MalformedRecordException;
 import io.blipmq.journal.format.NewerRecordException;
 import io.blipmq.journal.format.RecordDecoder;
@@ -19,14 +19,17 @@ import io.blipmq.journal.segment.LogEnd;
 import io.blipmq.journal.segment.RecordView;
 import io.blipmq.journal.segment.SealedSegment;
 import io.blipmq.journal.segment.Segment;
+import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentHeaders;
 import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -49,7 +52,6 @@ import java.util.TreeMap;
  * becomes a gap record in its place, so that the next replay finds a log without holes.
  */
 public final class Replay {
-  private static final Logger LOG = Logger.of(Replay.class);
 
   private static final int PUBLISH_BATCH = 4_096;
 
@@ -58,7 +60,7 @@ public final class Replay {
   private final JournalHealth health;
   private final Checkpoints checkpoints;
   private final TopicNames names;
-  private final LostOffsets lost = new LostOffsets();
+  private final Losses losses;
   private final Salvage salvage;
   private final SegmentReader reading = new SegmentReader();
 
@@ -90,6 +92,12 @@ public final class Replay {
 
   private long unsyncedAt;
 
+  /** The sealed segments with holes, as they were before they were salvaged. */
+  private final Map<Long, SegmentAudit> audits = new HashMap<>();
+
+  /** The segment before which others may have been reclaimed; −1 until it has been looked for. */
+  private long reclaimedBefore = -1;
+
   public Replay(
       Disk disk,
       JournalHealth health,
@@ -102,6 +110,7 @@ public final class Replay {
     this.checkpoints = checkpoints;
     this.names = names;
     this.reader = reader;
+    losses = new Losses(names);
     salvage = new Salvage(disk, policy, health);
   }
 
@@ -110,35 +119,94 @@ public final class Replay {
     for (long id : all) {
       sizes.put(id, SegmentHeaders.check(disk, id));
     }
-    List<Long> ids = CompactedHeader.current(disk, all);
-    sizes.keySet().retainAll(new HashSet<>(ids));
-    int live = liveCount(ids);
-    List<Long> withRecords = ids.subList(0, live);
+    List<Long> current = CompactedHeader.current(disk, all);
+    sizes.keySet().retainAll(new HashSet<>(current));
+    EmptySegments empty = EmptySegments.among(disk, current);
+    Optional<Damage> wiped = empty.damage();
+    if (wiped.isPresent()) {
+      empty.setAside(wiped.get(), salvage, health);
+      if (!empty.earlier().isEmpty()) {
+        // Appends must not continue in a compacted segment.
+        sizes.put(wiped.get().segment(), salvage.writeOnlyGap(wiped.get().segment()));
+        empty = EmptySegments.among(disk, List.copyOf(sizes.keySet()));
+      }
+    }
+    List<Long> ids = empty.earlier();
     var finder = new CheckpointFinder(disk, reading);
-    int start = finder.find(withRecords);
-    finder.findBefore(withRecords, start).ifPresent(checkpoints::found);
+    int start = finder.find(ids);
+    finder.findBefore(ids, start).ifPresent(checkpoints::found);
     if (start >= 0) {
-      var older = new OlderSegments(disk, salvage, lost, sizes);
-      checkpoints.list(older.check(withRecords.get(start), health));
+      reclaimedBefore = 0;
+      var older = new OlderSegments(disk, salvage, health, losses, sizes);
+      checkpoints.list(older.check(ids.subList(start, ids.size())));
     }
     IndexWriter.discardOrphans(disk);
-    boolean whole = start >= 0 || live == 0 || hasBeginning(withRecords);
-    for (int i = Math.max(0, start); i < live && whole; i++) {
-      if (i + 1 < live) {
-        disk.willRead(SegmentDescriptor.name(withRecords.get(i + 1)));
+    boolean whole = start >= 0 || ids.isEmpty() || hasBeginning(ids);
+    for (int i = Math.max(0, start); i < ids.size() && whole; i++) {
+      if (i + 1 < ids.size()) {
+        disk.willRead(SegmentDescriptor.name(ids.get(i + 1)));
       }
-      whole = readSegment(i, withRecords);
+      whole = readSegment(i, ids);
     }
+    empty.remove(salvage, marks.syncedId());
+    sizes.keySet().removeAll(new HashSet<>(empty.ids()));
     if (!unsynced.isEmpty()) {
       new UnsyncedTail(disk, salvage, sizes).cut(unsynced, unsyncedAt, nextId);
     }
-    removeWithoutRecords(ids.subList(live, ids.size()));
-    finishCompaction(all, ids);
+    finishCompaction(all, current);
+    indexSalvaged();
     checkpoints.mark();
     previousIndex.publish();
-    health.lost(lost, names);
-    lost.tell(reader);
+    losses.report(health, reader);
     return end();
+  }
+
+  /** Restores the indexes that salvage has discarded, with the offsets that were lost. */
+  private void indexSalvaged() throws IOException {
+    for (var one : audits.entrySet()) {
+      long id = one.getKey();
+      Long size = sizes.get(id);
+      if (size != null && id < sizes.lastKey() && !disk.holds(IndexDescriptor.name(id))) {
+        var ignored = IndexWriter.write(disk, id, size, one.getValue().index(size));
+      }
+    }
+  }
+
+  /** Returns the audit of a segment, which must be taken before the segment is changed. */
+  private SegmentAudit audit(long segment) throws IOException {
+    SegmentAudit audit = audits.get(segment);
+    if (audit == null) {
+      audit = SegmentAudit.of(disk, segment, sizes.getOrDefault(segment, 0L), 0);
+      audits.put(segment, audit);
+    }
+    return audit;
+  }
+
+  /** Notes a hole that begins with the given id, before it is salvaged. */
+  private void lose(String name, long position, long id) throws IOException {
+    long segment = SegmentDescriptor.firstId(name).orElseThrow();
+    losses.notReplayed(id);
+    if (segment == sizes.lastKey()) {
+      losses.skipped().gap(id);
+    } else {
+      losses.hole(segment, audit(segment), position, id);
+    }
+  }
+
+  /**
+   * Returns whether the segments from the next id up to another were deleted on purpose. A replay
+   * passes such ids only if the checkpoints that allowed the deletion are damaged.
+   */
+  private boolean wereReclaimed(long to, List<Long> ids) throws IOException {
+    if (reclaimedBefore < 0) {
+      reclaimedBefore = new CheckpointFinder(disk, new SegmentReader()).lastTrace(ids);
+    }
+    if (reclaimedBefore < to) {
+      return false;
+    }
+    var listed = new ListedSegments(disk);
+    return listed.losses(listed.of(reclaimedBefore)).stream()
+        .noneMatch(loss -> loss.firstLostId() >= nextId && loss.firstLostId() < to);
   }
 
   /** Deletes an unfinished copy, and the segments that a finished one has replaced. */
@@ -188,6 +256,11 @@ public final class Replay {
       cutFrom(0, SegmentDescriptor.HEADER_BYTES, ids);
       return false;
     }
+    losses.skipped().incomplete();
+    if (wereReclaimed(first, ids)) {
+      return true;
+    }
+    losses.notReplayed(1);
     String name = SegmentDescriptor.name(first);
     salvage.setAside(name, 0, 0, new Damage(first, 0, 1, first - 1));
     sizes.put(1L, salvage.writeOnlyGap(1));
@@ -216,47 +289,6 @@ public final class Replay {
     }
     ids.sort(null);
     return ids;
-  }
-
-  /** Returns the number of segments up to the last one that has a valid record. */
-  private int liveCount(List<Long> ids) throws IOException {
-    for (int i = ids.size(); i > 0; i--) {
-      try (SegmentFile file = disk.open(SegmentDescriptor.name(ids.get(i - 1)))) {
-        long id = ids.get(i - 1);
-        if (reading.on(file).find(SegmentDescriptor.HEADER_BYTES, id) >= 0) {
-          return i;
-        }
-      }
-    }
-    return 0;
-  }
-
-  private void removeWithoutRecords(List<Long> ids) throws IOException {
-    for (long id : ids) {
-      String name = SegmentDescriptor.name(id);
-      long content;
-      boolean begun;
-      try (SegmentFile file = disk.open(name)) {
-        SegmentReader segment = reading.on(file);
-        content = segment.contentEnd(0);
-        begun = content <= SegmentDescriptor.HEADER_BYTES || SegmentHeaders.isThere(segment);
-      }
-      if (begun) {
-        if (content > SegmentDescriptor.HEADER_BYTES) {
-          logTornTail(name, SegmentDescriptor.HEADER_BYTES, content);
-        }
-      } else if (id > marks.syncedId()) {
-        salvage.cutUnsynced(name, 0, content);
-        logTornTail(name, 0, content);
-      } else {
-        salvage.setAside(name, 0, content, new Damage(id, 0, id, 0));
-      }
-      disk.delete(name);
-      sizes.remove(id);
-    }
-    if (!ids.isEmpty()) {
-      disk.syncFolder();
-    }
   }
 
   /** Replays a segment; returns false if the log ends in it and later segments must be cut off. */
@@ -290,6 +322,7 @@ public final class Replay {
       }
       if (index + 1 < ids.size() && CompactedHeader.read(disk, firstId).isPresent()) {
         // Its ids say nothing about those of the next segment.
+        losses.skipped().reclaimed();
         nextId = firstId + 1;
         afterGap = true;
       }
@@ -365,8 +398,8 @@ public final class Replay {
     long content = segment.contentEnd(previousEnd);
     List<Long> followingIds = ids.subList(index + 1, ids.size());
     if (followingIds.isEmpty()) {
+      salvage.logTornTail(previousName, previousEnd, content, segment.size());
       if (content > previousEnd) {
-        logTornTail(previousName, previousEnd, content);
         truncate();
       }
       return true;
@@ -377,14 +410,18 @@ public final class Replay {
       cutFrom(index, previousEnd, ids);
       return false;
     }
-    if (content > previousEnd || lost > 0) {
-      long firstId = ids.get(index);
+    long firstId = ids.get(index);
+    if (lost > 0
+        && !audit(firstId).holes().containsKey(previousEnd)
+        && wereReclaimed(following, ids)) {
+      losses.skipped().reclaimed();
+    } else if (content > previousEnd || lost > 0) {
       var damage = new Damage(firstId, previousEnd, nextId, lost);
       salvage.setAside(previousName, previousEnd, content, damage);
       truncate();
       if (lost > 0) {
         salvage.writeGap(previousName, previousEnd, RecordDescriptor.MIN_BYTES, nextId);
-        this.lost.gap(nextId);
+        lose(previousName, previousEnd, nextId);
         begun(
             previousName,
             previousEnd + RecordDescriptor.MIN_BYTES,
@@ -418,8 +455,8 @@ public final class Replay {
     byte type = payload.get(payload.position() + RecordDescriptor.TYPE_OFFSET);
     afterGap = type == RecordDescriptor.GAP;
     if (afterGap) {
-      lost.gap(id);
       messages.stageGap(id, at);
+      lose(name, at, id);
     }
     if (afterGap || type == RecordDescriptor.SYNCED || type == RecordDescriptor.SEGMENTS) {
       return;
@@ -429,7 +466,7 @@ public final class Replay {
       LogRecord record = RecordDecoder.decode(payload);
       checkpoints.note(record, id, bytes, SegmentDescriptor.firstId(name).orElseThrow());
       names.see(record);
-      lost.see(record);
+      losses.see(record);
       reader.read(record, bytes);
     } catch (MalformedRecordException e) {
       nextId = id;
@@ -446,17 +483,8 @@ public final class Replay {
   private void salvageStretch(String name, long from, long to, long lost) throws IOException {
     long segment = SegmentDescriptor.firstId(name).orElseThrow();
     salvage.setAside(name, from, to, new Damage(segment, from, nextId, lost));
+    lose(name, from, nextId);
     salvage.writeGap(name, from, to - from, nextId);
-    this.lost.gap(nextId);
     messages.stageGap(nextId, from);
-  }
-
-  private static void logTornTail(String name, long from, long to) {
-    LOG.warn(
-        "event=journal_torn_tail segment={} offset={} bytes={} reason=\"the last write"
-            + " before the broker stopped was incomplete; truncated\"",
-        name,
-        from,
-        to - from);
   }
 }

@@ -47,15 +47,38 @@ public final class Salvage {
     copy(segment, from, to, damage.file());
     disk.syncFolder();
     health.damaged(damage);
-    LOG.error(
-        "event=journal_damaged segment={} offset={} bytes={} first_lost={} lost_records={}"
-            + " set_aside={}",
-        segment,
-        from,
-        to - from,
-        damage.firstLostId(),
-        damage.lostRecords(),
-        damage.file());
+    health
+        .log()
+        .error(
+            "event=journal_damaged segment={} offset={} bytes={} first_lost={} lost_records={}"
+                + " set_aside={}",
+            segment,
+            from,
+            to - from,
+            damage.firstLostId(),
+            damage.lostRecords(),
+            damage.file());
+  }
+
+  /**
+   * Logs the bytes after the journal's last record, or a header that is cut short.
+   *
+   * @param content the position after the last byte that is not zero
+   */
+  void logTornTail(String segment, long from, long content, long size) {
+    if (size != from) {
+      health
+          .log()
+          .warn(
+              "event=journal_torn_tail segment={} offset={} bytes={} reason=\"{}\"",
+              segment,
+              from,
+              Math.max(0, (content > from ? content : size) - from),
+              content > from || size < from
+                  ? "the last write before the broker stopped was incomplete; truncated"
+                  : "the journal ends in zeros, which is normal after a crash; after a clean stop,"
+                      + " it means that the last records are lost");
+    }
   }
 
   private static String what(long from, long to) {

@@ -80,6 +80,18 @@ public final class SyncMarks {
    * @param minId the lowest possible id of a record there
    */
   static long behind(Disk disk, List<Long> segments, long from, long minId) throws IOException {
+    return scan(disk, segments, from, minId, Long.MAX_VALUE);
+  }
+
+  /** Returns whether a mark in these segments says that all earlier segments are synced. */
+  static boolean coverEarlier(Disk disk, List<Long> segments) throws IOException {
+    long first = segments.getFirst();
+    return scan(disk, segments, SegmentDescriptor.HEADER_BYTES, first, first - 1) >= first - 1;
+  }
+
+  /** Like {@link #behind}, but stops at the first mark that reaches the id {@code enough}. */
+  private static long scan(Disk disk, List<Long> segments, long from, long minId, long enough)
+      throws IOException {
     var marks = new SyncMarks();
     var reading = new SegmentReader();
     long at = from;
@@ -96,6 +108,9 @@ public final class SyncMarks {
         for (at = segment.find(at, min); at >= 0; at = segment.find(at, min)) {
           int bytes = segment.record(at, min, Long.MAX_VALUE);
           marks.see(segment.id(at), segment.bytes(at, bytes));
+          if (marks.syncedId() >= enough) {
+            return marks.syncedId();
+          }
           min = segment.id(at) + 1;
           at += bytes;
         }

@@ -1,8 +1,11 @@
 package io.blipmq.journal.recovery;
 
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.segment.SegmentAudit;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** Maps topic numbers to names, for log and error messages. Thread-safe. */
 public final class TopicNames {
@@ -25,9 +28,25 @@ public final class TopicNames {
     names.remove(deleted.topic());
   }
 
-  /** Returns a topic's name, or a text with its number if the name is unknown. */
-  public synchronized String of(int topic) {
-    String name = names.get(topic);
-    return name == null ? "topic number " + topic : name;
+  synchronized boolean knows(int topic) {
+    return names.containsKey(topic);
+  }
+
+  /** Describes lost offsets in a user's terms; empty if their topic does not exist any more. */
+  synchronized Optional<String> describe(SegmentAudit.Range lost) {
+    if (lost.topic() == LogRecord.Publish.ERRORS) {
+      return Optional.of("error texts of failed attempts");
+    }
+    return Optional.ofNullable(names.get(lost.topic()))
+        .map(name ->
+            lost.partition() == LogRecord.Delay.PARTITION
+                ? "delayed messages of " + name
+                : String.format(
+                    Locale.ROOT,
+                    "%s partition %d offsets %d to %d",
+                    name,
+                    lost.partition(),
+                    lost.first(),
+                    lost.last()));
   }
 }

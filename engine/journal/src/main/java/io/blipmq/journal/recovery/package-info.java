@@ -5,6 +5,8 @@
  * <pre>
  *   CheckpointFinder ─▶ Replay ─▶ the engine's reader
  *      where to begin     ├─▶ OlderSegments: those that the checkpoint lists are there
+ *                         ├─▶ EmptySegments: a torn tail, or a journal that is gone
+ *                         ├─▶ Losses: what the damage has cost
  *                         ├─▶ Salvage: damage is set aside
  *                         └─▶ UnsyncedTail: cut off, as far as SyncMarks say that it was not synced
  * </pre>

@@ -4,7 +4,7 @@ import io.blipmq.journal.format.IndexDescriptor;
 import java.util.Arrays;
 
 /** Collects the blocks of a segment that hold wanted messages. Not thread-safe. */
-final class BlockSelection {
+final class BlockSelection implements IndexEntries.Visitor {
   private final SegmentIndexes.RangeFilter wanted;
 
   /** For each block, the position from which to read it; 0 if it is not selected. */
@@ -15,8 +15,9 @@ final class BlockSelection {
     starts = new long[(int) (segmentBytes >> IndexDescriptor.BLOCK_BITS) + 1];
   }
 
-  /** Takes all entries of one partition into account. */
-  void add(int topic, int partition, IndexEntries entries, long lastOffset) {
+  @Override
+  public void partition(int topic, int partition, IndexEntries entries) {
+    long lastOffset = entries.last();
     long[] offsets = entries.offsets();
     if (topic == IndexDescriptor.GAPS || !wanted.test(topic, partition, offsets[0], lastOffset)) {
       return;

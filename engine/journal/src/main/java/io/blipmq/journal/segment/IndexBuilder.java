@@ -1,6 +1,7 @@
 package io.blipmq.journal.segment;
 
 import io.blipmq.journal.format.IndexDescriptor;
+import java.io.IOException;
 import java.util.Arrays;
 
 /**
@@ -193,8 +194,11 @@ public final class IndexBuilder {
   /** Returns a partition's entries, starting with the last one at or before offset {@code from}. */
   synchronized IndexEntries entries(int topic, int partition, long from) {
     int at = find(IndexDescriptor.key(topic, partition));
-    if (at == NONE || lastOffsets[at] < from) {
+    if (at == NONE) {
       return IndexEntries.NONE;
+    }
+    if (lastOffsets[at] < from) {
+      return IndexEntries.endedAt(lastOffsets[at]);
     }
     int count = 1;
     int entry = newest[at];
@@ -210,7 +214,15 @@ public final class IndexBuilder {
       places[i] = positions[entry];
       entry = older[entry];
     }
-    return new IndexEntries(found, places, false);
+    return new IndexEntries(found, places, lastOffsets[at], false);
+  }
+
+  /** Visits each partition's entries. The visitor runs without the lock, so it may read files. */
+  void scan(IndexEntries.Visitor visitor) throws IOException {
+    for (long key : sortedKeys()) {
+      int topic = (int) (key >> 32);
+      visitor.partition(topic, (int) key, entries(topic, (int) key, Long.MIN_VALUE));
+    }
   }
 
   public synchronized int partitions() {
@@ -230,7 +242,7 @@ public final class IndexBuilder {
     }
   }
 
-  private long[] sortedKeys() {
+  private synchronized long[] sortedKeys() {
     long[] sorted = Arrays.copyOf(keys, partitions);
     Arrays.sort(sorted);
     return sorted;

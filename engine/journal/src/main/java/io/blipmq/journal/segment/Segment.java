@@ -73,6 +73,7 @@ public final class Segment {
    */
   public void allocate(long upTo, long limit, ByteBuffer zeros) throws IOException {
     if (upTo > allocated) {
+      allocated = size();
       long step = Math.clamp(allocated, FIRST_STEP_BYTES, MAX_STEP_BYTES);
       long target = Math.max(upTo, Math.min(limit, upTo + step));
       while (allocated < target) {

@@ -18,12 +18,16 @@ public final class SegmentIndex implements AutoCloseable {
   /** The maximum number of entries that one lookup returns. */
   private static final int MAX_ENTRIES = BUFFER_BYTES / IndexDescriptor.ENTRY_BYTES;
 
+  private static final long ANY_SIZE = -1;
+
   private final SegmentFile file;
   private final ByteBuffer buffer;
   private final long bytes;
   private final int partitions;
+  private final long segmentBytes;
 
-  private SegmentIndex(SegmentFile file, long bytes, int partitions) {
+  private SegmentIndex(SegmentFile file, long bytes, int partitions, long segmentBytes) {
+    this.segmentBytes = segmentBytes;
     this.file = file;
     this.bytes = bytes;
     this.partitions = partitions;
@@ -56,6 +60,11 @@ public final class SegmentIndex implements AutoCloseable {
     }
   }
 
+  /** Opens the index of a segment that may have lost its end; empty if it is missing or invalid. */
+  static Optional<SegmentIndex> openAnySize(Disk disk, long segment) throws IOException {
+    return open(disk, segment, ANY_SIZE, false);
+  }
+
   private static Optional<SegmentIndex> of(SegmentFile file, long segmentBytes, boolean verified)
       throws IOException {
     ByteBuffer head =
@@ -67,14 +76,15 @@ public final class SegmentIndex implements AutoCloseable {
     boolean ours =
         head.getLong() == IndexDescriptor.MAGIC && head.getInt() == IndexDescriptor.VERSION;
     int expected = head.getInt();
-    boolean fits = head.getLong() == segmentBytes;
+    long indexed = head.getLong();
+    boolean fits = segmentBytes == ANY_SIZE || indexed == segmentBytes;
     int partitions = head.getInt();
     int entries = head.getInt();
     long bytes = IndexDescriptor.bytes(partitions, entries);
     if (!ours || !fits || partitions < 0 || entries < 0 || file.size() != bytes) {
       return Optional.empty();
     }
-    var index = new SegmentIndex(file, bytes, partitions);
+    var index = new SegmentIndex(file, bytes, partitions, indexed);
     return verified || index.checksum() == expected ? Optional.of(index) : Optional.empty();
   }
 
@@ -91,6 +101,11 @@ public final class SegmentIndex implements AutoCloseable {
   /** Returns the size of the file. */
   long bytes() {
     return bytes;
+  }
+
+  /** Returns the size that the segment had when it was indexed. */
+  long segmentBytes() {
+    return segmentBytes;
   }
 
   private ByteBuffer newBuffer() {
@@ -121,9 +136,10 @@ public final class SegmentIndex implements AutoCloseable {
       ByteBuffer one = read(IndexDescriptor.bytes(middle, 0), IndexDescriptor.PARTITION_BYTES);
       long found = IndexDescriptor.key(one.getInt(), one.getInt());
       if (found == key) {
-        return one.getLong() < from
-            ? IndexEntries.NONE
-            : entriesOf(one.getInt(), one.getInt(), from);
+        long last = one.getLong();
+        return last < from
+            ? IndexEntries.endedAt(last)
+            : entriesOf(one.getInt(), one.getInt(), from, last);
       } else if (found < key) {
         low = middle + 1;
       } else {
@@ -133,7 +149,7 @@ public final class SegmentIndex implements AutoCloseable {
     return IndexEntries.NONE;
   }
 
-  private IndexEntries entriesOf(int first, int count, long from) throws IOException {
+  private IndexEntries entriesOf(int first, int count, long from, long last) throws IOException {
     int low = 0;
     int high = count - 1;
     while (low < high) {
@@ -152,7 +168,7 @@ public final class SegmentIndex implements AutoCloseable {
       offsets[i] = entries.getLong();
       positions[i] = entries.getLong();
     }
-    return new IndexEntries(offsets, positions, handed < count - low);
+    return new IndexEntries(offsets, positions, last, handed < count - low);
   }
 
   private long place(int entry) {
@@ -198,7 +214,7 @@ public final class SegmentIndex implements AutoCloseable {
   }
 
   /** Visits all entries, in the order of {@link #partitions}, with each one's partition. */
-  void scan(BlockSelection selection) throws IOException {
+  void scan(IndexEntries.Visitor visitor) throws IOException {
     ByteBuffer entries = newBuffer().limit(0);
     long next = place(0);
     buffer.limit(0);
@@ -220,7 +236,7 @@ public final class SegmentIndex implements AutoCloseable {
         offsets[i] = entries.getLong();
         positions[i] = entries.getLong();
       }
-      selection.add(topic, partition, new IndexEntries(offsets, positions, false), lastOffset);
+      visitor.partition(topic, partition, new IndexEntries(offsets, positions, lastOffset, false));
     }
   }
 }

@@ -2,24 +2,35 @@ package io.blipmq.journal.segment;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.journal.disk.Disk;
-import io.blipmq.journal.disk.SegmentFile;
-import io.blipmq.journal.format.RecordDescriptor;
+import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up the index of any segment: in memory for the active one, and in a file for a sealed one.
- * A missing or invalid file is rebuilt. Reading thread only.
+ * A missing or invalid file is rebuilt. It also knows the holes of the segments in which a reader
+ * has met one. Reading thread only.
  */
 public final class SegmentIndexes {
   private static final Logger LOG = Logger.of(SegmentIndexes.class);
-  private static final int PUBLISH_BATCH = 4_096;
 
   private final Disk disk;
   private final LogSegments segments;
+  private final Checkpoints checkpoints;
+  private final DamageListener damage;
+
+  /** The holes of each audited segment. */
+  private final Map<Long, NavigableMap<Long, SegmentAudit.Hole>> holes = new HashMap<>();
+
+  /** The positions of the unexplained holes in each sealed segment that has been read. */
+  private final Map<Long, long[]> unexplained = new HashMap<>();
 
   /** The last rebuilt index, kept if its file could not be written. */
   private @Nullable IndexBuilder made;
@@ -27,7 +38,15 @@ public final class SegmentIndexes {
   private long madeOf;
   private long madeBytes;
 
-  public SegmentIndexes(Disk disk, LogSegments segments) {
+  /** Receives the damage that an audit finds, possibly more than once. */
+  public interface DamageListener {
+    void damaged(long segment, SegmentAudit.Hole hole, List<SegmentAudit.Range> lost);
+  }
+
+  public SegmentIndexes(
+      Disk disk, LogSegments segments, Checkpoints checkpoints, DamageListener damage) {
+    this.checkpoints = checkpoints;
+    this.damage = damage;
     this.disk = disk;
     this.segments = segments;
   }
@@ -82,16 +101,76 @@ public final class SegmentIndexes {
         index.scan(selection);
       }
     } else {
-      IndexBuilder index = remade(segment);
-      index.partitions((topic, partition, first, last, entries) ->
-          selection.add(topic, partition, index.entries(topic, partition, first), last));
+      remade(segment).scan(selection);
     }
     return selection.positions();
   }
 
-  /** Forgets the last rebuilt index, because a segment's file has been replaced. */
+  /** Returns the positions of the holes whose content the index does not know, ascending. */
+  public long[] unexplained(LogSegments.View segment) throws IOException {
+    long[] positions = segment.index() == null ? unexplained.get(segment.firstId()) : null;
+    if (positions == null) {
+      positions = entries(segment, IndexDescriptor.GAPS, 0, 0).positions();
+      if (segment.index() == null) {
+        // Doubling keeps the cost of dropping the entries of deleted segments low.
+        if (Integer.bitCount(unexplained.size()) == 1) {
+          unexplained.keySet().removeIf(id -> segments.view(id) == null);
+        }
+        unexplained.put(segment.firstId(), positions);
+      }
+    }
+    return positions;
+  }
+
+  /**
+   * Returns the hole at a position where a reader has found no record, and reports the segment's
+   * damage. Returns nothing if the bytes were rolled back during the read.
+   *
+   * @throws IOException if the index is wrong; it is rebuilt for the next read
+   */
+  public Optional<SegmentAudit.Hole> holeAt(long segment, long position) throws IOException {
+    LogSegments.View now = segments.view(segment);
+    if (now == null || now.end() <= position) {
+      return Optional.empty();
+    }
+    SegmentAudit.Hole hole =
+        SegmentAudit.at(holes.getOrDefault(segment, new TreeMap<>()), position);
+    if (hole == null) {
+      hole = SegmentAudit.at(audit(now).holes(), position);
+    }
+    if (hole == null) {
+      IndexWriter.discard(disk, segment);
+      throw new IOException(
+          "segment %s has no record at offset %d, where its index has one"
+              .formatted(SegmentDescriptor.name(segment), position));
+    }
+    return Optional.of(hole);
+  }
+
+  private SegmentAudit audit(LogSegments.View segment) throws IOException {
+    long id = segment.firstId();
+    long endId =
+        checkpoints.listed().segments().stream()
+            .filter(listed -> listed.firstId() == id)
+            .mapToLong(SegmentList.Entry::nextId)
+            .findFirst()
+            .orElseGet(() -> segment.index() == null ? segments.after(id) : 0);
+    SegmentAudit audit = SegmentAudit.of(disk, segment, endId);
+    holes.keySet().removeIf(other -> segments.view(other) == null);
+    holes.put(id, audit.holes());
+    for (SegmentAudit.Hole hole : audit.holes().values()) {
+      if (hole.kind() == SegmentAudit.Kind.DAMAGE) {
+        damage.damaged(id, hole, audit.lost(hole.from()));
+      }
+    }
+    return audit;
+  }
+
+  /** Forgets what it has derived from the files, because a segment's file has been replaced. */
   public void forget() {
     made = null;
+    holes.clear();
+    unexplained.clear();
   }
 
   /** Writes the index of a sealed segment. */
@@ -114,7 +193,8 @@ public final class SegmentIndexes {
   private IndexBuilder remade(LogSegments.View segment) throws IOException {
     IndexBuilder index = made;
     if (index == null || madeOf != segment.firstId() || madeBytes != segment.end()) {
-      index = make(disk, segment.firstId(), segment.end());
+      index = audit(segment).index(segment.end());
+      unexplained.remove(segment.firstId());
       made = index;
       madeOf = segment.firstId();
       madeBytes = segment.end();
@@ -133,33 +213,6 @@ public final class SegmentIndexes {
 
   /** Builds an index by scanning a segment up to {@code end}. */
   public static IndexBuilder make(Disk disk, long segment, long end) throws IOException {
-    var index = new IndexBuilder();
-    var view = new RecordView();
-    try (SegmentFile file = disk.open(SegmentDescriptor.name(segment))) {
-      SegmentReader reading = new SegmentReader().on(file, end);
-      long at = SegmentDescriptor.HEADER_BYTES;
-      int staged = 0;
-      while (at >= 0) {
-        int bytes = reading.record(at, segment, Long.MAX_VALUE);
-        if (bytes == 0) {
-          // Skip the damage; the reader of these messages will report it.
-          at = reading.findInSegment(at + 1, segment);
-          continue;
-        }
-        ByteBuffer record = reading.bytes(at, bytes);
-        if (view.on(record)) {
-          view.stage(index, at);
-          staged++;
-        } else if (RecordDescriptor.isGap(record)) {
-          index.stageGap(reading.id(at), at);
-        }
-        if (staged % PUBLISH_BATCH == 0) {
-          index.publish();
-        }
-        at += bytes;
-      }
-    }
-    index.publish();
-    return index;
+    return SegmentAudit.of(disk, segment, end, 0).index(end);
   }
 }

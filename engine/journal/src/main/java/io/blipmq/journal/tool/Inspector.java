@@ -1,18 +1,24 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.LostOffsets;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.SegmentAudit;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reads a whole folder, verifies all checksums, and reports its contents and problems. It changes
@@ -23,11 +29,21 @@ import java.util.stream.Collectors;
  * {@link DamageClassifier}.
  */
 final class Inspector {
+  private static final int MAX_EXPLAINED = 1_000;
+
   private final OfflineFolder folder;
   private final FolderReader reader;
   private final LogState state;
   private final Names names;
   private final LostOffsets lost = new LostOffsets();
+
+  /** The last audit of a segment with holes, by the segment's first id. */
+  private final Map<Long, SegmentAudit> audited = new HashMap<>();
+
+  /** The offsets that the indexes place in holes. */
+  private final List<SegmentAudit.Range> explained = new ArrayList<>();
+
+  private long moreExplained;
   private final FindingList findings = new FindingList();
 
   /** The segments that must exist, by their first ids. */
@@ -63,7 +79,11 @@ final class Inspector {
   static Inspection inspect(OfflineFolder folder, Progress progress) throws IOException {
     var reader = new FolderReader(folder);
     LogState state = reader.state(Optional.empty(), Progress.NONE);
-    return new Inspector(folder, reader, state).run(progress);
+    try {
+      return new Inspector(folder, reader, state).run(progress);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
   }
 
   private Inspection run(Progress progress) throws IOException {
@@ -101,7 +121,7 @@ final class Inspector {
   private void lost(ListedSegment of, long from, long to, long firstId) {
     long records = of.nextId() - firstId;
     findings.add(new Finding(Finding.Kind.LOST, of.segment(), from, to, firstId, records, ""));
-    gap(firstId);
+    hole(of.segment(), from, firstId);
     toldRecords += records;
   }
 
@@ -114,7 +134,7 @@ final class Inspector {
       compacted.add(segment);
       openCheckpoint = 0;
       afterGap = false;
-      lost.incomplete();
+      lost.reclaimed();
     }
     var pass = new Pass(segment);
     ScanEnd end = folder.scan(segment, pass);
@@ -127,6 +147,7 @@ final class Inspector {
       afterGap = end.afterGap();
     } else {
       nextId = Math.max(nextId, segment);
+      afterGap = false;
     }
     toldRecords = 0;
     ListedSegment expected =
@@ -154,13 +175,38 @@ final class Inspector {
     findings.add(
         new Finding(
             Finding.Kind.MISSING, before, recordsEnd, recordsEnd, first, segment - first, ""));
-    gap(first);
+    if (summaries.isEmpty()) {
+      lost.gap(first);
+    } else {
+      hole(before, recordsEnd, first);
+    }
     lost.incomplete();
   }
 
-  private void gap(long firstLostId) {
-    lost.gap(firstLostId);
+  /** Notes a hole at a position of a segment, which is 0 if the whole segment is lost. */
+  private void hole(long segment, long from, long firstLostId) {
     openCheckpoint = 0;
+    long position = Math.max(from, OfflineFolder.HEADER_BYTES);
+    SegmentAudit audit = audited.get(segment);
+    if (audit == null) {
+      try {
+        audit = folder.audit(segment, from == 0 ? 0 : folder.size(segment));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      audited.clear();
+      audited.put(segment, audit);
+    }
+    if (!audit.explains(position)) {
+      lost.gap(firstLostId);
+    }
+    for (SegmentAudit.Range range : audit.lost(position)) {
+      if (explained.size() == MAX_EXPLAINED) {
+        moreExplained++;
+      } else if (!explained.contains(range)) {
+        explained.add(range);
+      }
+    }
   }
 
   private Inspection conclude() throws IOException {
@@ -172,24 +218,34 @@ final class Inspector {
                     : summary)
             .toList();
     List<Finding> judged =
-        new DamageClassifier(segments, compacted, syncedThrough).of(findings.list());
+        new ArrayList<>(
+            new DamageClassifier(segments, compacted, syncedThrough).of(findings.list()));
+    Optional<Damage> wiped = folder.wiped();
+    if (wiped.isPresent()) {
+      long first = wiped.get().segment();
+      judged.removeIf(finding -> finding.segment() >= first);
+      judged.add(new Finding(Finding.Kind.LOST, first, 0, 0, first, wiped.get().lostRecords(), ""));
+    }
     Set<Long> deleted =
         judged.stream()
             .filter(finding -> finding.kind() == Finding.Kind.DELETED)
             .map(Finding::firstLostId)
             .collect(Collectors.toSet());
     List<Inspection.LostOffsets> offsets =
-        lost.found(gap -> !deleted.contains(gap)).stream()
+        Stream.concat(explained.stream(), lost.found(gap -> !deleted.contains(gap)).stream())
+            .filter(range ->
+                range.topic() != LogRecord.Publish.ERRORS
+                    && range.partition() != LogRecord.Delay.PARTITION)
             .map(range ->
                 new Inspection.LostOffsets(
-                    names.topic(range.topic()), range.partition(), range.from(), range.to()))
+                    names.topic(range.topic()), range.partition(), range.first(), range.last()))
             .toList();
     return new Inspection(
         segments,
         judged,
         findings.more(),
         offsets,
-        lost.more(),
+        lost.more() + moreExplained,
         folder.setAside(),
         nextId,
         syncedThrough);
@@ -212,7 +268,7 @@ final class Inspector {
           lost.see(record);
           checkpoint(record);
         }
-        case FoundRecord.Content.Gap() -> gap(found.id());
+        case FoundRecord.Content.Gap() -> hole(found.segment(), found.position(), found.id());
         // These records are only counted.
         case FoundRecord.Content.Synced ignored -> {}
         case FoundRecord.Content.Segments ignored -> {}
@@ -234,7 +290,7 @@ final class Inspector {
     public void damage(DamagedStretch stretch) {
       tally.damaged();
       if (stretch.kind() != DamagedStretch.Kind.HEADER) {
-        gap(stretch.firstLostId());
+        hole(stretch.segment(), stretch.from(), stretch.firstLostId());
       }
       findings.add(
           new Finding(

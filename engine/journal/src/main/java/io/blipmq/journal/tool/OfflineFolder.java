@@ -10,10 +10,12 @@ import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.CheckpointFinder;
 import io.blipmq.journal.recovery.Damage;
+import io.blipmq.journal.recovery.EmptySegments;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.ListedSegments;
 import io.blipmq.journal.recovery.SyncMarks;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentIndex;
 import io.blipmq.journal.segment.SegmentReader;
 import java.io.IOException;
@@ -142,6 +144,16 @@ public final class OfflineFolder implements AutoCloseable {
     }
     var listed = new ListedSegments(disk);
     return listed.states(listed.of(segments.get(start)), SyncMarks.newest(disk, segments));
+  }
+
+  /** Returns the damage if the newest segments are gone in a way that no crash explains. */
+  Optional<Damage> wiped() throws IOException {
+    return EmptySegments.among(disk, segments()).damage();
+  }
+
+  /** Audits a sealed segment's bytes up to {@code end}. */
+  SegmentAudit audit(long segment, long end) throws IOException {
+    return SegmentAudit.of(disk, segment, end, 0);
   }
 
   /** Returns the state of a sealed segment's index. */

@@ -8,12 +8,15 @@ import io.blipmq.journal.recovery.JournalHealth;
 import io.blipmq.journal.recovery.RecoveryPolicy;
 import io.blipmq.journal.recovery.Salvage;
 import io.blipmq.journal.segment.IndexWriter;
+import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * Changes segments for the offline tool, while no broker uses the folder. Each change is durable
@@ -29,6 +32,9 @@ public final class SegmentRepairer implements AutoCloseable {
   private final Path folder;
   private final Disk disk;
   private final Salvage salvage;
+
+  /** Each changed segment as it was, so that its new index can keep the lost offsets. */
+  private final Map<Long, SegmentAudit> audits = new HashMap<>();
 
   SegmentRepairer(Path folder, FileDisk disk) {
     this.folder = folder;
@@ -92,16 +98,19 @@ public final class SegmentRepairer implements AutoCloseable {
    * Overwrites a range with a gap record, which stands for the given id and possibly later ones.
    */
   public void gap(long segment, long from, long to, long id) throws IOException {
+    audit(segment, reading().size(segment));
     salvage.writeGap(SegmentDescriptor.name(segment), from, to - from, id);
   }
 
   /** Ends a segment with a gap record for the ids from {@code id} up to the next segment. */
   public void gapAtEnd(long segment, long end, long id) throws IOException {
+    audit(segment, reading().size(segment));
     var ignored = salvage.writeGapAtEnd(segment, end, id);
   }
 
   /** Creates a segment with only a gap record, for all ids up to the next segment. */
   public void onlyGap(long segment) throws IOException {
+    audit(segment, 0);
     var ignored = salvage.writeOnlyGap(segment);
     index(segment);
   }
@@ -113,6 +122,7 @@ public final class SegmentRepairer implements AutoCloseable {
 
   /** Truncates a segment. */
   public void cut(long segment, long size) throws IOException {
+    audit(segment, reading().size(segment));
     salvage.truncate(SegmentDescriptor.name(segment), size);
   }
 
@@ -126,8 +136,16 @@ public final class SegmentRepairer implements AutoCloseable {
   /** Rebuilds a segment's index. */
   public void index(long segment) throws IOException {
     long end = reading().size(segment);
-    if (IndexWriter.write(disk, segment, end, SegmentIndexes.make(disk, segment, end)) == 0) {
+    SegmentAudit audit = audits.get(segment);
+    var index = audit == null ? SegmentIndexes.make(disk, segment, end) : audit.index(end);
+    if (IndexWriter.write(disk, segment, end, index) == 0) {
       throw new IOException("the index of " + SegmentDescriptor.name(segment) + " was not written");
+    }
+  }
+
+  private void audit(long segment, long end) throws IOException {
+    if (!audits.containsKey(segment)) {
+      audits.put(segment, SegmentAudit.of(disk, segment, end, 0));
     }
   }
 
