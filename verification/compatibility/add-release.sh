@@ -31,7 +31,7 @@ git -C ../.. archive "$name" | tar -x -C "$tree"
   # The release has passed these checks, and they take most of the time.
   grep -v -e '-Xplugin:ErrorProne' pom.xml >pom.xml.new
   mv pom.xml.new pom.xml
-  modules=$(printf '%s,' clients/*/)examples
+  modules=$(printf '%s,' clients/*/pom.xml)examples
   mvn -B -pl "$modules" -am -Dmaven.test.skip=true -Dstyle.skip package \
     dependency:copy-dependencies -DincludeScope=compile || exit
   # Behaviours needs an MQTT client.
@@ -49,6 +49,8 @@ jars=(
   --sun-misc-unsafe-memory-access=allow src/test/java/io/blipmq/compatibility/Recorder.java \
   "$tree" "$work/recording" "$work/scratch"
 git -C ../.. archive --output "$work/recording/packages.zip" "$name:clients" python node
+# The tests of the Django backend also run its example and the code in its manual.
+git -C ../.. archive --output "$work/recording/django.zip" "$name" docs/django.md examples/django
 mkdir -p releases
 mv "$work/recording" "releases/$name"
 echo "Commit verification/compatibility/releases/$name"

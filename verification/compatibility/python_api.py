@@ -1,6 +1,6 @@
 """Fails if the Python package has lost a public name, an argument or a default of a release.
 
-python_api.py RELEASED_SRC CURRENT_SRC      requires Celery
+python_api.py RELEASED_SRC CURRENT_SRC MODULE...      skips the modules that the release lacks
 """
 
 import importlib
@@ -9,7 +9,9 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from pathlib import Path
 
+DESCRIBE = "--describe"
 REQUIRES = " requires "
 
 
@@ -41,20 +43,25 @@ def describe(name: str, value: object) -> Iterator[str]:
                 yield f"{name} has the default {each.name}={each.default!r}"
 
 
-def print_facts(source: str) -> None:
+def print_facts(source: str, *modules: str) -> None:
     sys.path.insert(0, source)
-    for module in map(importlib.import_module, ("blipmq", "blipmq.celery")):
+    for module in map(importlib.import_module, modules):
         assert module.__file__.startswith(source), module.__file__
         for name in module.__all__:
             print(*describe(f"{module.__name__}.{name}", getattr(module, name)), sep="\n")
 
 
-def compare(*sources: str) -> None:
-    old, new = (set(subprocess.check_output([sys.executable, __file__, it], text=True).splitlines()) for it in sources)
+def compare(released: str, current: str, *modules: str) -> None:
+    modules = tuple(name for name in modules if any(Path(released).glob(name.replace(".", "/") + "*")))
+    commands = ([sys.executable, __file__, DESCRIBE, source, *modules] for source in (released, current))
+    old, new = (set(subprocess.check_output(command, text=True).splitlines()) for command in commands)
     breaks = [f"lost: {fact}" for fact in old - new if REQUIRES not in fact]
     breaks += [f"new: {fact}" for fact in new - old if REQUIRES in fact and fact.split()[0] in old]
     sys.exit("\n".join(sorted(breaks)) or 0)
 
 
 if __name__ == "__main__":
-    (print_facts if len(sys.argv) == 2 else compare)(*sys.argv[1:])
+    if sys.argv[1] == DESCRIBE:
+        print_facts(*sys.argv[2:])
+    else:
+        compare(*sys.argv[1:])

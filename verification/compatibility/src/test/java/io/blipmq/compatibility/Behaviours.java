@@ -6,6 +6,8 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Job;
+import io.blipmq.api.JobId;
+import io.blipmq.api.JobQuery;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -39,6 +41,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.eclipse.paho.client.mqttv3.IMqttDeliveryToken;
 import org.eclipse.paho.client.mqttv3.MqttCallback;
 import org.eclipse.paho.client.mqttv3.MqttClient;
@@ -96,6 +100,14 @@ final class Behaviours {
         on(folder, Map.of("BLIPMQ_REDIS_EXACT", "true"), Behaviours::movedBack));
     programs.put("the preset for jobs", on(folder, Behaviours::jobsPreset));
     programs.put("the states and the result of a job", on(folder, Behaviours::jobStates));
+    programs.put("the outcomes of cancellations", on(folder, Behaviours::cancellations));
+    programs.put("a postponed job without retries", on(folder, Behaviours::postponed));
+    programs.put("a job that a filter passed over", on(folder, Behaviours::passedOver));
+    programs.put("a job that is passed on with its headers", on(folder, Behaviours::passedOn));
+    programs.put("the ids of equal delayed jobs", on(folder, Behaviours::equalDelayedJobs));
+    programs.put("the ids that a worker computes", on(folder, Behaviours::workerIds));
+    programs.put("the lifetime of a browser token", on(folder, Behaviours::tokenLifetime));
+    programs.put("the default period and page of jobs", on(folder, Behaviours::jobDefaults));
     List<Facts> outcomes = new ArrayList<>();
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       var futures = threads.invokeAll(programs.values(), 2, TimeUnit.MINUTES).iterator();
@@ -191,6 +203,87 @@ final class Behaviours {
       JobStatus end = job.await(PATIENCE);
       return before + ", " + end.state() + " with " + end.result().orElseThrow().text();
     }
+  }
+
+  private String cancellations() throws Exception {
+    try (Consumer worker = client.topic("mail").subscribe(GROUP)) {
+      Job later = client.enqueue("mail", Message.builder("b").delay(Duration.ofDays(1)).build());
+      Job job = client.enqueue("mail", Message.of("a"));
+      Delivery delivery = worker.receive();
+      String outcomes = later.cancel() + ", " + job.cancel();
+      worker.ack(delivery);
+      JobStatus end = job.await(PATIENCE);
+      return outcomes + ", " + job.cancel() + "; " + end.state() + ": " + end.detail();
+    }
+  }
+
+  private String postponed() throws Exception {
+    try (Consumer worker = client.topic("mail").subscribe(GROUP.withMaxRetries(0))) {
+      client.enqueue("mail", Message.of("a"));
+      worker.retryLater(worker.receive(), Duration.ofMillis(1)).join();
+      return "returns as attempt " + worker.receive(PATIENCE).orElseThrow().attempt();
+    }
+  }
+
+  private String passedOver() throws Exception {
+    try (Consumer worker = client.topic("mail").subscribe(GROUP.withFilter("key == 'eu'"))) {
+      Job job = client.enqueue("mail", Message.builder("a").key("us").build());
+      client.enqueue("mail", Message.builder("b").key("eu").build());
+      worker.settle(new Settlement.Accept(List.of(worker.receive()))).join();
+      return "is " + job.await(PATIENCE).state();
+    }
+  }
+
+  private String passedOn() throws Exception {
+    try (Consumer first = client.topic("mail").subscribe(GROUP);
+        Consumer second = client.topic("print").subscribe(GROUP)) {
+      client.enqueue("mail", Message.builder("a").keepResult().build());
+      client.topic("print").publish(first.receive().message());
+      boolean kept = second.receive().headers().get("correlation-data").isPresent();
+      return (kept ? "keeps" : "loses") + " its correlation data";
+    }
+  }
+
+  private String equalDelayedJobs() throws InterruptedException {
+    Message job = Message.builder("a").delay(Duration.ofDays(1)).createdMillis(1).build();
+    return client.enqueue("mail", job).id().equals(client.enqueue("mail", job).id())
+        ? "are equal"
+        : "differ";
+  }
+
+  /** Workers compute ids without the broker, so the rule is part of every released client. */
+  private String workerIds() {
+    Message job = Message.builder("a").key("k").createdMillis(1_000_000).build();
+    return Stream.of(
+            job.toBuilder(),
+            job.toBuilder().header(Message.DEDUP_ID, "own"),
+            job.toBuilder().header(Message.DEDUP_ID, "blip-auto-1"),
+            job.toBuilder().keepResult().header("correlation-data", "token"),
+            job.toBuilder().delayMillis(1),
+            job.toBuilder().delayMillis(1).header(Message.DEDUP_ID, "own"),
+            job.toBuilder().delayMillis(1).header("blip-job-nonce", "n"),
+            job.toBuilder().header("blip-job-id", "0-3-a").header("blip-only-for", "workers"))
+        .map(each -> JobId.of(each.build(), 2, 17).text())
+        .collect(Collectors.joining(", "));
+  }
+
+  private String tokenLifetime() throws Exception {
+    long before = System.currentTimeMillis();
+    Answer usual = session.run("POST /api/v1/tokens {\"topics\":[\"news\"]}");
+    long expires = Long.parseLong(usual.values().get("expires_at").getFirst());
+    succeeds("POST /api/v1/tokens {\"topics\":[\"news\"],\"ttl_ms\":\"7d\"}");
+    return "is %d hour, and can be 7 days".formatted(Math.round((expires - before) / 3_600_000.0));
+  }
+
+  private String jobDefaults() throws Exception {
+    session.run("PUT /api/v1/topics/mail/groups/workers {\"rate_limit\":10}");
+    for (int count = 0; count < 60; count++) {
+      client.enqueue("mail", Message.builder("a").delay(Duration.ofDays(1)).build());
+    }
+    return "are %s and %d"
+        .formatted(
+            client.admin().groupSettings("mail", "workers").ratePeriod(),
+            client.admin().jobs("mail", "workers", JobQuery.all()).jobs().size());
   }
 
   private String succeeds(String step) throws Exception {

@@ -10,6 +10,7 @@ import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Durability;
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.JobQuery;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.PublishOptions;
@@ -58,6 +59,7 @@ final class ClientScenario {
       route(client);
       administer(client);
       runJobs(client);
+      controlJobs(client);
     }
   }
 
@@ -179,6 +181,32 @@ final class ClientScenario {
     }
     admin.schedules().declare(Schedule.of("rare", "0 0 * FEB MON#5", "jobs", Message.of("tick")));
     admin.schedules().runNow("rare");
+  }
+
+  private static void controlJobs(BlipMQ client) throws InterruptedException {
+    Admin admin = client.admin();
+    client.topics().create("scans", TopicOptions.defaults());
+    try (var worker = client.topic("scans").subscribe("workers")) {
+      admin.alterGroup(
+          "scans",
+          "workers",
+          GroupSettings.jobs().withRateLimit(1000, Duration.ofMillis(100)).withMaxRunning(3));
+      admin.groupSettings("scans", "workers");
+      client.topic("scans").publish(message("page").key("k").build());
+      Delivery job = expect("page", worker.receive());
+      worker.settle(Settlement.Retry.after(List.of(job), LONG), "no paper").join();
+      admin.jobStatus("scans", job.jobId(), "workers");
+      admin.jobs("scans", "workers", JobQuery.all().withStatus("retrying").withMax(10));
+      admin.retryJob("scans", job.jobId(), "workers");
+      worker.retryLater(expect("page", worker.receive()), LONG).join();
+      admin.retryJob("scans", job.jobId(), "workers");
+      Delivery running = expect("page", worker.receive());
+      var canceled = worker.cancelSignal(running).whenCanceled();
+      admin.cancelJob("scans", job.jobId(), "workers");
+      canceled.join();
+      worker.settle(new Settlement.Accept(List.of(running))).join();
+      admin.awaitJob("scans", job.jobId(), "workers", Duration.ofSeconds(20));
+    }
   }
 
   private static void refused(Callable<?> request) throws Exception {

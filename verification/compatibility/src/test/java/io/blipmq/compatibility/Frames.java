@@ -128,8 +128,10 @@ final class Frames {
       case CLOSED -> facts.add(head + " " + beforeText(in, 6));
       case WELCOME -> {
         // A client ignores the flags that it does not know.
-        if ((in.get(in.position() + 2) & 4) != 0) {
-          facts.add(head + FIGURE + "flag 4");
+        for (int flag : List.of(4, 8)) {
+          if ((in.get(in.position() + 2) & flag) != 0) {
+            facts.add(head + FIGURE + "flag " + flag);
+          }
         }
         in.put(in.position() + 2, (byte) (in.get(in.position() + 2) & 3));
         facts.add(head + " " + beforeText(in, 11));

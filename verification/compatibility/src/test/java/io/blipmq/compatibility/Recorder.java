@@ -60,6 +60,8 @@ final class Recorder {
     recordSteps("redis.txt", () -> Session.start(scratch()));
     Path backup = recordBackup();
     recordSteps("read-back.txt", () -> Session.restore(backup, scratch()));
+    recordCompactedJournal();
+    Tasks.record(tree, scratch(), output.resolve(Tasks.ARCHIVE));
     steps.addAll(recordCluster());
     try (Session session = Session.start(scratch())) {
       var openApi = new OpenApi(session);
@@ -119,6 +121,32 @@ final class Recorder {
     return archive;
   }
 
+  /** Stores the same data, and fills the journal until checkpoints and a compacted copy hold it. */
+  private void recordCompactedJournal() throws Exception {
+    Path folder = scratch();
+    Path journal = folder.resolve("journal");
+    Map<String, String> small = Map.of("BLIPMQ_WAL_MAX_BYTES", String.valueOf(16 << 20));
+    try (var session = new Session(Broker.start(journal, small), folder)) {
+      store(session);
+      require(session, "blipmq topics create filler --retain-messages 1");
+      require(session, "blipmq topics create pinned --retain-messages 1000");
+      for (int count = 0; !isCompacted(journal.resolve("00000000000000000001.wal")); count++) {
+        if (count == 1_000) {
+          throw new IllegalStateException("the first segment is not compacted");
+        }
+        require(session, "POST /api/v1/topics/filler/messages " + "x".repeat(200_000));
+        require(session, "POST /api/v1/topics/pinned/messages needed");
+      }
+    }
+    Files.deleteIfExists(journal.resolve("reserve"));
+    Archives.pack(journal, output.resolve("compacted.zip"));
+  }
+
+  /** A compacted segment has the version 2 after its magic; see docs/journal-format.md. */
+  private static boolean isCompacted(Path segment) throws IOException {
+    return Files.readAllBytes(segment)[Long.BYTES] == 2;
+  }
+
   private List<Facts> recordCluster() throws Exception {
     Path folder = scratch();
     Path archive = output.resolve("cluster.zip");
@@ -140,6 +168,7 @@ final class Recorder {
   }
 
   private static void store(Session session) throws Exception {
+    session.set("lastingToken", LastingToken.issue(session, "orders"));
     for (Facts step : scenario("stored-data.txt")) {
       require(session, step.subject());
     }

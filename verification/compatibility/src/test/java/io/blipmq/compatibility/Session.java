@@ -81,6 +81,10 @@ final class Session implements AutoCloseable {
     return new Session(Broker.start(journal, Map.of()), folder);
   }
 
+  BlipServer server() {
+    return server;
+  }
+
   int port() {
     return server.port();
   }

@@ -1,18 +1,21 @@
 package io.blipmq.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A release's backup and cluster open with everything that scenario/stored-data.txt put there. */
+/** A release's backup, journals and cluster open with everything that the recorder put there. */
 final class StoredDataIT {
   @TempDir private Path folder;
 
@@ -25,11 +28,39 @@ final class StoredDataIT {
   @MethodSource("releases")
   void restoresABackup(Release release) throws Exception {
     try (Session session = Session.restore(release.file("backup.zip"), folder)) {
-      assertHasEverything(session);
       assertReadsBack(release, session);
+      assertHasEverything(session);
       assertThat(values(session, "POST /api/v1/topics/orders/messages next"))
           .containsEntry("offset", List.of("5"));
     }
+  }
+
+  static List<Release> withCompaction() throws IOException {
+    return Release.with("compacted.zip");
+  }
+
+  @ParameterizedTest
+  @MethodSource("withCompaction")
+  void opensACompactedJournal(Release release) throws Exception {
+    Path journal = Archives.unpack(release.file("compacted.zip"), folder.resolve("journal"));
+    try (var session = new Session(Broker.start(journal, Map.of()), folder)) {
+      assertReadsBack(release, session);
+      assertHasEverything(session);
+    }
+  }
+
+  static List<Arguments> withTasks() throws IOException {
+    return Release.with(Tasks.ARCHIVE).stream()
+        .flatMap(release -> Stream.of(Tasks.values()).map(it -> Arguments.of(release, it)))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("withTasks")
+  @Tag("slow")
+  void thePythonPackageContinuesStoredTasks(Release release, Tasks tasks) throws Exception {
+    assumeTrue(tasks.python().isPresent(), "no Python for " + tasks);
+    tasks.check(Archives.unpack(release.file(Tasks.ARCHIVE), folder));
   }
 
   @ParameterizedTest
@@ -38,8 +69,8 @@ final class StoredDataIT {
   void opensTheFoldersOfACluster(Release release) throws Exception {
     try (Cluster cluster = Cluster.start(Archives.unpack(release.file("cluster.zip"), folder))) {
       Session leader = cluster.leader();
-      assertHasEverything(leader);
       assertReadsBack(release, leader);
+      assertHasEverything(leader);
       for (Session node : cluster.nodes()) {
         assertThat(Cluster.metrics(node))
             .as("each node goes on from its own folder, and copies from no other")

@@ -5,31 +5,38 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
-/** The release that an upgrade starts from. One thread. */
-final class EarlierRelease {
-  /** Release 1.0.0. */
-  private static final String COMMIT = "089bc02d";
+/**
+ * A release that an upgrade starts from. One thread.
+ *
+ * @param source a commit, or the path of a built checkout
+ */
+record EarlierRelease(String source) {
+  /** Releases 1.0.0 and 1.1.0. */
+  private static final List<String> COMMITS = List.of("089bc02d", "f7ee9eb5");
 
   /** Names a built checkout to use instead, by its absolute path. */
   private static final String PROPERTY = "blipmq.earlier.checkout";
 
-  private EarlierRelease() {}
+  static List<EarlierRelease> all() {
+    String built = System.getProperty(PROPERTY, "");
+    return (built.isEmpty() ? COMMITS : List.of(built)).stream().map(EarlierRelease::new).toList();
+  }
 
   /** Returns the release's jar, which by default is built from git history in that folder. */
-  static Path jar(Path folder) throws IOException, InterruptedException {
-    String built = System.getProperty(PROPERTY, "");
-    Path checkout = built.isEmpty() ? build(folder) : Path.of(built).toAbsolutePath();
+  Path jar(Path folder) throws IOException, InterruptedException {
+    Path checkout = COMMITS.contains(source) ? build(folder) : Path.of(source).toAbsolutePath();
     Path jar = checkout.resolve("clients/cli/target/blipmq/blipmq.jar");
     assertThat(jar).as("the earlier release; -D%s must name a built checkout", PROPERTY).exists();
     return jar;
   }
 
-  private static Path build(Path folder) throws IOException, InterruptedException {
+  private Path build(Path folder) throws IOException, InterruptedException {
     String repository = Path.of("../..").toRealPath().toString();
-    Path checkout = folder.resolve(COMMIT);
-    run(folder, "git", "clone", "--shared", "--no-checkout", repository, COMMIT);
-    run(checkout, "git", "checkout", "--detach", COMMIT);
+    Path checkout = folder.resolve(source);
+    run(folder, "git", "clone", "--shared", "--no-checkout", repository, source);
+    run(checkout, "git", "checkout", "--detach", source);
     run(
         checkout,
         "mvn",

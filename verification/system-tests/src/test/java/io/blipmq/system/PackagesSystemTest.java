@@ -14,8 +14,11 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,45 +48,57 @@ final class PackagesSystemTest {
     CURRENT
   }
 
+  /** Test modules of the Python package, and the module that their interpreter needs. */
+  enum Suite {
+    JOBS("sys", "test_jobs"),
+    CELERY("celery", "test_celery"),
+    CELERY_OPTIONS("celery", "test_celery_options"),
+    DJANGO("django.tasks", "test_django"),
+    APPLICATIONS("sys", "test_applications test_http test_keeper test_settlements");
+
+    private final String requirement;
+    private final String modules;
+
+    Suite(String requirement, String modules) {
+      this.requirement = requirement;
+      this.modules = modules;
+    }
+
+    /** Returns those of its modules that a folder of packages has. */
+    List<String> modulesIn(Path clients) {
+      return Stream.of(modules.split(" "))
+          .filter(name -> Files.exists(clients.resolve("python/tests/" + name + ".py")))
+          .toList();
+    }
+  }
+
   @Test
   void python() throws Exception {
-    runPythonTests();
+    run(Suite.JOBS);
   }
 
   @Test
   @Tag("slow")
   void celery() throws Exception {
-    runCeleryTests();
+    run(Suite.CELERY);
   }
 
   @Test
   @Tag("slow")
   void celeryOptions() throws Exception {
-    expectSuccess(
-        start("python/tests", "", pythonWith("celery"), "-m", "unittest", "test_celery_options"));
+    run(Suite.CELERY_OPTIONS);
   }
 
   @Test
   @Tag("slow")
   void django() throws Exception {
-    expectSuccess(
-        start("python/tests", "", pythonWith("django.tasks"), "-m", "unittest", "test_django"));
+    run(Suite.DJANGO);
   }
 
   @Test
   @Tag("slow")
   void pythonInApplications() throws Exception {
-    expectSuccess(
-        start(
-            "python/tests",
-            "",
-            pythonWith("sys"),
-            "-m",
-            "unittest",
-            "test_applications",
-            "test_http",
-            "test_keeper",
-            "test_settlements"));
+    run(Suite.APPLICATIONS);
   }
 
   @Test
@@ -132,19 +147,16 @@ final class PackagesSystemTest {
   }
 
   @ParameterizedTest
-  @MethodSource("releases")
+  @MethodSource("releasedSuites")
   @Tag("slow")
-  void releasedPythonTestsPass(Path release, Version version) throws Exception {
+  void releasedPythonTestsPass(Path release, Version version, Suite suite) throws Exception {
     unpack(release, "python", version);
-    runPythonTests();
-  }
-
-  @ParameterizedTest
-  @MethodSource("releases")
-  @Tag("slow")
-  void releasedCeleryTestsPass(Path release, Version version) throws Exception {
-    unpack(release, "python", version);
-    runCeleryTests();
+    if (suite == Suite.DJANGO) {
+      try (FileSystem zip = FileSystems.newFileSystem(release.resolve("django.zip"))) {
+        copy(zip.getPath("/"), folder);
+      }
+    }
+    run(suite);
   }
 
   @ParameterizedTest
@@ -162,30 +174,34 @@ final class PackagesSystemTest {
   @Tag("slow")
   void releasedNamesAndArgumentsRemain(Path release) throws Exception {
     assumeNode();
-    compareApi(release, "python", pythonWith("celery"), "python_api.py");
-    compareApi(release, "node", "node", "node-api.mjs");
+    unpack(release, "python", Version.RELEASED);
+    unpack(release, "node", Version.RELEASED);
+    String script = "python_api.py";
+    compareApi("python", pythonWith("celery"), script, "blipmq", "blipmq.celery", "blipmq.testing");
+    compareApi("python", pythonWith("django.tasks"), script, "blipmq.django");
+    compareApi("node", "node", "node-api.mjs");
   }
 
-  private void compareApi(Path release, String language, String interpreter, String script)
+  private void compareApi(String language, String interpreter, String script, String... modules)
       throws IOException, InterruptedException {
-    unpack(release, language, Version.RELEASED);
     Path source = Path.of(language, "src");
-    expectSuccess(
-        start(
-            language,
-            "",
+    Stream<String> command =
+        Stream.of(
             interpreter,
             RELEASES.resolveSibling(script).toAbsolutePath().toString(),
             clients.resolve(source).toString(),
-            CLIENTS.resolve(source).toString()));
+            CLIENTS.resolve(source).toString());
+    expectSuccess(
+        start(language, "", Stream.concat(command, Stream.of(modules)).toArray(String[]::new)));
   }
 
-  private void runPythonTests() throws IOException, InterruptedException {
-    expectSuccess(start("python/tests", "", pythonWith("sys"), "-m", "unittest", "test_jobs"));
-  }
-
-  private void runCeleryTests() throws IOException, InterruptedException {
-    expectSuccess(start("python/tests", "", pythonWith("celery"), "-m", "unittest", "test_celery"));
+  private void run(Suite suite) throws IOException, InterruptedException {
+    List<String> command =
+        new ArrayList<>(List.of(pythonWith(suite.requirement), "-m", "unittest"));
+    List<String> modules = suite.modulesIn(clients);
+    assertThat(modules).isNotEmpty();
+    command.addAll(modules);
+    expectSuccess(start("python/tests", "", command.toArray(String[]::new)));
   }
 
   private void runContract(String... options) throws IOException, InterruptedException {
@@ -210,7 +226,29 @@ final class PackagesSystemTest {
   static List<Arguments> releases() throws IOException {
     return recordings().stream()
         .flatMap(release -> Stream.of(Version.values()).map(it -> Arguments.of(release, it)))
+        .filter(PackagesSystemTest::isSelected)
         .toList();
+  }
+
+  static List<Arguments> releasedSuites() throws IOException {
+    List<Arguments> all = new ArrayList<>();
+    for (Path release : recordings()) {
+      try (FileSystem zip = FileSystems.newFileSystem(release.resolve(RECORDING))) {
+        for (Suite suite : Suite.values()) {
+          if (!suite.modulesIn(zip.getPath("/")).isEmpty()) {
+            Stream.of(Version.values()).forEach(it -> all.add(Arguments.of(release, it, suite)));
+          }
+        }
+      }
+    }
+    return all.stream().filter(PackagesSystemTest::isSelected).toList();
+  }
+
+  /** The property selects runs by a regular expression, as in {@code f7ee9eb5.*CURRENT.*DJANGO}. */
+  private static boolean isSelected(Arguments run) {
+    return Pattern.compile(System.getProperty("blipmq.released", ""))
+        .matcher(Arrays.toString(run.get()))
+        .find();
   }
 
   static List<Path> recordings() throws IOException {
