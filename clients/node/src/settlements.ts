@@ -73,10 +73,18 @@ export class Settlements {
   async #publish({ topic, line, jobId, kept }: Reply): Promise<void> {
     const { client, pattern } = this.#source;
     const send = () => client.publish(topic, line, 0);
+    // A full journal takes a result at QoS 0, and stores it once there is room.
+    const sendToMemory = (error: unknown) => {
+      if (!kept || !(error instanceof Refused) || error.code !== 507) throw error;
+      const atMostOnce = { ...line, qos: 0 };
+      return client.publish(topic, atMostOnce, 0);
+    };
     try {
       const size = Buffer.byteLength(line.payload, line.encoding ? 'base64' : 'utf8');
       if (size > MAX_RESULT_BYTES) throw new Refused(413, `it has ${size} bytes, which is too large to store`);
-      await send().catch((error: unknown) => this.#repeat(send, error));
+      await send()
+        .catch((error: unknown) => this.#repeat(send, error))
+        .catch(sendToMemory);
     } catch (cause) {
       if (this.abandoned) return;
       const why = (cause as Error).message;

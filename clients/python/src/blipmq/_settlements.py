@@ -154,9 +154,19 @@ class Settlements:
                 again, hopeless = self._sort(outcomes, error)
                 self._replies.retry(again)
                 for outcome in hopeless:
-                    self._drop_reply(outcome, str(error))
+                    self._give_up(outcome, error)
         else:
             self._acknowledge(outcomes)
+
+    def _give_up(self, outcome: Outcome, error: BlipError) -> None:
+        """Drops a reply, or sends a result again at QoS 0 if the journal is full. The broker stores that later."""
+        reply = outcome.reply
+        assert reply
+        if reply.kept and isinstance(error, Refused) and error.code == 507 and "qos" not in reply.line:
+            reply.line["qos"] = 0
+            self._replies.add([outcome])
+        else:
+            self._drop_reply(outcome, str(error))
 
     def _drop_reply(self, outcome: Outcome, why: str) -> None:
         """Finishes a job without its result, and leaves a note for the producer if it can."""

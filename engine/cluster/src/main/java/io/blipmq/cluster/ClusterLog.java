@@ -164,7 +164,7 @@ final class ClusterLog implements MessageLog {
   public void append(LogRecord record, Durability atLeast, AppendListener listener) {
     Optional<BlipException> full =
         shortage.isEmpty() || !Proposals.carriesMessages(record)
-            ? store.journal().refusal(record, listener.holdsResults())
+            ? store.journal().refusal(record, listener.margin())
             : Optional.of(new BlipException.StorageFull(shortage));
     if (full.isPresent()) {
       listener.failed(full.get());

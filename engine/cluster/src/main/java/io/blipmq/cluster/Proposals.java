@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.AppendListener;
+import io.blipmq.core.port.MessageLog.Margin;
 import io.blipmq.journal.format.RecordCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -123,7 +124,7 @@ final class Proposals {
     waiting.add(next);
     boolean wasUrgent = urgent;
     urgent |= carriesMessages(next.record) || waiting.size() >= MAX_LINGERING_RECORDS;
-    if (!wasUrgent && carriesMessages(next.record) && !next.listener.holdsResults()) {
+    if (!wasUrgent && carriesMessages(next.record) && next.listener.margin() == Margin.NONE) {
       pace.published(threads.nanos());
     }
     if ((waiting.size() == 1 || urgent != wasUrgent) && inFlight.size() < MAX_IN_FLIGHT) {

@@ -89,6 +89,7 @@ final class Maintenance extends Timeout {
       rounds.next(registry.topics(), topic -> attempt(() -> tend(topic, pressure)));
       attempt(registry.expiry()::round);
       attempt(registry.deadLetters()::round);
+      attempt(() -> registry.services().unwritten().round(registry.services().nanos()));
       attempt(noteActivity);
       freeSpace();
       attempt(busyLog::nextPeriod);

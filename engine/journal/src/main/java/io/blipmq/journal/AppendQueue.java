@@ -77,7 +77,7 @@ final class AppendQueue {
                     + " use a faster disk or another fsync policy"));
       }
       Optional<BlipException> full =
-          space.refuse(record, outstandingBytes, payload, listener.holdsResults());
+          space.refuse(record, outstandingBytes, payload, listener.margin());
       if (full.isPresent()) {
         return full;
       }

@@ -247,8 +247,8 @@ public final class Journal implements MessageLog {
   }
 
   /** Returns the error with which an append would be refused for lack of space, if any. */
-  public Optional<BlipException> refusal(LogRecord record, boolean results) {
-    return space.refuse(record, 0, RecordEncoder.bytes(record), results);
+  public Optional<BlipException> refusal(LogRecord record, Margin margin) {
+    return space.refuse(record, 0, RecordEncoder.bytes(record), margin);
   }
 
   @Override

@@ -56,6 +56,15 @@ final class Reserve {
     return Math.max(usualBytes, 2 * checkpoints.lastBytes());
   }
 
+  /** Returns whether half of a spent reserve would still be free after writing that many bytes. */
+  boolean canSpare(long bytes) {
+    try {
+      return disk.freeBytes() - bytes >= wantedBytes() / 2;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Keeps a spent reserve from being created again, while a compaction needs the free space. */
   void postpone(boolean postpone) {
     postponed = postpone;

@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.Health;
+import io.blipmq.core.port.MessageLog.Margin;
 import io.blipmq.journal.compaction.CompactionPolicy;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.segment.Checkpoints;
@@ -56,21 +57,25 @@ final class SpaceLimit {
   }
 
   /** Returns the reason to refuse a record, if any. Only records with messages are refused. */
-  Optional<BlipException> refuse(
-      LogRecord record, long waitingBytes, long payload, boolean results) {
+  Optional<BlipException> refuse(LogRecord record, long waitingBytes, long payload, Margin margin) {
     boolean stored = record instanceof LogRecord.Release;
     if (!stored && !carriesMessages(record)) {
       return Optional.empty();
     }
-    if (reserve.isSpent()) {
+    if (reserve.isSpent()
+        && !(margin == Margin.UNLIMITED && reserve.canSpare(waitingBytes + payload))) {
       return Optional.of(new BlipException.StorageFull(onlyReserve()));
     }
-    if (results
-        && maxBytes > 0
-        && (refuses() || log.usedBytes() + waitingBytes + payload > maxBytes)) {
+    boolean beyondLimit =
+        margin != Margin.NONE
+            && maxBytes > 0
+            && (refuses() || log.usedBytes() + waitingBytes + payload > maxBytes);
+    Optional<BlipException> refusal =
+        stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record, margin));
+    if (beyondLimit && (margin == Margin.WHOLE || refusal.isEmpty())) {
       sparedUntilNanos = nanos.getAsLong() + RESULT_NANOS;
     }
-    return stored ? Optional.empty() : refuse(waitingBytes, payload, limit(record, results));
+    return refusal;
   }
 
   /**
@@ -78,10 +83,17 @@ final class SpaceLimit {
    * letters can fill the journal, and their space is freed only after they have been copied.
    * Results share that margin, because their jobs are settled only after them.
    */
-  private long limit(LogRecord record, boolean results) {
+  private long limit(LogRecord record, Margin margin) {
     boolean resent = record instanceof LogRecord.Publish publish && publish.isResent();
-    long margin = resent || results ? Math.max(maxBytes / 8, 2 * segmentBytes) : 0;
-    return maxBytes + Math.min(margin, Long.MAX_VALUE - maxBytes);
+    long whole = Math.max(maxBytes / 8, 2 * segmentBytes);
+    long bytes =
+        switch (margin) {
+          case NONE -> resent ? whole : 0;
+          case HALF -> whole / 2;
+          case WHOLE -> whole;
+          case UNLIMITED -> Long.MAX_VALUE;
+        };
+    return maxBytes + Math.min(bytes, Long.MAX_VALUE - maxBytes);
   }
 
   /** Returns whether a record has messages that are new to the log. */

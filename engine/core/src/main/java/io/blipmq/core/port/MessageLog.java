@@ -103,13 +103,21 @@ public interface MessageLog extends AutoCloseable {
      */
     void failed(BlipException reason);
 
-    /**
-     * Returns whether the record holds small results of jobs. A worker stores those before it can
-     * settle, so they may exceed the log's limit by a margin.
-     */
-    default boolean holdsResults() {
-      return false;
+    /** Returns how far the record may exceed the log's limit. */
+    default Margin margin() {
+      return Margin.NONE;
     }
+  }
+
+  /** How far a record may exceed the log's limit. Only the results of jobs may. */
+  enum Margin {
+    NONE,
+    /** For results that have waited in memory. They leave the other half to {@link #WHOLE}. */
+    HALF,
+    /** For small results, which a worker stores before it can settle. */
+    WHOLE,
+    /** For results that are still in memory when the broker stops. */
+    UNLIMITED
   }
 
   /** Receives the outcome of a read. Called exactly once; must not block. */

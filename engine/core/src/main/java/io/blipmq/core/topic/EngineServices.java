@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param tally the broker's delivery and drop counters
  * @param arrivals orders publications across partitions
  * @param observers wakes the callers that wait for a job or a key
+ * @param unwritten the results of jobs that wait for room in the log
  * @param reclaim releases unused memory; called when the budget is used up
  */
 public record EngineServices(
@@ -33,7 +34,36 @@ public record EngineServices(
     TrafficCounters tally,
     ArrivalClock arrivals,
     TopicObservers<Partition> observers,
+    UnwrittenResults unwritten,
     Runnable reclaim) {
+
+  // style: one parameter for each service that has dependencies
+  public EngineServices(
+      Environment environment,
+      EngineClock clock,
+      TimerWheel timers,
+      Optional<MessageLog> log,
+      MemoryBudget budget,
+      MemoryBudget pages,
+      AtomicReference<List<LogNeeds.Pin>> pins,
+      TrafficCounters tally,
+      ArrivalClock arrivals,
+      TopicObservers<Partition> observers,
+      Runnable reclaim) {
+    this(
+        environment,
+        clock,
+        timers,
+        log,
+        budget,
+        pages,
+        pins,
+        tally,
+        arrivals,
+        observers,
+        new UnwrittenResults(),
+        reclaim);
+  }
 
   /** The monotonic clock, in nanoseconds. */
   public long nanos() {

@@ -224,6 +224,9 @@ final class PartitionAppender {
     if (!journal) {
       put(messages, waitedNanos, arrival);
       stored(messages.size());
+      if (services.unwritten().watches(topic) && topic.areResults(publication)) {
+        services.unwritten().hold(partition, first, messages);
+      }
       return first;
     }
     LogRecord record =
@@ -335,6 +338,50 @@ final class PartitionAppender {
     finish(outcome, publication, listener, message.memoryBytes());
   }
 
+  /** Appends a QoS 1 copy of a result unless that is needless; false if there is no room for it. */
+  boolean copy(UnwrittenResults.Result result, MessageLog.Margin margin) {
+    Message copy = result.message().toBuilder().qos(QoS.AT_LEAST_ONCE).build();
+    var publication = Publication.of(List.of(copy), 0);
+    long outcome = NOT_TRIED;
+    lock.lock();
+    try {
+      if (!services.unwritten().isWaiting(result) || isPending(result.subject())) {
+        return true;
+      }
+      if (!partition.isDeleted() && !mustWait(1, copy.memoryBytes())) {
+        long waited = services.nanos() - result.nanos();
+        outcome = store(publication, 0, new ResultCopy(margin), waited, true);
+      }
+      if (outcome == PENDING) {
+        services.budget().take(copy.memoryBytes());
+      }
+    } finally {
+      lock.unlock();
+    }
+    endAnswered();
+    return outcome == PENDING;
+  }
+
+  private boolean isPending(String subject) {
+    for (PendingAppend append : pending) {
+      for (Message message : append.publication.messages()) {
+        if (subject.equals(UnwrittenResults.subject(message))) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Nobody waits for the outcome of a copy: its result is held until a copy is stored. */
+  private record ResultCopy(MessageLog.Margin margin) implements PublishListener {
+    @Override
+    public void confirmed(int partition, long firstOffset, int count, Durability durability) {}
+
+    @Override
+    public void refused(ErrorCode code, String message) {}
+  }
+
   /** Returns whether the topic's retention has room for a delayed message. */
   boolean hasRoomFor(Message message) {
     lock.lock();
@@ -345,9 +392,11 @@ final class PartitionAppender {
     }
   }
 
-  /** Whether messages can take the fast path: the topic is open, and sets no timestamps. */
+  /** Whether messages can take the fast path: the topic is open, and only appends them. */
   private boolean isPlain() {
-    return !partition.isDeleted() && partition.stamps() == null;
+    return !partition.isDeleted()
+        && partition.stamps() == null
+        && !services.unwritten().watches(topic);
   }
 
   private boolean hasCachedRoom(int messages) {
@@ -442,9 +491,14 @@ final class PartitionAppender {
     }
 
     @Override
-    public boolean holdsResults() {
+    public MessageLog.Margin margin() {
+      if (listener instanceof ResultCopy copy) {
+        return copy.margin();
+      }
       return topic.areResults(publication)
-          && publication.memoryBytes() <= publication.count() * SMALL_RESULT_BYTES;
+              && publication.memoryBytes() <= publication.count() * SMALL_RESULT_BYTES
+          ? MessageLog.Margin.WHOLE
+          : MessageLog.Margin.NONE;
     }
 
     @Override
@@ -467,6 +521,9 @@ final class PartitionAppender {
         return;
       }
       answered(this, true);
+      if (reason instanceof BlipException.StorageFull && topic.areResults(publication)) {
+        services.unwritten().refused(topic, services.nanos());
+      }
       listener.refused(reason.code(), String.valueOf(reason.getMessage()));
     }
   }
@@ -491,6 +548,9 @@ final class PartitionAppender {
         }
       } else {
         chain.keepPlaces();
+        if (services.unwritten().watches(topic)) {
+          services.unwritten().replace(partition, append.first, append.publication.messages());
+        }
       }
       if (!failed || pending.isEmpty()) {
         showAnswered();
