@@ -54,7 +54,9 @@ final class PackagesSystemTest {
     CELERY("celery", "test_celery"),
     CELERY_OPTIONS("celery", "test_celery_options"),
     DJANGO("django.tasks", "test_django"),
-    APPLICATIONS("sys", "test_applications test_http test_keeper test_settlements");
+    APPLICATIONS(
+        "sys",
+        "test_applications test_http test_keeper test_processes test_queues test_settlements");
 
     private final String requirement;
     private final String modules;
