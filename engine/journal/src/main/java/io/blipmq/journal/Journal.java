@@ -70,7 +70,7 @@ public final class Journal implements MessageLog {
     CLOSED
   }
 
-  private Journal(JournalConfig config, Disk disk, boolean threaded) {
+  private Journal(JournalConfig config, Disk disk, boolean threaded, JournalHealth health) {
     this.config = config;
     var counters = new JournalCounters();
     var syncer = new Syncer(disk, counters);
@@ -97,7 +97,7 @@ public final class Journal implements MessageLog {
             counters,
             queue,
             intervalSync,
-            new JournalHealth(disk.place()),
+            health,
             reserve);
     segments = new SegmentWriter(config, context, waitsForSync);
     writer = new JournalWriter(config, context, segments);
@@ -127,7 +127,7 @@ public final class Journal implements MessageLog {
   }
 
   static Journal open(JournalConfig config, Disk disk) {
-    return new Journal(config, disk, true);
+    return new Journal(config, disk, true, new JournalHealth(disk.place()));
   }
 
   /**
@@ -136,7 +136,12 @@ public final class Journal implements MessageLog {
    * thread. Not thread-safe.
    */
   static Journal openStepped(JournalConfig config, Disk disk) {
-    return new Journal(config, disk, false);
+    return openStepped(config, disk, new JournalHealth(disk.place()));
+  }
+
+  /** Opens a journal without threads that reports its damage to the given health. */
+  static Journal openStepped(JournalConfig config, Disk disk, JournalHealth health) {
+    return new Journal(config, disk, false, health);
   }
 
   /** Writes all waiting records as one group; returns false if there were none. */
