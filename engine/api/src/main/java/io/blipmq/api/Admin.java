@@ -3,6 +3,7 @@ package io.blipmq.api;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Administers the topics, groups and messages of an embedded or remote broker; see {@link
@@ -250,6 +251,18 @@ public interface Admin extends Topics {
    */
   default boolean retryJob(String topic, String id, String group) {
     throw new UnsupportedOperationException(getClass().getName() + " does not retry jobs");
+  }
+
+  /**
+   * Returns the id of the topic's newest job with a key; empty if there is none, or if that job was
+   * canceled while it was delayed. The broker remembers its recent answers, so a repeated call does
+   * not name an older job after this one was canceled. Requires permission to subscribe to the
+   * topic, and to watch for delayed jobs to count.
+   *
+   * @throws BlipException.InvalidRequest if the broker's release is 1.1.0 or earlier
+   */
+  default Optional<String> newestJob(String topic, String key) {
+    throw new UnsupportedOperationException(getClass().getName() + " does not find jobs by key");
   }
 
   /**

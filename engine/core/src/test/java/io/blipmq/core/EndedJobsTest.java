@@ -3,6 +3,7 @@ package io.blipmq.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.GroupSettings;
+import io.blipmq.api.JobQuery;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -86,6 +87,15 @@ final class EndedJobsTest extends JobsFixture {
     assertThat(receive()).isEmpty();
     engine.advance(Duration.ofSeconds(2));
     assertThat(states(second)).containsExactly(State.DROPPED);
+  }
+
+  @Test
+  void anExpiredRetryIsNotListedAfterARestart() {
+    enqueue(job("job").ttlMillis(1_000));
+    worker.nack(take(), HOUR_MILLIS);
+    restart(GROUP);
+    engine.time.advance(Duration.ofSeconds(2));
+    assertThat(engine.broker.admin().jobs("t", "g", JobQuery.all()).jobs()).isEmpty();
   }
 
   @Test

@@ -39,13 +39,7 @@ record JobChange(
 
   Cancellation cancel(LongPredicate cancelDelayed) {
     LongPredicate remembering =
-        number -> {
-          boolean canceled = cancelDelayed.test(number);
-          if (canceled) {
-            new CanceledDelays(registry).add(topic, id);
-          }
-          return canceled;
-        };
+        number -> new CanceledDelays(registry).cancel(topic, id, () -> cancelDelayed.test(number));
     Cancellation found =
         change(
             "job.canceled",

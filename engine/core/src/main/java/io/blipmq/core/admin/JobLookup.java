@@ -144,7 +144,11 @@ record JobLookup(
     if (new CanceledDelays(registry).contains(topic, id)) {
       return JobStatus.of(State.DROPPED).withDetail(Reasons.CANCELED);
     }
-    return missing(jobs, group, "it was cancelled, or is no longer stored");
+    return new PurgedDelays(registry)
+        .position(jobs, id)
+        .filter(at -> at.offset() < jobs.partitions().get(at.partition()).purged())
+        .map(at -> stored(jobs.partitions().get(at.partition()), at.offset(), null, group))
+        .orElseGet(() -> missing(jobs, group, "it was cancelled, or is no longer stored"));
   }
 
   /** Returns the status of a job whose original is gone. A resent copy or a result may be left. */

@@ -247,7 +247,7 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
   }
 
   /** The log keeps unsettled messages even before the topic's history. */
-  private static long firstStored(Partition partition, List<Subscription> groups) {
+  static long firstStored(Partition partition, List<Subscription> groups) {
     return groups.stream()
         .filter(group -> group.positions().position(partition) >= 0)
         .mapToLong(group -> group.positions().committed(partition))
@@ -256,6 +256,10 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
 
   /** Returns the groups of a topic that have this name, or all of them if it is empty. */
   List<Subscription> groups(String topic, String name) {
+    return groups(registry, topic, name);
+  }
+
+  static List<Subscription> groups(Registry registry, String topic, String name) {
     return registry.locked(() ->
         registry.subscriptions().reading(topic).stream()
             .filter(one -> one.named() && (name.isEmpty() || one.name().equals(name)))

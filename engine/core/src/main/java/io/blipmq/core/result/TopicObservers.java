@@ -14,6 +14,9 @@ import java.util.function.Consumer;
 public final class TopicObservers<P> {
   private final Map<String, Observer<P>> observers = new ConcurrentHashMap<>();
 
+  /** How many cancellations of each delayed job are under way, by its topic and id. */
+  private final Map<String, Integer> canceling = new ConcurrentHashMap<>();
+
   private volatile Consumer<P> resultIndexer = partition -> {};
 
   /** Called on any thread, possibly under a subscription's lock. Must not block. */
@@ -64,6 +67,16 @@ public final class TopicObservers<P> {
     if (observer != null) {
       observer.delayCancelled(message);
     }
+  }
+
+  /** Notes that the cancellation of a delayed job begins (1) or has ended (-1). */
+  public void countCanceling(String job, int change) {
+    canceling.merge(job, change, (count, more) -> count + more == 0 ? null : count + more);
+  }
+
+  /** Returns whether a delayed job is being canceled, and so may be gone without a record yet. */
+  public boolean isCanceling(String job) {
+    return canceling.containsKey(job);
   }
 
   /** Calls {@link Observer#deleted} if the topic is observed. */

@@ -28,7 +28,7 @@ record JobListingCheck(JobQueue queue, SimulationWorld world, Random random) {
       if (running || copy.may(Phase.READY)) {
         boolean found =
             (running && take(rows, copy, State.RUNNING))
-                || (cameBack && take(rows, copy, State.RETRYING));
+                || (cameBack && !queue.isPastTtl(copy.job) && take(rows, copy, State.RETRYING));
         world.check(found || !mustBeListed(copy), "%s is not listed", copy.job);
       }
     }

@@ -1,0 +1,111 @@
+package io.blipmq.core.admin;
+
+import io.blipmq.api.JobId;
+import io.blipmq.api.Message;
+import io.blipmq.core.explain.MessageFinder;
+import io.blipmq.core.explain.MessageFinder.Found;
+import io.blipmq.core.explain.MessageFinder.Kind;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.report.MessageStatus;
+import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Partition;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Finds a topic's jobs by their key, including those that the journal keeps only because they are
+ * unsettled. For threads that may wait for the log.
+ */
+record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, String key) {
+  private static final Comparator<Found> BY_AGE =
+      Comparator.comparingLong(found -> found.message().createdMillis());
+
+  /**
+   * Returns the job that was published last, or nothing if that was canceled while it was delayed.
+   * Remembers the job, because the key must not name an older one once this one is gone.
+   */
+  Optional<JobId> newestJob(boolean includesDelayed) {
+    var named = new RecentEntries(registry, "jobs/named");
+    String name = topic.id() + "/" + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
+    Optional<JobId> before = named.get(name).map(JobId::parse);
+    List<Subscription> groups = groups();
+    Optional<JobId> stored =
+        topic.partitions().stream()
+            .flatMap(partition -> newest(partition, groups, 0).stream())
+            .max(BY_AGE)
+            .map(found -> JobId.of(found.message(), found.partition().index(), found.offset()));
+    Optional<JobId> newest =
+        Stream.of(
+                before.filter(id -> stored.filter(other -> follows(other, id)).isEmpty()),
+                includesDelayed ? newestDelayed() : Optional.<JobId>empty(),
+                stored)
+            .flatMap(Optional::stream)
+            .max(Comparator.comparingLong(JobId::createdMillis));
+    if (newest.isPresent() && !newest.map(JobId::text).equals(before.map(JobId::text))) {
+      // The journal keeps its order, so no cancellation that follows outlasts this entry.
+      var ignored = named.put(name, newest.get().text());
+    }
+    return newest.filter(id -> !new CanceledDelays(registry).contains(topic.name(), id));
+  }
+
+  /** Within a partition, offsets tell the order better than the publishers' clocks. */
+  private static boolean follows(JobId later, JobId earlier) {
+    return earlier.hasPosition()
+        && later.partition() == earlier.partition()
+        && later.offset() > earlier.offset();
+  }
+
+  private Optional<JobId> newestDelayed() {
+    return registry
+        .delayed()
+        .list(topic.name(), key, -1, -1, Integer.MAX_VALUE)
+        .map(CanceledDelays::id)
+        .reduce((first, next) -> next.createdMillis() >= first.createdMillis() ? next : first);
+  }
+
+  /**
+   * Returns the key's newest message from an offset on, if it is older than the topic's history and
+   * a group has not settled it.
+   */
+  Optional<Found> unsettledBeforeHistory(long from) {
+    List<Subscription> groups = groups();
+    return topic.partitions().stream()
+        .filter(one -> Math.max(from, JobSearch.firstStored(one, groups)) < historyStart(one))
+        .flatMap(partition -> newest(partition, groups, from).stream())
+        .filter(found -> found.offset() < historyStart(found.partition()))
+        .filter(found -> groups.stream().anyMatch(group -> isUnsettled(group, found)))
+        .max(BY_AGE);
+  }
+
+  private static long historyStart(Partition partition) {
+    return Math.max(partition.first(), partition.retentionFloor());
+  }
+
+  private static boolean isUnsettled(Subscription group, Found job) {
+    return new SubscriptionReport(group)
+        .status(job.partition(), job.offset(), job.message())
+        .filter(status ->
+            !(status instanceof MessageStatus.Passed
+                || status instanceof MessageStatus.Acknowledged))
+        .isPresent();
+  }
+
+  private Optional<Found> newest(Partition partition, List<Subscription> groups, long from) {
+    long first = Math.max(from, JobSearch.firstStored(partition, groups));
+    return finder.newestFrom(partition, first, Kind.KEY, key.hashCode(), this::matches);
+  }
+
+  private boolean matches(Message message) {
+    return key.equals(message.keyOrNull()) && !topic.isExpired(message);
+  }
+
+  private List<Subscription> groups() {
+    return JobSearch.groups(registry, topic.name(), "");
+  }
+}
