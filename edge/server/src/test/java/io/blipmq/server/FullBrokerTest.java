@@ -52,10 +52,12 @@ class FullBrokerTest {
   void aFullJournalStoresSmallResultsAndKeepsLargeOnesInMemory() throws InterruptedException {
     EmbeddedOptions options = EmbeddedOptions.journaled(folder).withMaxJournalBytes(64 << 20);
     String id;
+    String largeId;
     try (BlipMQ blip = BlipMQ.open(options);
         Consumer worker = blip.subscribe("t", GROUP)) {
       List<Job> jobs = fill(blip);
       id = jobs.getFirst().id();
+      largeId = jobs.get(1).id();
       assertThat(finish(blip, worker, RESULT.repeat(10))).isNotEqualTo(Durability.MEMORY);
       assertThat(finish(blip, worker, RESULT.repeat(200))).isEqualTo(Durability.MEMORY);
       assertThat(jobs.get(1).status().result()).isPresent();
@@ -66,6 +68,8 @@ class FullBrokerTest {
     try (BlipMQ blip = BlipMQ.open(options)) {
       assertThat(blip.job("t", id).status().result().map(Message::text))
           .hasValue(RESULT.repeat(10));
+      assertThat(blip.job("t", largeId).status().result().map(Message::text))
+          .hasValue(RESULT.repeat(200));
     }
   }
 

@@ -48,6 +48,7 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.core.topic.TrafficCounters;
+import io.blipmq.core.topic.UnwrittenResults;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -107,6 +108,7 @@ public final class Broker implements AutoCloseable {
             new TrafficCounters(0, environment.nanos().getAsLong()),
             new ArrivalClock(environment.wall().millis()),
             new TopicObservers<>(),
+            new UnwrittenResults(),
             this::reclaimMemory);
     this.registry =
         new Registry(
@@ -584,9 +586,11 @@ public final class Broker implements AutoCloseable {
     if (registry.end(
         new BlipException.ShuttingDown("the broker is shutting down; connect again later"))) {
       jumps.round();
+      services.unwritten().writeAll();
       lastCheckpoint();
       timers.close();
       services.log().ifPresent(MessageLog::close);
+      services.unwritten().close();
     }
   }
 

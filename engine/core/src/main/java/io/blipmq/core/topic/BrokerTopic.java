@@ -384,9 +384,11 @@ public final class BrokerTopic implements TopicEntry {
     return retention().bytes() > 0 && message.memoryBytes() > retention().bytes();
   }
 
-  /** Whether a delayed message or a deduplication id prevents the topic's automatic deletion. */
+  /** Whether a delayed message, a deduplication id or a result prevents automatic deletion. */
   boolean isHeld() {
-    return !delayed.isNone() || (dedupMillis != 0 && rules.dedup().isLive(dedupMillis));
+    return !delayed.isNone()
+        || (dedupMillis != 0 && rules.dedup().isLive(dedupMillis))
+        || services.unwritten().watches(this);
   }
 
   /**

@@ -37,34 +37,6 @@ public record EngineServices(
     UnwrittenResults unwritten,
     Runnable reclaim) {
 
-  // style: one parameter for each service that has dependencies
-  public EngineServices(
-      Environment environment,
-      EngineClock clock,
-      TimerWheel timers,
-      Optional<MessageLog> log,
-      MemoryBudget budget,
-      MemoryBudget pages,
-      AtomicReference<List<LogNeeds.Pin>> pins,
-      TrafficCounters tally,
-      ArrivalClock arrivals,
-      TopicObservers<Partition> observers,
-      Runnable reclaim) {
-    this(
-        environment,
-        clock,
-        timers,
-        log,
-        budget,
-        pages,
-        pins,
-        tally,
-        arrivals,
-        observers,
-        new UnwrittenResults(),
-        reclaim);
-  }
-
   /** The monotonic clock, in nanoseconds. */
   public long nanos() {
     return environment.nanos().getAsLong();
