@@ -125,7 +125,7 @@ final class ClusterLog implements MessageLog {
       long now = threads.nanos();
       if (now - pauseAt >= 0) {
         pauseAt = now + PAUSE_NANOS;
-        store.journal().reclaim(reader.pause());
+        reclaim(reader.pause());
       }
       next = monitor.await(this::next, pauseAt - now);
     } while (next.isEmpty() || next.get().isPresent());
@@ -208,8 +208,12 @@ final class ClusterLog implements MessageLog {
     return store.isDamaged();
   }
 
+  /** {@inheritDoc} A compaction can find damage too, which ends this engine as a read does. */
   @Override
   public void reclaim(LogNeeds needs) {
+    if (store.isDamaged()) {
+      end();
+    }
     store.journal().reclaim(needs);
   }
 
