@@ -29,6 +29,7 @@ package redis-server redis-server
 PATH=$PATH:/usr/sbin package haproxy haproxy
 PATH=$PATH:/usr/sbin package nginx-light nginx
 compgen -G '/usr/lib/*/rsyslog/omhiredis.so' >/dev/null || packages+=(rsyslog rsyslog-hiredis)
+compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || packages+=(postgresql)
 package paho.mqtt.c-examples paho_c_sub
 package qemu-user qemu-x86_64
 package shellcheck shellcheck
@@ -91,12 +92,14 @@ if ! command -v celery-python >/dev/null; then
   } || echo "clients.sh: Celery could not be installed with micromamba; its tests are skipped" >&2
 fi
 
-# A Python with the web frameworks of the examples. Django 6 requires Python 3.12.
-if ! command -v web-python >/dev/null; then
+# A Python with the web frameworks of the examples, and PostgreSQL's driver. Django 6 requires Python 3.12.
+if ! web-python -c 'import psycopg' 2>/dev/null; then
   folder=${XDG_CACHE_HOME:-$HOME/.cache}/blipmq/web
+  action=create
+  [[ ! -d $folder/conda-meta ]] || action=install
   {
-    micromamba create --yes --quiet --prefix "$folder" --channel conda-forge \
-      python=3.12 django=6 fastapi-core uvicorn pytest &&
+    micromamba "$action" --yes --quiet --prefix "$folder" --channel conda-forge \
+      python=3.12 django=6 fastapi-core uvicorn pytest psycopg &&
       "${sudo[@]}" ln -sf "$folder/bin/python3" /usr/local/bin/web-python
   } || echo "clients.sh: Django and FastAPI could not be installed with micromamba; their tests are skipped" >&2
 fi

@@ -99,6 +99,13 @@ final class PackagesSystemTest {
 
   @Test
   @Tag("slow")
+  void djangoOutlastsARestartOfPostgres() throws Exception {
+    expectSuccess(
+        start("python/tests", "", pythonWith("psycopg"), "-m", "unittest", "test_django_database"));
+  }
+
+  @Test
+  @Tag("slow")
   void pythonInApplications() throws Exception {
     run(Suite.APPLICATIONS);
   }
