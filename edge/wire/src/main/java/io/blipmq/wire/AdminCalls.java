@@ -130,6 +130,10 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
           List.of(
               JobTags.retried(
                   admin.retryJob(topic(in), in.require("id"), in.text(GROUP).orElse(""))));
+      case "job.newest" ->
+          admin.newestJob(topic(in), in.require("key")).stream()
+              .map(id -> Tags.NONE.with("id", id))
+              .toList();
       case "explain.broker" -> rows(admin.explain());
       case "explain.topic" -> rows(admin.explain(topic(in)));
       case "explain.group" -> rows(admin.explain(pattern(in), group(in)));
@@ -336,6 +340,13 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
   public boolean retryJob(String topic, String id, String group) {
     Tags row = call("job.retry", ofTopic(topic).with("id", id).with(GROUP, group)).getFirst();
     return row.requireNumber("retried") != 0;
+  }
+
+  @Override
+  public Optional<String> newestJob(String topic, String key) {
+    return call("job.newest", ofTopic(topic).with("key", key)).stream()
+        .map(row -> row.require("id"))
+        .findFirst();
   }
 
   @Override

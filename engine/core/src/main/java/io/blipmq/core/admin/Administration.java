@@ -54,6 +54,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -211,6 +212,10 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
   public Purge purge(String topic, List<Long> upTo) {
     beginChange();
     refuseOwnMessages(topic);
+    if (deferred == null) {
+      BrokerTopic jobs = registry.topics().require(topic);
+      new PurgedDelays(registry).beforePurge(jobs, Previews.purge(jobs, upTo).upTo());
+    }
     Purge purge =
         registry.locked(() -> {
           BrokerTopic found = registry.topics().require(topic);
@@ -502,7 +507,18 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   @Override
   public boolean cancelDelayed(long id) {
-    return changeDelayed(id, "delayed.cancelled", registry.delayed()::cancel);
+    beginChange();
+    BooleanSupplier cancel =
+        () -> changeDelayed(id, "delayed.cancelled", registry.delayed()::cancel);
+    if (deferred != null) {
+      return cancel.getAsBoolean();
+    }
+    return registry
+        .delayed()
+        .find(id)
+        .map(
+            job -> new CanceledDelays(registry).cancel(job.topic(), CanceledDelays.id(job), cancel))
+        .orElse(false);
   }
 
   private boolean changeDelayed(
@@ -528,18 +544,8 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
     caller.checkManage();
     LogThread.checkMayWait();
     String name = registry.topics().require(topic).name();
-    List<RecordedFuture> cancelled = new ArrayList<>();
-    registry
-        .delayed()
-        .list(name, key, -1, -1, Integer.MAX_VALUE)
-        .forEach(waiting -> {
-          RecordedFuture done = new RecordedFuture();
-          if (registry.delayed().cancel(waiting, done)) {
-            cancelled.add(done);
-          }
-        });
-    cancelled.forEach(done -> done.await());
-    return counted("delayed.cancelled", topic, "key", key, cancelled.size());
+    long count = new CanceledDelays(registry).cancelAll(name, key);
+    return counted("delayed.cancelled", topic, "key", key, count);
   }
 
   @Override
@@ -607,6 +613,16 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
   @Override
   public boolean retryJob(String topic, String id, String group) {
     return job(topic, id, group).retry(this::deliverDelayed);
+  }
+
+  @Override
+  public Optional<String> newestJob(String topic, String key) {
+    caller.checkSubscribe(topic);
+    LogThread.checkMayWait();
+    BrokerTopic jobs = registry.topics().require(topic);
+    return new KeySearch(registry, shared.explainer().finder(), jobs, key)
+        .newestJob(caller.mayWatch())
+        .map(JobId::text);
   }
 
   private JobChange job(String topic, String id, String group) {

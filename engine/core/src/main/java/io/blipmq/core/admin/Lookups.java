@@ -133,7 +133,13 @@ public final class Lookups {
     caller.checkSubscribe(TopicName.check(wanted.topic()));
     Predicate<Message> filter = MessageFilter.parse(wanted.filter());
     return Optional.ofNullable(registry.topics().find(wanted.topic()))
-        .flatMap(topic -> finder.withKey(topic, wanted.from(), wanted.key(), filter))
+        .flatMap(topic ->
+            finder
+                .withKey(topic, wanted.from(), wanted.key(), filter)
+                .or(() ->
+                    new KeySearch(registry, finder, topic, wanted.key())
+                        .unsettledBeforeHistory(wanted.from())
+                        .filter(found -> filter.test(found.message()))))
         .map(found ->
             new LookupResult.Found(
                 wanted.topic(), found.partition().index(), found.offset(), found.message()));
