@@ -117,11 +117,12 @@ final class EndedJobsTest extends JobsFixture {
     assertThat(states(id)).containsExactly(State.DONE);
   }
 
-  @Test
-  void aLimitIsNotBlamedForExpiredJobs() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLimitIsNotBlamedForExpiredJobs(boolean retrying) {
     alterGroup(GroupSettings.unchanged().withRateLimit(1, Duration.ofHours(1)));
-    enqueue(job("first"));
-    worker.ack(take());
+    enqueue(job("first").ttlMillis(1_000));
+    var _ = retrying ? worker.nack(take(), 0) : worker.ack(take());
     enqueue(job("second").ttlMillis(1_000));
     engine.time.advance(Duration.ofSeconds(2));
     assertThat(engine.broker.admin().explain("t", "g").findings().getFirst().code())

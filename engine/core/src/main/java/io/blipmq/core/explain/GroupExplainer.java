@@ -123,8 +123,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     if (subscription.isPaused()) {
       return GroupCheck.paused(subscription, progress);
     }
-    if (progress.lag() == 0
-        || subscription.lock.call(subscription.admission::holdsBackOnlyFiltered)) {
+    if (progress.lag() == 0 || subscription.lock.call(subscription.admission::holdsBackOnlyEnded)) {
       return upToDate();
     }
     if (!progress.stuck().isZero()) {

@@ -115,15 +115,15 @@ public final class DeliveryAdmission {
     return limits != null && limits.refusal() == Refusal.RUNNING_LIMIT;
   }
 
-  /** Returns whether the whole lag is ended messages that are unread because of a limit. */
-  public boolean holdsBackOnlyFiltered() {
+  /** Returns whether the whole lag is ended messages that a limit keeps from being dropped. */
+  public boolean holdsBackOnlyEnded() {
     if (limits == null || limits.refusal() == null) {
       return false;
     }
     int left = MAX_INSPECTED;
     for (Cursor cursor : subscription.cursors()) {
       int ended = countEnded(cursor, left);
-      if (cursor.taken.count() > 0 || ended < cursor.backlog().count()) {
+      if (!cursor.taken.haveAllEnded() || ended < cursor.backlog().count()) {
         return false;
       }
       left -= ended;

@@ -414,6 +414,12 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
     return offsets.subSet(from, to);
   }
 
+  /** Returns whether each message is a waiting entry that {@link DropRules} has ended. */
+  boolean haveAllEnded() {
+    return count() == undelivered.size() + unsettled.size()
+        && all().allMatch(one -> one.isWaiting() && DropRules.of(one) != null);
+  }
+
   /** Returns the number of messages. */
   long count() {
     return (deferred == null ? 0 : deferred.positions().size())

@@ -272,8 +272,16 @@ record JobChecks(JobQueue queue, SimulationWorld world, Random random) {
           cause);
     } else if (!queue.paused
         && queue.copies.stream().allMatch(copy -> !copy.mayBeOpen() || queue.hasLapsed(copy))) {
+      // Behind a limit, explain assumes that the unread jobs outside memory could start.
+      boolean assumed =
+          code.matches("group-(rate|running)-limit")
+              && queue.copies.stream()
+                  .filter(copy -> copy.may(Phase.EXCLUDED) || copy.doomed)
+                  .anyMatch(copy -> !queue.partition(copy).isInMemory(copy.offset));
       world.check(
-          code.equals("group-up-to-date"), "all jobs have ended, but explain says %s", cause);
+          code.equals("group-up-to-date") || assumed,
+          "all jobs have ended, but explain says %s",
+          cause);
     }
   }
 }

@@ -160,6 +160,10 @@ record JobOperator(JobQueue queue, JobWorkers workers, SimulationWorld world, Ra
             .map(one -> Math.max(0, one.visible() - random.nextInt(8)))
             .toList();
     SimulationTrace.say("purge %s before %s", topic, ends);
+    if (random.nextBoolean()) {
+      // Only a caller that waits notes the delayed jobs. A refusal leaves open what it has purged.
+      world.call(() -> world.broker().admin(LocalCaller.BROKER).purge(topic, ends));
+    }
     admin().purge(topic, ends);
     for (JobCopy copy : queue.copies) {
       if (copy.job.topic.equals(topic) && copy.offset < ends.get(copy.partition)) {

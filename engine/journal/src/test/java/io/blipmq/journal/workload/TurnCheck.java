@@ -1,6 +1,7 @@
 package io.blipmq.journal.workload;
 
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +37,12 @@ final class TurnCheck {
   }
 
   void beforeFetch() {
-    waiting = queue.available().map(Place::of).collect(Collectors.toSet());
+    waiting = queue.available().map(Place::of).collect(Collectors.toCollection(LinkedHashSet::new));
+    // After a restart, a place spends a turn on each job that it restores.
+    queue.copies.stream()
+        .filter(copy -> copy.restored && copy.mayBeOpen() && copy.mayHaveBeen(Phase.HELD))
+        .map(Place::of)
+        .forEach(waiting::remove);
   }
 
   void fetched(List<JobCopy> jobs) {
