@@ -39,6 +39,7 @@ from ._broadcasts import broadcast, end_of, follow
 from ._options import GROUP, Options, Source
 from ._prefetch import POLL_SECONDS, Feed, Prefetch
 from ._publishing import dedup_id, line_of, publish_task
+from ._qos import QoS
 from ._steps import is_task_queue, prepare_worker
 from ._urls import client_for
 
@@ -59,28 +60,6 @@ class Arrival(NamedTuple):
     message: Json
     # Whether the message has a lease, and counts against the channel's prefetch.
     leased: bool
-
-
-class QoS(virtual.QoS):
-    """Settles leases. The broker redelivers, so nothing is ever published again."""
-
-    restore_at_shutdown = False
-
-    def ack(self, delivery_tag: str) -> None:
-        super().ack(delivery_tag)
-        self.channel.settle(delivery_tag, Leases.ack)
-
-    def reject(self, delivery_tag: str, requeue: bool = False) -> None:
-        super().ack(delivery_tag)
-        reason = "the consumer rejected the message"
-        self.channel.settle(delivery_tag, lambda leases, tag: leases.fail(tag, reason, final=not requeue))
-
-    def restore_unacked(self) -> list[object]:
-        self._flush()
-        for tag in list(self._delivered):
-            super().ack(tag)
-            self.channel.settle(tag, Leases.release)
-        return []
 
 
 class Channel(virtual.Channel):
