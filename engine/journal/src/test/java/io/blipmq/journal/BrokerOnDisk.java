@@ -11,6 +11,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import io.blipmq.journal.recovery.JournalHealth;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -28,6 +29,7 @@ final class BrokerOnDisk {
   private final BrokerConfig brokerConfig;
   private final SimulationTime time = new SimulationTime(new Random(1));
   private MemoryDisk disk = new MemoryDisk();
+  private final RecordingLogger log = new RecordingLogger();
   private Journal journal;
   private Broker broker;
 
@@ -41,6 +43,11 @@ final class BrokerOnDisk {
   /** What the next broker finds; changes are for after {@link #kill}. */
   MemoryDisk disk() {
     return disk;
+  }
+
+  /** The lines about damage and torn tails since the first restart. */
+  List<String> logged() {
+    return log.lines();
   }
 
   Broker broker() {
@@ -99,7 +106,7 @@ final class BrokerOnDisk {
 
   /** Another broker, on what the disk has. */
   void start() {
-    journal = Journal.openStepped(config, disk);
+    journal = Journal.openStepped(config, disk, new JournalHealth(disk.place(), log));
     broker = Broker.open(brokerConfig, Optional.of(journal), time.environment());
   }
 

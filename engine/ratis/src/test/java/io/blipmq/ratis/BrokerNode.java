@@ -3,6 +3,7 @@ package io.blipmq.ratis;
 import static io.blipmq.ratis.Nodes.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
@@ -18,7 +19,9 @@ import io.blipmq.cluster.Member;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
+import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -44,6 +47,7 @@ final class BrokerNode implements AutoCloseable {
   private final ClusterConfig config;
   private final Path folder;
   private volatile @Nullable Broker broker;
+  private volatile @Nullable Journal journal;
   private @Nullable ClusterNode node;
 
   BrokerNode(Member member, List<Member> members, Path folder) {
@@ -54,19 +58,20 @@ final class BrokerNode implements AutoCloseable {
   }
 
   void start() {
-    JournalConfig journal = JournalConfig.of(folder.resolve("wal"), new FsyncPolicy.None());
-    node = ClusterNode.start(config, journal, this::begin);
+    JournalConfig wal = JournalConfig.of(folder.resolve("wal"), new FsyncPolicy.None());
+    node = ClusterNode.start(config, wal, this::begin);
   }
 
   /** Has a single broker with the same journal meanwhile. */
   void runAlone(Runnable meanwhile) {
-    Journal journal = Journal.open(JournalConfig.of(folder.resolve("wal"), new FsyncPolicy.None()));
-    ClusterNode.Life life = begin(journal, journal);
+    Journal alone = Journal.open(JournalConfig.of(folder.resolve("wal"), new FsyncPolicy.None()));
+    ClusterNode.Life life = begin(alone, alone);
     meanwhile.run();
     life.close();
   }
 
   private ClusterNode.Life begin(MessageLog log, Journal local) {
+    journal = local;
     // Older ones are read from the journal.
     BrokerConfig brokerConfig =
         Configs.with(BrokerConfig.defaults(256 << 20), "historyMessages", 100);
@@ -151,6 +156,28 @@ final class BrokerNode implements AutoCloseable {
     try (FileChannel channel = FileChannel.open(firstSegment(), StandardOpenOption.WRITE)) {
       channel.write(ByteBuffer.wrap("damaged".getBytes(UTF_8)), 5_000);
     }
+  }
+
+  /** Zeroes the journal from a position to its end. */
+  void zeroFrom(int position) throws IOException {
+    try (FileChannel channel = FileChannel.open(firstSegment(), StandardOpenOption.WRITE)) {
+      channel.write(ByteBuffer.allocate((int) channel.size() - position), position);
+    }
+  }
+
+  /** Reads the first topic without the engine, as a compaction does. */
+  void readJournal() {
+    Optional.ofNullable(journal)
+        .orElseThrow()
+        .read(
+            new ReadRequest(1, 0, 0, Long.MAX_VALUE, 0, 1 << 20),
+            new MessageLog.PageListener() {
+              @Override
+              public void read(LogPage page) {}
+
+              @Override
+              public void failed(BlipException reason) {}
+            });
   }
 
   /** The file of the cluster's log that was written last. */

@@ -120,6 +120,35 @@ class ClusterNodeIT {
   }
 
   @Test
+  void soDoesOneWhoseJournalEndsInZeros() throws Exception {
+    start();
+    BrokerNode damaged = leader();
+    damaged.publish("orders", 0, 1_000);
+    damaged.zeroFrom(5_000);
+    damaged
+        .beginToRead("orders", 1_000)
+        .poll((cursor, offset, attempt, qos, message) -> true, 1_000);
+    await().until(() -> damaged.node().stats().copiedBytes() > 0);
+    assertThat(leader().read("orders", 1_000)).isEqualTo(texts(0, 1_000));
+  }
+
+  @Test
+  void aFollowerReplacesAJournalInWhichItFindsDamage() throws Exception {
+    start();
+    BrokerNode leader = leader();
+    leader.publish("orders", 0, 500);
+    BrokerNode other = followerOf(leader);
+    await().until(() -> other.isCaughtUp(leader));
+    other.zeroFrom(5_000);
+    other.readJournal();
+    await().until(() -> other.node().stats().copiedBytes() > 0 && other.isCaughtUp(leader));
+    other.close();
+    other.zeroFrom(0);
+    other.start();
+    assertLeadsWith(other, 500);
+  }
+
+  @Test
   void theJournalOfASingleBrokerFoundsACluster() throws Exception {
     BrokerNode single = nodes.getFirst();
     single.runAlone(() -> single.publish("orders", 0, 1_000));

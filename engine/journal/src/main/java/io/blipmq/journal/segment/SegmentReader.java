@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentReader {
   private static final int WINDOW_BYTES = 1 << 20;
   private static final int MIN_WINDOW_BYTES = 16 << 10;
+  private static final ByteBuffer ZEROS = ByteBuffer.allocate(MIN_WINDOW_BYTES).asReadOnlyBuffer();
 
   private final CRC32 crc = new CRC32();
   private ByteBuffer window = ByteBuffer.allocateDirect(0);
@@ -130,11 +131,28 @@ public final class SegmentReader {
   private long find(long from, long minId, long maxId) throws IOException {
     for (long at = from; at + RecordDescriptor.MIN_BYTES <= size; at++) {
       long id = id(at);
-      if (id >= minId && id <= maxId && record(at, minId, maxId) > 0) {
+      if (id == 0) {
+        // No record has the id 0, so the next one has a byte of its id after these zeros.
+        at = zerosEnd(at) - Long.BYTES;
+      } else if (id >= minId && id <= maxId && record(at, minId, maxId) > 0) {
         return at;
       }
     }
     return -1;
+  }
+
+  /** Returns the position of the first non-zero byte from a position on, or the end. */
+  private long zerosEnd(long from) throws IOException {
+    long at = from;
+    while (at < size) {
+      int length = (int) Math.min(MIN_WINDOW_BYTES, size - at);
+      int zeros = bytes(at, length).mismatch(ZEROS.slice(0, length));
+      if (zeros >= 0) {
+        return at + zeros;
+      }
+      at += length;
+    }
+    return size;
   }
 
   /**

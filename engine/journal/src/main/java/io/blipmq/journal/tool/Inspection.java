@@ -27,7 +27,7 @@ public record Inspection(
   /**
    * Offsets that may be lost. They may include QoS 0 messages, which were never in the log.
    *
-   * @param topic the topic's name, or {@code #} and its number
+   * @param topic the topic's name
    * @param partition the partition
    * @param from the first offset
    * @param to the last offset, inclusive

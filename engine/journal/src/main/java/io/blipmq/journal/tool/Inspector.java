@@ -234,7 +234,7 @@ final class Inspector {
     List<Inspection.LostOffsets> offsets =
         Stream.concat(explained.stream(), lost.found(gap -> !deleted.contains(gap)).stream())
             .filter(range ->
-                range.topic() != LogRecord.Publish.ERRORS
+                state.liveTopic(range.topic()).isPresent()
                     && range.partition() != LogRecord.Delay.PARTITION)
             .map(range ->
                 new Inspection.LostOffsets(
