@@ -1,12 +1,14 @@
 package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.FrameDescriptor;
 import io.blipmq.wire.ServerFrame;
+import io.blipmq.wire.Tags;
 import java.util.Optional;
 
-/** Sends HELLO, and AUTH if the broker requires it. Event loop only. */
+/** Sends HELLO, AUTH if the broker requires it, and any claim. Event loop only. */
 final class ClientHandshake {
   private ClientHandshake() {}
 
@@ -45,6 +47,41 @@ final class ClientHandshake {
     connection.flush();
   }
 
+  static ClientFrame claim(String token) {
+    return new ClientFrame.Call(
+        ConnectionClaims.OPERATION, Tags.NONE.with(ConnectionClaims.TOKEN, token));
+  }
+
+  /** Continues once the broker has answered the claim, or at once if the token is empty. */
+  static void claim(Connection connection, String token, Runnable then) {
+    if (token.isEmpty()) {
+      then.run();
+      return;
+    }
+    connection.ask(
+        claim(token),
+        new ReplyHandler() {
+          @Override
+          public void succeeded(ServerFrame frame) {
+            then.run();
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            // An older broker does not know the operation.
+            if (!endsConnection(reason)) {
+              then.run();
+            }
+          }
+        });
+    connection.flush();
+  }
+
+  private static boolean endsConnection(BlipException reason) {
+    return reason instanceof BlipException.Disconnected
+        || reason instanceof BlipException.NotLeader;
+  }
+
   private static void authenticate(
       Connection connection,
       Optional<String> apiKey,
@@ -81,8 +118,7 @@ final class ClientHandshake {
 
     @Override
     public void failed(BlipException reason) {
-      if (!(reason instanceof BlipException.Disconnected
-          || reason instanceof BlipException.NotLeader)) {
+      if (!endsConnection(reason)) {
         outcome.refused(reason);
       }
     }

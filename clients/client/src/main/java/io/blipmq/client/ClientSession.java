@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -59,6 +60,8 @@ final class ClientSession implements ConnectionListener {
   private final Publisher publisher;
   private final ConsumerRegistry consumers = new ConsumerRegistry();
   private final Requests requests;
+  private final Upload upload;
+  private final Supplier<String> claim;
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   volatile @Nullable BlipException ended;
@@ -77,7 +80,9 @@ final class ClientSession implements ConnectionListener {
       ConnectOptions options,
       ClientConfig config,
       Optional<ClientTls> tls,
-      RandomGenerator random) {
+      RandomGenerator random,
+      Supplier<String> claim) {
+    this.claim = claim;
     this.loop = loop;
     this.options = options;
     this.config = config;
@@ -91,6 +96,7 @@ final class ClientSession implements ConnectionListener {
     SendQuota quota = new SendQuota(options.bufferBytes());
     publisher = new Publisher(loop, timing, config, quota, random);
     requests = new Requests(loop, timing, config);
+    upload = new Upload(publisher.window()::bytesInFlight);
   }
 
   Publisher publisher() {
@@ -174,14 +180,7 @@ final class ClientSession implements ConnectionListener {
         ready,
         () -> {
           consumers.add(attachment);
-          Runnable cancel =
-              timing.after(
-                  loop,
-                  config.request().toNanos(),
-                  () ->
-                      ready.completeExceptionally(
-                          new BlipException.TimedOut("the subscribe request timed out")));
-          var ignored = ready.whenComplete((done, failure) -> cancel.run());
+          requests.limit(ready, "the subscribe request timed out");
         });
     return ready;
   }
@@ -234,7 +233,7 @@ final class ClientSession implements ConnectionListener {
     }
     Connection fresh =
         new Connection(
-            channel, this, timing, dialer.hasOthers() ? config.withOtherHosts() : config);
+            channel, this, upload, timing, dialer.hasOthers() ? config.withOtherHosts() : config);
     connection = fresh;
     cancelHandshakeTimer =
         timing.after(
@@ -250,7 +249,7 @@ final class ClientSession implements ConnectionListener {
         new ClientHandshake.Outcome() {
           @Override
           public void welcomed(ServerFrame.Welcome welcome) {
-            restore(fresh, welcome);
+            ClientHandshake.claim(fresh, claim.get(), () -> restore(fresh, welcome));
           }
 
           @Override
@@ -372,12 +371,8 @@ final class ClientSession implements ConnectionListener {
   }
 
   private String notRestored(String why) {
-    return "the connection to "
-        + address
-        + " was lost and could not be restored within "
-        + options.reconnectLimit().toSeconds()
-        + " s; last error: "
-        + why;
+    return "the connection to %s was lost and could not be restored within %s s; last error: %s"
+        .formatted(address, options.reconnectLimit().toSeconds(), why);
   }
 
   private long leftNanos() {
@@ -388,6 +383,7 @@ final class ClientSession implements ConnectionListener {
 
   @Override
   public void confirmed(long sequence, List<ServerFrame.Run> runs) {
+    upload.confirmed();
     publisher.window().confirmed(sequence, runs);
   }
 

@@ -51,11 +51,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private boolean lost;
 
   /** Wraps a connected channel. */
-  Connection(Channel channel, ConnectionListener listener, Timing timing, ClientConfig config) {
+  Connection(
+      Channel channel,
+      ConnectionListener listener,
+      Upload upload,
+      Timing timing,
+      ClientConfig config) {
     this.channel = channel;
     this.listener = listener;
     splitter = new FrameSplitter(channel.alloc(), FrameDescriptor.MAX_LENGTH);
-    heartbeat = new Heartbeat(this, channel.eventLoop(), timing, config);
+    heartbeat = new Heartbeat(this, channel, upload, timing, config);
   }
 
   /** Starts reading and the heartbeat. */
@@ -115,13 +120,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** Writes complete frames, and takes ownership of the buffer. */
   void write(ByteBuf frames) {
-    heartbeat.sent();
+    heartbeat.sent(frames.readableBytes());
     var ignored = channel.write(frames, channel.voidPromise());
   }
 
   /** Writes complete frames, and runs a task when the write has succeeded or failed. */
   void write(ByteBuf frames, Runnable gone) {
-    heartbeat.sent();
+    heartbeat.sent(frames.readableBytes());
     channel.write(frames).addListener(done -> gone.run());
   }
 
@@ -132,6 +137,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     } else {
       channel.flush();
     }
+  }
+
+  /** Returns whether bytes have arrived lately, or a slow upload is under way. */
+  boolean isMoving() {
+    return heartbeat.isMoving();
   }
 
   boolean isWritable() {

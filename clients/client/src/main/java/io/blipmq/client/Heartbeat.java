@@ -1,6 +1,6 @@
 package io.blipmq.client;
 
-import io.netty.channel.EventLoop;
+import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,15 +8,20 @@ import org.jspecify.annotations.Nullable;
  * sent data since, and closes the connection if no response arrives. Event loop only.
  *
  * <p>There is one timer. Only the first frame after an idle period reschedules it; when it fires,
- * it computes how long the broker has been silent.
+ * it computes how long the broker has been silent. A PING may wait behind a slow {@link Upload},
+ * which extends the time for its response.
  *
  * <p>With several hosts, the kernel's keep-alive watches idle connections, because a PING each
  * second from thousands of clients would load the broker.
  */
 final class Heartbeat {
+  /** A link that has brought bytes within this time is moving. */
+  private static final long RECENT_NANOS = 5_000_000_000L;
+
   private final Connection connection;
   private final Timing timing;
-  private final EventLoop loop;
+  private final Channel channel;
+  private final Upload upload;
   private final long idleNanos;
   private final long unansweredNanos;
   private final long graceNanos;
@@ -24,11 +29,18 @@ final class Heartbeat {
   private boolean unanswered;
   private boolean pinged;
   private boolean checkingSoon;
+
+  /** Whether the PING has been given extra time, and whether that was the upload's allowance. */
+  private boolean extended;
+
+  private boolean allowanceUsed;
   private @Nullable Runnable cancel;
 
-  Heartbeat(Connection connection, EventLoop loop, Timing timing, ClientConfig config) {
+  Heartbeat(
+      Connection connection, Channel channel, Upload upload, Timing timing, ClientConfig config) {
     this.connection = connection;
-    this.loop = loop;
+    this.channel = channel;
+    this.upload = upload;
     this.timing = timing;
     idleNanos = config.keepAlive().toNanos();
     unansweredNanos = config.unanswered().toNanos();
@@ -36,6 +48,10 @@ final class Heartbeat {
   }
 
   void start() {
+    upload.begin(
+        channel,
+        unansweredNanos < idleNanos,
+        timing.nanoTime() + 2 * (unansweredNanos + graceNanos));
     received();
     checkAfter(idleNanos);
   }
@@ -44,10 +60,19 @@ final class Heartbeat {
     lastReceived = timing.nanoTime();
     unanswered = false;
     pinged = false;
+    extended = false;
+    allowanceUsed = false;
+    upload.heard(channel, lastReceived);
+  }
+
+  /** Returns whether bytes have arrived lately, or a slow upload is under way. */
+  boolean isMoving() {
+    return extended || timing.nanoTime() - lastReceived < RECENT_NANOS;
   }
 
   /** Notes that data was sent, whether or not it needs a response. */
-  void sent() {
+  void sent(int bytes) {
+    upload.wrote(bytes);
     unanswered = true;
     if (cancel != null && !checkingSoon && unansweredNanos < idleNanos) {
       cancel.run();
@@ -64,22 +89,37 @@ final class Heartbeat {
   }
 
   private void checkAfter(long nanos) {
-    cancel = timing.after(loop, nanos, this::check);
+    cancel = timing.after(channel.eventLoop(), nanos, this::check);
   }
 
   private void check() {
     long quiet = timing.nanoTime() - lastReceived;
     long enough = unanswered ? unansweredNanos : idleNanos;
     if (pinged) {
-      connection.close("received nothing from the broker for " + quiet / 1_000_000 + " ms");
+      extendOrClose(quiet);
     } else if (quiet >= enough) {
       checkingSoon = true;
       pinged = true;
       checkAfter(graceNanos);
       connection.ping();
+      var ignored = upload.advanced(channel);
     } else {
       checkingSoon = unanswered;
       checkAfter(enough - quiet);
     }
+  }
+
+  private void extendOrClose(long quietNanos) {
+    boolean advanced = upload.advanced(channel);
+    long nanos = advanced ? graceNanos : allowanceUsed ? 0 : upload.allowanceNanos();
+    if (nanos == 0) {
+      upload.timedOut();
+      connection.close("received nothing from the broker for " + quietNanos / 1_000_000 + " ms");
+      return;
+    }
+    extended = true;
+    allowanceUsed = !advanced;
+    upload.extended(timing.nanoTime());
+    checkAfter(nanos);
   }
 }

@@ -38,7 +38,12 @@ final class PublishFrame {
   private boolean expired;
 
   /** The properties that all messages of a frame share. A {@code unit} is an atomic batch. */
-  record Kind(PublishTerms terms, QoS qos, boolean unit) {}
+  record Kind(PublishTerms terms, QoS qos, boolean unit) {
+    /** Returns whether the frame is one of {@link io.blipmq.api.internal.BatchOffers}. */
+    boolean isOffer() {
+      return unit && !terms.waits();
+    }
+  }
 
   PublishFrame(PublishLane lane, Kind kind, long nowNanos, int expectedBytes) {
     this.lane = lane;
@@ -200,8 +205,9 @@ final class PublishFrame {
     return lane;
   }
 
-  QoS qos() {
-    return kind.qos();
+  /** Returns whether the broker answers the frame. */
+  boolean isAnswered() {
+    return kind.qos() == QoS.AT_LEAST_ONCE || kind.isOffer();
   }
 
   int count() {

@@ -2,7 +2,6 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
-import io.blipmq.api.QoS;
 import io.blipmq.wire.ServerFrame;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
@@ -60,6 +59,11 @@ final class PublishWindow {
     sendWaiting();
   }
 
+  /** Returns the size of the frames that are unconfirmed on this connection. */
+  long bytesInFlight() {
+    return bytesInFlight;
+  }
+
   /** Stops sending. Unconfirmed frames wait for the next connection. */
   void disconnected() {
     connection = null;
@@ -108,7 +112,7 @@ final class PublishWindow {
   }
 
   private void write(Connection to, PublishFrame frame) {
-    if (frame.qos() == QoS.AT_MOST_ONCE) {
+    if (!frame.isAnswered()) {
       frame.number(0, 0);
       to.write(frame.bytes(), () -> quota.give(frame.quotaBytes()));
       frame.handedOver();

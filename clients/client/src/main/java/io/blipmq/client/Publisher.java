@@ -120,7 +120,7 @@ final class Publisher {
       }
       bytes += MessageEncoder.maxBytes(message);
     }
-    if (!kind.terms().waits() && !loop.inEventLoop()) {
+    if (!kind.terms().waits() && !kind.isOffer() && !loop.inEventLoop()) {
       if (!quota.takeNow(bytes)) {
         waiter.refused(ErrorCode.QUEUE_FULL, noRoomNow);
         return;

@@ -12,6 +12,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
+import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * A remote broker, reached over one socket. Thread-safe. It owns the client's event loop thread,
  * which starts with {@link #connect} and ends with {@link #close}.
  */
-final class RemoteBroker implements BlipMQ {
+final class RemoteBroker implements BlipMQ, ConnectionClaims {
   /** How much longer than the session's own limit {@code close()} waits for the event loop. */
   private static final long CLOSING_SLACK_MILLIS = 2_000;
 
@@ -41,11 +42,12 @@ final class RemoteBroker implements BlipMQ {
   private final ClientConfig config;
   private final Admin admin;
   private volatile @Nullable Thread thread;
+  private volatile String claim = "";
 
   private RemoteBroker(ConnectOptions options, ClientConfig config, Optional<ClientTls> tls) {
     this.config = config;
     loop = new SingleThreadIoEventLoop(null, this::thread, NioIoHandler.newFactory());
-    clientSession = new ClientSession(loop, options, config, tls, new SecureRandom());
+    clientSession = new ClientSession(loop, options, config, tls, new SecureRandom(), () -> claim);
     admin = new RemoteAdmin(clientSession);
   }
 
@@ -90,6 +92,16 @@ final class RemoteBroker implements BlipMQ {
   @Override
   public Consumer subscribe(String topicOrPattern, SubscribeOptions options) {
     return RemoteConsumer.open(TopicName.checkPattern(topicOrPattern), options, clientSession);
+  }
+
+  @Override
+  public void claim(String token) {
+    claim = token;
+    try {
+      clientSession.ask(ClientHandshake.claim(token));
+    } catch (BlipException.InvalidRequest e) {
+      // An older broker does not know the operation.
+    }
   }
 
   @Override

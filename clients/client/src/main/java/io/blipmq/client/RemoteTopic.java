@@ -9,12 +9,13 @@ import io.blipmq.api.PublishResult;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
+import io.blipmq.api.internal.BatchOffers;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** A handle to a remote topic, with its {@link PublishLane} and publish options. Thread-safe. */
-final class RemoteTopic implements Topic {
+final class RemoteTopic implements Topic, BatchOffers<Message> {
   private final ClientSession clientSession;
   private final String name;
   private final PublishLane lane;
@@ -87,6 +88,15 @@ final class RemoteTopic implements Topic {
 
   @Override
   public CompletableFuture<Confirmation> publishBatch(List<Message> messages) {
+    return publishUnit(messages, atLeastOnce.terms());
+  }
+
+  @Override
+  public CompletableFuture<?> offer(List<Message> messages) {
+    return publishUnit(messages, tryAtLeastOnce.terms());
+  }
+
+  private CompletableFuture<Confirmation> publishUnit(List<Message> messages, PublishTerms terms) {
     List<Message> unit = List.copyOf(messages);
     if (unit.isEmpty()) {
       throw new BlipException.InvalidRequest("the batch is empty; publish at least one message");
@@ -98,7 +108,6 @@ final class RemoteTopic implements Topic {
             "a batch is published as a unit: give all its messages the same QoS and no delay");
       }
     }
-    PublishTerms terms = atLeastOnce.terms();
     var confirmed = new PublishWaiter.Confirmed();
     clientSession
         .publisher()

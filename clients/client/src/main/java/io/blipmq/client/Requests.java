@@ -44,6 +44,19 @@ final class Requests {
     }
   }
 
+  /** Fails the future of a request that is sent elsewhere, if it takes too long. */
+  void limit(CompletableFuture<?> future, String text) {
+    RequestTimer timer =
+        timer(() -> future.completeExceptionally(new BlipException.TimedOut(text)));
+    var ignored = future.whenComplete((done, failure) -> timer.stop());
+  }
+
+  private RequestTimer timer(Runnable expire) {
+    RequestTimer timer = new RequestTimer(loop, timing, timeoutNanos, () -> connection, expire);
+    timer.start();
+    return timer;
+  }
+
   void connected(Connection to) {
     connection = to;
     List<Request> all = List.copyOf(waiting);
@@ -66,12 +79,12 @@ final class Requests {
     private final ClientFrame frame;
     private final CompletableFuture<List<ServerFrame>> future;
     private final List<ServerFrame> frames = new ArrayList<>(1);
-    private final Runnable cancelTimer;
+    private final RequestTimer timer;
 
     Request(ClientFrame frame, CompletableFuture<List<ServerFrame>> future) {
       this.frame = frame;
       this.future = future;
-      cancelTimer = timing.after(loop, timeoutNanos, this::expire);
+      timer = timer(this::expire);
     }
 
     @Override
@@ -81,7 +94,7 @@ final class Requests {
           (part instanceof StatsReply reply && !reply.last())
               || (part instanceof ServerFrame.Result result && !result.last());
       if (!more) {
-        cancelTimer.run();
+        timer.stop();
         future.complete(frames);
       }
     }
@@ -92,7 +105,7 @@ final class Requests {
         waiting.add(this);
         return;
       }
-      cancelTimer.run();
+      timer.stop();
       future.completeExceptionally(reason);
     }
 

@@ -14,6 +14,7 @@ import java.util.Set;
 public final class Connections {
   private final Set<Channel> open = new LinkedHashSet<>();
   private final Pacing pacing = new Pacing();
+  private final Claims claims = new Claims();
   private final int most;
   private final boolean evictsOldest;
   private final GatewayStats stats;
@@ -24,6 +25,10 @@ public final class Connections {
     this.most = most;
     this.evictsOldest = evictsOldest;
     this.stats = stats;
+  }
+
+  public Claims claims() {
+    return claims;
   }
 
   Pacing pacing() {

@@ -8,6 +8,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
+import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.Lookups;
 import io.blipmq.core.lookup.Lookup;
@@ -102,6 +103,12 @@ final class AdminRequests {
       JobWait wait = new JobWait(correlationId, call.arguments());
       jobWaits.add(wait);
       wait.read();
+      return;
+    }
+    if (call.operation().equals(ConnectionClaims.OPERATION)) {
+      String token = call.arguments().knowing().require(ConnectionClaims.TOKEN);
+      var replaced = connection.services().connections().claims().claim(connection, token);
+      slowly(correlationId, admin -> replaced.thenApply(done -> results(List.of())).join());
       return;
     }
     slowly(
@@ -235,8 +242,9 @@ final class AdminRequests {
     default void ran(boolean answered) {}
   }
 
-  /** Ends the waits for jobs when the connection has closed. */
+  /** Ends the waits for jobs and frees the claim when the connection has closed. */
   void closed() {
+    connection.services().connections().claims().release(connection);
     List.copyOf(jobWaits).forEach(JobWait::end);
   }
 

@@ -1,0 +1,17 @@
+package io.blipmq.api.internal;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Implemented by the topics of a remote broker, for bridges. Thread-safe.
+ *
+ * @param <M> the API's message, which this package must not import
+ */
+public interface BatchOffers<M> {
+  /**
+   * Publishes an atomic batch that the broker answers at either QoS. A full topic refuses it at
+   * once, because a batch that waited there would hold back the confirmations of all other topics.
+   */
+  CompletableFuture<?> offer(List<M> messages);
+}

@@ -1,0 +1,17 @@
+package io.blipmq.api.internal;
+
+/** Implemented by the client of a remote broker, for bridges. Thread-safe. */
+public interface ConnectionClaims {
+  /** The operation of the native protocol. */
+  String OPERATION = "connection.claim";
+
+  /** The name of its only tag. */
+  String TOKEN = "token";
+
+  /**
+   * Has the broker close any earlier connection with the same token, now and at each reconnect. A
+   * broker may not notice for long that a link has died, and keeps delivering to it. Does nothing
+   * on a broker that does not know the operation.
+   */
+  void claim(String token);
+}
