@@ -11,8 +11,8 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.Printable;
-import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Forwards messages between a local and a remote broker until it is closed. Instances are
@@ -33,18 +33,16 @@ import java.util.function.Supplier;
  *
  * <p>Each message arrives at least once, and messages with the same topic and key stay in order.
  * While the destination is unreachable, messages wait in the journal of the source broker. After a
- * failure, the bridge disconnects, reconnects, and resends everything that was not confirmed.
+ * failure, the bridge reconnects for as long as it takes, whatever the reconnect limit of a remote
+ * BlipMQ's options, and resends everything that was not confirmed.
  */
 public final class Bridge implements AutoCloseable {
   private static final Logger LOG = Logger.of(Bridge.class);
   private static final long FIRST_WAIT_MILLIS = 250;
   private static final long MAX_WAIT_MILLIS = 30_000;
-  private static final int RETAINED_PAGE = 256;
 
-  /**
-   * Recorded in place of the last copied topic once the copy is complete. It is not a valid topic.
-   */
-  private static final String ALL_SENT = "#";
+  /** The notes of the copies of retained messages; the rest of a name is a pattern. */
+  private static final String SENT_NOTE = "retained ";
 
   /** After a connection that lasted this long, the reconnect backoff starts again. */
   private static final Duration STABLE_CONNECTION = Duration.ofSeconds(5);
@@ -64,6 +62,9 @@ public final class Bridge implements AutoCloseable {
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final BridgeState state;
   private final Warnings warnings;
+  private final Drops drops;
+  private final RetainedRepair repair;
+  private final RemoteGroups remoteGroups;
   private final Optional<MqttSession> session;
 
   /** Completing this with a reason ends the current connection. */
@@ -84,6 +85,8 @@ public final class Bridge implements AutoCloseable {
     this.inbound = InboundPatterns.of(options);
     this.state = new BridgeState(local, options);
     this.warnings = new Warnings(options.name());
+    this.drops = new Drops(warnings);
+    this.repair = new RetainedRepair(local, options, state);
     this.session =
         options.remote() instanceof Remote.Mqtt remote
             ? Optional.of(new MqttSession(remote, mqtt, options, state, warnings))
@@ -93,6 +96,7 @@ public final class Bridge implements AutoCloseable {
             .from(new StartPosition.Latest())
             .withAckDeadline(ACK_DEADLINE)
             .withMaxRetries(MANY_RETRIES);
+    this.remoteGroups = new RemoteGroups(options.name(), inbound.subscribed(), group, state);
   }
 
   /**
@@ -113,6 +117,12 @@ public final class Bridge implements AutoCloseable {
       local.subscribe(pattern, bridge.group.withPrefetch(0)).close();
     }
     bridge.reportUnusablePatterns();
+    if (options.remote() instanceof Remote.Blip) {
+      bridge.remoteGroups.started();
+    }
+    bridge.repair.start(bridge.closed);
+    new UnusedGroups(local, options.group(), false, bridge.warnings)
+        .watch(bridge.former(options.out(), RetainedRepair.PATTERN_NOTE, SENT_NOTE), bridge.closed);
     Thread.ofVirtual().name("blipmq-bridge-" + options.name()).start(bridge::run);
     return bridge;
   }
@@ -152,6 +162,15 @@ public final class Bridge implements AutoCloseable {
     return Collections.unmodifiableMap(warnings.current());
   }
 
+  /**
+   * Returns how many of the {@linkplain BridgeStats#refused refused} messages have not become dead
+   * letters. They include the QoS 0 messages that were under way when a connection ended, although
+   * some of those may have arrived.
+   */
+  public long dropped() {
+    return drops.count();
+  }
+
   /** Returns how many times the MQTT broker has lost the bridge's session. */
   public long sessionsLost() {
     return session.map(mqtt -> mqtt.lost.get()).orElse(0L);
@@ -169,6 +188,8 @@ public final class Bridge implements AutoCloseable {
         if (failure.isEmpty()) {
           logInterrupted(reason);
         }
+        remoteGroups.unreachable();
+        session.ifPresent(MqttSession::failed);
         failure = Optional.of(reason);
         connected = false;
         if (System.nanoTime() - before > STABLE_CONNECTION.toNanos()
@@ -184,30 +205,63 @@ public final class Bridge implements AutoCloseable {
     }
   }
 
+  /** Returns the patterns that have one of the given notes, but are not configured any more. */
+  private List<String> former(List<String> configured, String... notes) {
+    return Stream.of(notes)
+        .flatMap(note -> state.names(note).stream())
+        .filter(pattern -> !configured.contains(pattern))
+        .distinct()
+        .toList();
+  }
+
+  /** The parts of one connection, which end with it. */
+  private final class Link {
+    final CompletableFuture<String> ended = new CompletableFuture<>();
+    final List<Consumer> consumers = new ArrayList<>();
+    final List<Forwarder> forwarders = new ArrayList<>();
+    final Sink localSink = new BlipSink(local, warnings, ended);
+
+    Forwarder forwarder(Sink sink, Forwarder.Counters counters) {
+      forwarders.add(new Forwarder(options.name(), sink, counters));
+      return forwarders.getLast();
+    }
+
+    Forwarder inward() {
+      return forwarder(localSink, received);
+    }
+
+    RetainedCopy outwardCopy(Sink remote) {
+      Forwarder out = forwarder(remote, sent);
+      return new RetainedCopy(state, drops, one -> out.forward(repair.track(one)), ended);
+    }
+
+    void close() {
+      consumers.forEach(Consumer::close);
+      forwarders.forEach(Forwarder::close);
+      repair.disconnected();
+    }
+  }
+
   /** Forwards until the connection fails or the bridge is closed, and returns the reason. */
   private String connection() {
-    CompletableFuture<String> ended = new CompletableFuture<>();
+    Link link = new Link();
+    CompletableFuture<String> ended = link.ended;
     current = ended;
     if (closed.isDone()) {
       return "";
     }
-    List<Consumer> consumers = new ArrayList<>();
     try {
       if (options.remote() instanceof Remote.Blip(var how)) {
         try (BlipMQ remote = BlipMQ.connect(watched(how))) {
-          sendRetained(new BlipSink(remote, ended), ended);
-          fetchRetained(remote, ended);
-          for (String pattern : inbound.subscribed()) {
-            consumers.add(consume(remote, pattern, Delivery::message, inward(ended), ended));
-          }
-          forward(() -> new BlipSink(remote, ended), consumers, ended);
+          exchange(remote, link);
         }
       } else {
-        Forwarder in = inward(ended);
+        Forwarder in = link.inward();
         try (MqttConnection remote = session.orElseThrow().connect(one -> take(one, in), ended)) {
-          sendRetained(remote.sink(), ended);
+          sendRetained(remote.sink(), link);
           CompletableFuture.anyOf(remote.subscribe(), ended).join();
-          forward(remote::sink, consumers, ended);
+          forward(remote.sink(), link);
+          ended.join();
         }
       }
     } catch (IOException | BlipException e) {
@@ -216,13 +270,28 @@ public final class Bridge implements AutoCloseable {
       // An unexpected error is reported like any other, and the bridge reconnects.
       ended.complete(e.toString());
     } finally {
-      consumers.forEach(Consumer::close);
+      link.close();
     }
     return ended.join();
   }
 
-  private Forwarder inward(CompletableFuture<String> ended) {
-    return new Forwarder(options.name(), new BlipSink(local, ended), received);
+  /** Forwards in both directions between BlipMQ brokers, until the link has ended. */
+  private void exchange(BlipMQ remote, Link link) {
+    Sink sink = new BlipSink(remote, warnings, link.ended);
+    remoteGroups.claim(remote);
+    remoteGroups.create(remote);
+    sendRetained(sink, link);
+    remoteGroups.fetchRetained(
+        remote,
+        new RetainedCopy(state, drops, link.inward()::forward, link.ended),
+        this::established);
+    for (String pattern : inbound.subscribed()) {
+      consume(remote, pattern, link.inward(), UnaryOperator.identity(), link);
+    }
+    forward(sink, link);
+    new UnusedGroups(remote, options.group(), true, warnings)
+        .watch(former(inbound.subscribed(), RemoteGroups.FETCHED_NOTE), link.ended);
+    link.ended.join();
   }
 
   /**
@@ -230,110 +299,36 @@ public final class Bridge implements AutoCloseable {
    * could replace newer remote values. It happens before anything is received, so that both sides
    * end up with the local value.
    */
-  private void sendRetained(Sink remote, CompletableFuture<String> ended) {
-    Forwarder out = new Forwarder(options.name(), remote, sent);
+  private void sendRetained(Sink remote, Link link) {
+    RetainedCopy copy = link.outwardCopy(remote);
     for (String pattern : options.out()) {
-      copy(
-          "retained " + pattern,
-          after -> state.retained(pattern, after, RETAINED_PAGE),
-          out,
-          ended);
+      copy.all(
+          SENT_NOTE + pattern,
+          after -> state.retained(pattern, after, RetainedCopy.PAGE),
+          this::established);
     }
   }
 
   /**
-   * Fetches another BlipMQ's retained messages that predate the bridge, also only once. The group
-   * is created before the copy and consumed after it, so no change is missed and the newest value
-   * arrives last.
+   * Returns the options of a client that outlasts any outage. It keeps the messages in flight, and
+   * resends them in a way that lets the broker discard duplicates.
    */
-  private void fetchRetained(BlipMQ remote, CompletableFuture<String> ended) {
-    for (String pattern : inbound.subscribed()) {
-      String note = "fetched " + pattern;
-      if (state.isKept() && !state.get(note).equals(ALL_SENT)) {
-        ConnectorGroups.join(remote, pattern, group.withPrefetch(0), GroupSettings.unchanged())
-            .close();
-        copy(note, after -> retainedPage(remote, pattern, after), inward(ended), ended);
-      }
-    }
-  }
-
-  @SuppressWarnings("unchecked") // a broker retains messages
-  private List<Map.Entry<String, Message>> retainedPage(
-      BlipMQ remote, String pattern, String after) {
-    try {
-      return remote.admin() instanceof RetainedSource<?> source
-          ? ((RetainedSource<Message>) source).retained(pattern, after, RETAINED_PAGE)
-          : List.of();
-    } catch (BlipException.InvalidRequest e) {
-      // An older broker does not know the operation.
-      LOG.info(
-          "event=bridge_retained_not_fetched bridge={} reason=\"{}\"",
-          options.name(),
-          e.getMessage());
-      return List.of();
-    }
-  }
-
-  /** Copies retained messages page by page, and records the last copied topic in a note. */
-  private void copy(
-      String note,
-      Function<String, List<Map.Entry<String, Message>>> pages,
-      Forwarder to,
-      CompletableFuture<String> ended) {
-    for (String after = state.get(note); !after.equals(ALL_SENT); after = state.get(note)) {
-      List<Map.Entry<String, Message>> page = pages.apply(after);
-      var answers = page.stream().map(each -> copy(to, each.getKey(), each.getValue()));
-      var all = CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
-      CompletableFuture.anyOf(all, ended).join();
-      if (ended.isDone()) {
-        return;
-      }
-      state.put(note, page.isEmpty() ? ALL_SENT : page.getLast().getKey());
-      if (page.size() == RETAINED_PAGE) {
-        established();
-      }
-    }
-  }
-
-  private CompletableFuture<Void> copy(Forwarder to, String topic, Message message) {
-    CompletableFuture<Void> answered = new CompletableFuture<>();
-    long ttl = message.ttlMillis();
-    if (ttl > 0 && message.createdMillis() + ttl <= System.currentTimeMillis()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    to.forward(
-        new Incoming(
-            topic,
-            message.toBuilder().qos(QoS.AT_LEAST_ONCE).build(),
-            topic,
-            () -> answered.complete(null),
-            reason -> {
-              dropped(topic, reason);
-              answered.complete(null);
-            }));
-    return answered;
-  }
-
-  /** Reports a refused message that cannot become a dead letter, because it has no group. */
-  private void dropped(String topic, String reason) {
-    warnings.raise(
-        "message-dropped",
-        "A message on " + topic + " was dropped: " + reason + ". Correct it at its source.",
-        Duration.ofHours(1));
-  }
-
   private ConnectOptions watched(ConnectOptions how) {
-    return how.withListener(event -> {
-      outage =
-          switch (event) {
-            case ConnectionEvent.Connected ignored -> Optional.empty();
-            case ConnectionEvent.Disconnected lost -> Optional.of(lost.why());
-          };
-      if (connected) {
-        outage.ifPresentOrElse(this::logInterrupted, this::logConnected);
-      }
-      how.listener().ifPresent(listener -> listener.accept(event));
-    });
+    return how.withReconnectLimit(ConnectorGroups.FOREVER)
+        .withListener(event -> {
+          if (event instanceof ConnectionEvent.Disconnected) {
+            remoteGroups.unreachable();
+          }
+          outage =
+              switch (event) {
+                case ConnectionEvent.Connected ignored -> Optional.empty();
+                case ConnectionEvent.Disconnected lost -> Optional.of(lost.why());
+              };
+          if (connected) {
+            outage.ifPresentOrElse(this::logInterrupted, this::logConnected);
+          }
+          how.listener().ifPresent(listener -> listener.accept(event));
+        });
   }
 
   private void logInterrupted(String reason) {
@@ -344,16 +339,23 @@ public final class Bridge implements AutoCloseable {
     LOG.info("event=bridge_connected bridge={}", options.name());
   }
 
-  private void forward(
-      Supplier<Sink> remote, List<Consumer> consumers, CompletableFuture<String> ended) {
-    if (!ended.isDone()) {
+  /** Starts the outgoing direction. */
+  private void forward(Sink remote, Link link) {
+    if (!link.ended.isDone()) {
       for (String pattern : options.out()) {
-        Forwarder out = new Forwarder(options.name(), remote.get(), sent);
-        consumers.add(consume(local, pattern, one -> state.withTrueAge(one.message()), out, ended));
+        consume(local, pattern, link.forwarder(remote, sent), this::outgoing, link);
       }
+      RetainedCopy copy = link.outwardCopy(remote);
+      repair.connected((topic, value) -> {
+        var ignored = copy.one(topic, value);
+      });
       established();
-      ended.join();
     }
+  }
+
+  private Incoming outgoing(Incoming one) {
+    Message message = state.withTrueAge(one.message());
+    return repair.track(new Incoming(one.topic(), message, one.id(), one.settled(), one.refused()));
   }
 
   private void established() {
@@ -364,32 +366,37 @@ public final class Bridge implements AutoCloseable {
     connected = true;
   }
 
-  private Consumer consume(
-      BlipMQ from,
-      String pattern,
-      Function<Delivery, Message> message,
-      Forwarder forwarder,
-      CompletableFuture<String> ended) {
-    Consumer consumer = ConnectorGroups.join(from, pattern, group, GroupSettings.unchanged());
+  private void consume(
+      BlipMQ from, String pattern, Forwarder to, UnaryOperator<Incoming> prepare, Link link) {
+    // A broker in this process delivers on demand, so the forwarder can decide how much to hold.
+    SubscribeOptions how =
+        from instanceof BrokerTables<?> ? group.withPrefetch(Forwarder.MAX_PREFETCH) : group;
+    Consumer consumer = ConnectorGroups.join(from, pattern, how, GroupSettings.unchanged());
+    link.consumers.add(consumer);
     Thread.ofVirtual()
         .name("blipmq-bridge-" + options.name())
         .start(() -> {
           try {
             for (Delivery delivery : consumer) {
-              forwarder.forward(
-                  new Incoming(
-                      delivery.topic(),
-                      message.apply(delivery),
-                      List.of(delivery.topic(), delivery.partition(), delivery.offset()),
-                      () -> consumer.ack(delivery),
-                      reason -> consumer.reject(delivery, reason)));
+              to.forward(prepare.apply(incoming(consumer, delivery)));
+              to.awaitRoom();
             }
-            ended.complete("the subscription to " + pattern + " has ended");
+            link.ended.complete("the subscription to " + pattern + " has ended");
           } catch (BlipException e) {
-            ended.complete(String.valueOf(e.getMessage()));
+            link.ended.complete(String.valueOf(e.getMessage()));
           }
         });
-    return consumer;
+  }
+
+  private Incoming incoming(Consumer consumer, Delivery delivery) {
+    return new Incoming(
+        delivery.topic(),
+        delivery.message(),
+        List.of(delivery.topic(), delivery.partition(), delivery.offset()),
+        () -> consumer.ack(delivery),
+        delivery.message().qos() == QoS.AT_MOST_ONCE
+            ? reason -> drops.add(delivery.topic(), reason)
+            : reason -> consumer.reject(delivery, reason));
   }
 
   /** Forwards a message from an MQTT broker, or refuses and reports it. */
@@ -401,7 +408,7 @@ public final class Bridge implements AutoCloseable {
             incoming.id(),
             incoming.settled(),
             reason -> {
-              dropped(incoming.topic(), reason);
+              drops.add(incoming.topic(), reason);
               incoming.refused().accept(reason);
             });
     if (inbound.matches(incoming.topic())) {
@@ -423,10 +430,13 @@ public final class Bridge implements AutoCloseable {
    */
   @Override
   public void close() {
-    closed.complete(null);
+    boolean first = closed.complete(null);
     current.complete("");
     if (connected) {
       stopped.join();
+    }
+    if (first) {
+      repair.close();
     }
   }
 }

@@ -6,8 +6,10 @@ import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.MessageAges;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +42,23 @@ final class BridgeState {
 
   /** Returns a note; empty if there is none. */
   String get(String name) {
-    Message kept = tables == null ? null : tables.entries(BrokerTables.BRIDGES).get(prefix + name);
-    return notes.getOrDefault(name, kept == null ? "" : kept.text());
+    String own = notes.get(name);
+    if (own != null || tables == null) {
+      return own == null ? "" : own;
+    }
+    Message kept = tables.entries(BrokerTables.BRIDGES).get(prefix + name);
+    return kept == null ? "" : kept.text();
+  }
+
+  /** Returns the rest of each kept note's name that has the given beginning. */
+  List<String> names(String beginning) {
+    String start = prefix + beginning;
+    return tables == null
+        ? List.of()
+        : tables.entries(BrokerTables.BRIDGES).tailMap(start, true).keySet().stream()
+            .takeWhile(key -> key.startsWith(start))
+            .map(key -> key.substring(start.length()))
+            .toList();
   }
 
   void put(String name, String text) {
@@ -49,6 +66,7 @@ final class BridgeState {
     try {
       if (tables != null) {
         tables.put(BrokerTables.BRIDGES, prefix + name, Message.of(text));
+        notes.remove(name);
       }
     } catch (BlipException.QueueFull e) {
       // The bridge may be needed to free memory, so it continues with the note in its own map.
@@ -63,20 +81,28 @@ final class BridgeState {
     if (ages == null || message.ttlMillis() == 0) {
       return message;
     }
-    long created = System.currentTimeMillis() - ages.ageMillis(message.createdMillis());
+    long created = corrected(message.createdMillis());
     return Math.abs(created - message.createdMillis()) < JUMP_MILLIS
         ? message
         : message.toBuilder().createdMillis(created).build();
   }
 
+  /** Returns an earlier reading of the system clock as the clock would give it after its jumps. */
+  long corrected(long millis) {
+    return ages == null ? millis : System.currentTimeMillis() - ages.ageMillis(millis);
+  }
+
+  /** Returns a live view of the retained messages, by topic. */
+  NavigableMap<String, Message> retained() {
+    return tables == null ? Collections.emptyNavigableMap() : tables.entries(BrokerTables.RETAINED);
+  }
+
   /** Returns up to {@code max} matching retained messages whose topics sort after {@code after}. */
   List<Map.Entry<String, Message>> retained(String pattern, String after, int max) {
-    return tables == null
-        ? List.of()
-        : tables.entries(BrokerTables.RETAINED).tailMap(after, false).entrySet().stream()
-            .filter(entry -> TopicName.matches(pattern, entry.getKey()))
-            .limit(max)
-            .map(entry -> Map.entry(entry.getKey(), withTrueAge(entry.getValue())))
-            .toList();
+    return retained().tailMap(after, false).entrySet().stream()
+        .filter(entry -> TopicName.matches(pattern, entry.getKey()))
+        .limit(max)
+        .map(entry -> Map.entry(entry.getKey(), withTrueAge(entry.getValue())))
+        .toList();
   }
 }

@@ -3,27 +3,49 @@ package io.blipmq.connectors.bridge;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Marks and counts messages, and passes them to a sink. Skips messages that have already crossed
  * this bridge. Any thread.
  *
- * <p>At QoS 1, the source's prefetch bounds its memory. QoS 0 has no backpressure, so it drops such
- * messages while {@value #MAX_HELD_BYTES} bytes are in flight.
+ * <p>At QoS 1, the source's prefetch or {@link #awaitRoom} bounds its memory. QoS 0 has no
+ * backpressure, so it drops such messages while {@value #MAX_HELD_BYTES} bytes are in flight. Their
+ * source does not redeliver them, so it also refuses those that are in flight when it is closed.
  */
 final class Forwarder {
   /** The header that lists the bridges a message has crossed, separated by spaces. */
   static final String PASSED = "blip-bridges";
 
+  /** The prefetch for a source that {@link #awaitRoom} limits. */
+  static final int MAX_PREFETCH = 1 << 16;
+
   private static final int MAX_HELD_BYTES = 16 << 20;
+
+  /** While a topic is full, this much may wait for it, so that other topics can pass. */
+  private static final int MAX_FULL_TOPIC_BYTES = 8 << 20;
+
+  /** How often a wait for room checks whether a topic has become full. */
+  private static final long CHECK_NANOS = 100_000_000;
+
+  private static final String BROKEN = "the connection ended while it was under way at QoS 0";
 
   private final String bridge;
   private final Sink sink;
   private final Counters counters;
   private final AtomicLong heldBytes = new AtomicLong();
+  private final AtomicInteger heldAtLeastOnce = new AtomicInteger();
+  private final Set<Held> heldAtMostOnce = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Thread waiter;
+  private volatile boolean closed;
 
   /** The counts of one direction, over all connections. Any thread. */
   record Counters(LongAdder forwarded, LongAdder refused) {
@@ -45,9 +67,11 @@ final class Forwarder {
       incoming.settled().run();
       return;
     }
-    if (heldBytes.addAndGet(message.memoryBytes()) > MAX_HELD_BYTES
-        && message.qos() == QoS.AT_MOST_ONCE) {
-      refuse(incoming, "the other broker is too slow for QoS 0");
+    Held held = new Held(incoming);
+    long bytes = heldBytes.addAndGet(message.memoryBytes());
+    if (message.qos() == QoS.AT_LEAST_ONCE) {
+      heldAtLeastOnce.incrementAndGet();
+    } else if (!admit(held, bytes)) {
       return;
     }
     Message marked;
@@ -59,27 +83,84 @@ final class Forwarder {
               .header(PASSED, passed == null ? bridge : passed + " " + bridge)
               .build();
     } catch (BlipException e) {
-      refuse(incoming, String.valueOf(e.getMessage()));
+      held.refuse(String.valueOf(e.getMessage()));
       return;
     }
-    sink.send(
-        new Incoming(
-            incoming.topic(),
-            marked,
-            incoming.id(),
-            () -> settle(incoming),
-            reason -> refuse(incoming, reason)));
+    sink.send(new Incoming(incoming.topic(), marked, incoming.id(), held::settle, held::refuse));
   }
 
-  private void settle(Incoming incoming) {
-    heldBytes.addAndGet(-incoming.message().memoryBytes());
-    incoming.settled().run();
-    counters.forwarded().increment();
+  /** Returns whether a QoS 0 message may go; otherwise refuses it. */
+  private boolean admit(Held held, long bytes) {
+    heldAtMostOnce.add(held);
+    if (closed) {
+      held.refuse(BROKEN);
+    } else if (bytes > MAX_HELD_BYTES) {
+      held.refuse("the other broker is too slow for QoS 0");
+    } else if (bytes > MAX_FULL_TOPIC_BYTES / 2 && sink.isFull(held.incoming.topic())) {
+      held.refuse("its topic is full, and it has QoS 0");
+    } else {
+      return true;
+    }
+    return false;
   }
 
-  private void refuse(Incoming incoming, String reason) {
-    heldBytes.addAndGet(-incoming.message().memoryBytes());
-    incoming.refused().accept(reason);
-    counters.refused().increment();
+  /** Waits until the source may hand over another message. One thread. */
+  void awaitRoom() {
+    while (!closed && !hasRoom()) {
+      waiter = Thread.currentThread();
+      if (!hasRoom()) {
+        LockSupport.parkNanos(CHECK_NANOS);
+      }
+      waiter = null;
+    }
+  }
+
+  private boolean hasRoom() {
+    return heldAtLeastOnce.get() < SubscribeOptions.DEFAULT_PREFETCH
+        || (heldBytes.get() < MAX_FULL_TOPIC_BYTES && sink.hasFullTopic());
+  }
+
+  /** Refuses the QoS 0 messages in flight, and all later ones. */
+  void close() {
+    closed = true;
+    heldAtMostOnce.forEach(held -> held.refuse(BROKEN));
+  }
+
+  /** A message in flight. */
+  private final class Held {
+    final Incoming incoming;
+
+    Held(Incoming incoming) {
+      this.incoming = incoming;
+    }
+
+    void settle() {
+      if (release()) {
+        incoming.settled().run();
+        counters.forwarded().increment();
+      }
+    }
+
+    void refuse(String reason) {
+      if (release()) {
+        incoming.refused().accept(reason);
+        counters.refused().increment();
+      }
+    }
+
+    /** Returns false if closing has refused the message already. */
+    private boolean release() {
+      if (incoming.message().qos() == QoS.AT_LEAST_ONCE) {
+        heldAtLeastOnce.decrementAndGet();
+      } else if (!heldAtMostOnce.remove(this)) {
+        return false;
+      }
+      heldBytes.addAndGet(-incoming.message().memoryBytes());
+      Thread waiting = waiter;
+      if (waiting != null) {
+        LockSupport.unpark(waiting);
+      }
+      return true;
+    }
   }
 }

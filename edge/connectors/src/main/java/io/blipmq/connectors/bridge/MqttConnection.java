@@ -225,6 +225,11 @@ final class MqttConnection implements AutoCloseable {
   }
 
   private synchronized void reportUnanswered() {
+    if (!socket.isBetweenPackets()) {
+      // The answers may be behind a large message.
+      later(session.mqtt.ackTimeout(), this::reportUnanswered);
+      return;
+    }
     for (int id = 1; id <= session.filters.size(); id++) {
       if (!granted.containsKey(session.filters.get(id - 1))) {
         answered(id, UNANSWERED);
@@ -287,7 +292,7 @@ final class MqttConnection implements AutoCloseable {
         publisher.answered(id, reason, reason < REFUSED ? "" : rest(body).describe(reason));
       }
       case 9 -> answered(body.getShort() & 0xFFFF, body.get(body.limit() - 1) & 0xFF);
-      case 13 -> {}
+      case 13 -> publisher.ponged();
       case 14 -> {
         int reason = body.hasRemaining() ? body.get() & 0xFF : 0;
         end(reason, "the MQTT broker ended the connection" + rest(body).describe(reason));

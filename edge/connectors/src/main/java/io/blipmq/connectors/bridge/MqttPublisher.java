@@ -12,23 +12,23 @@ import java.util.SequencedMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the outgoing messages of one MQTT connection, and settles each when its PUBACK arrives. Any
  * thread may add messages; the thread in {@link #run} sends them.
  *
- * <p>A temporarily refused message is resent before all others, once everything in flight has been
- * answered and the {@link Throttle} allows it.
+ * <p>A temporarily refused message returns to the {@link MqttQueue} once everything in flight has
+ * been answered, and is resent when the {@link Throttle} allows it. A QoS 0 message is settled when
+ * the answer to a later packet shows that it has arrived.
  *
  * <p>Some brokers discard a message without an answer, as AWS IoT does above its rate limit. MQTT
- * allows resending only on a new connection [MQTT-4.4.0-1], so the connection ends when one message
- * has been the oldest unconfirmed one for too long. Silence is never blamed on a message.
- *
- * <p>Some brokers refuse a message by disconnecting. The next connection starts with one message at
- * a time, and sends the suspect alone. A message collects blame only while it is alone, and becomes
- * a dead letter at {@value #MAX_BLAME} points: quickly if the broker's reason concerns the message,
- * and slowly if the broker itself might be at fault.
+ * allows resending only on a new connection [MQTT-4.4.0-1], so the connection ends when the oldest
+ * message stays unconfirmed for too long after it has arrived. It also ends when the {@link
+ * Transit} makes no progress. Silence is never blamed on a message; for disconnects, see {@link
+ * Suspects}.
  */
 final class MqttPublisher implements Sink {
   /** In place of a reason code: the broker closed the connection without a DISCONNECT. */
@@ -38,10 +38,13 @@ final class MqttPublisher implements Sink {
   static final int BLAMELESS = 0;
 
   private static final int MAX_UNCONFIRMED = 1_000;
-  private static final int MAX_BLAME = 10;
-  private static final int NAMED_REASON_BLAME = 5;
-  private static final int CLOSED_BLAME = 2;
-  private static final int VAGUE_REFUSAL_BLAME = 1;
+  private static final long KEEP_ALIVE_NANOS = MqttSocket.KEEP_ALIVE_SECONDS * 1_000_000_000L;
+
+  /** A ping asks whether messages have arrived, after this part of the ack timeout. */
+  private static final int PINGS_PER_TIMEOUT = 10;
+
+  /** It asks sooner if this much has been sent at QoS 0. */
+  private static final int MAX_UNANSWERED_BYTES = 1 << 20;
 
   private final MqttSession session;
   private final MqttSocket socket;
@@ -52,24 +55,26 @@ final class MqttPublisher implements Sink {
   private final Duration ackTimeout;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private final ArrayDeque<Incoming> waiting = new ArrayDeque<>();
+  private final MqttQueue waiting;
   private final List<Incoming> refused = new ArrayList<>();
 
-  /** The messages in flight by packet identifier, oldest first. */
-  private final SequencedMap<Integer, Incoming> unconfirmed = new LinkedHashMap<>();
+  /** The QoS 1 messages in flight by packet identifier, oldest first. */
+  private final SequencedMap<Integer, Sent> unconfirmed = new LinkedHashMap<>();
 
+  /** The QoS 0 messages that are not known to have arrived, oldest first. */
+  private final ArrayDeque<Sent> unanswered = new ArrayDeque<>();
+
+  private long unansweredBytes;
+  private @Nullable Outgoing ping;
   private int lastId;
   private boolean anyConfirmed;
 
-  /** When the ack timeout started. Confirming the oldest message restarts it. */
+  /** When the ack timeout started. The oldest message's arrival and its answer restart it. */
   private long oldestSinceNanos;
 
-  /**
-   * Whether a QoS 0 message was sent after the last PUBACK, and so could have caused a disconnect.
-   */
-  private boolean unanswered;
-
   private boolean stopped;
+
+  private record Sent(Incoming incoming, Outgoing packet, long queuedNanos) {}
 
   MqttPublisher(MqttSession session, MqttSocket socket, boolean v5, MqttProperties granted) {
     this.session = session;
@@ -80,6 +85,7 @@ final class MqttPublisher implements Sink {
     this.maxPacketBytes = granted.number(MqttProperties.MAXIMUM_PACKET_SIZE, Long.MAX_VALUE);
     this.mayRetain = granted.number(MqttProperties.RETAIN_AVAILABLE, 1) == 1;
     this.ackTimeout = session.ackTimeout();
+    this.waiting = new MqttQueue(session.warnings);
   }
 
   @Override
@@ -95,23 +101,46 @@ final class MqttPublisher implements Sink {
     }
   }
 
+  @Override
+  public boolean isFull(String topic) {
+    return locked(() -> waiting.isFull(topic));
+  }
+
+  @Override
+  public boolean hasFullTopic() {
+    return locked(waiting::hasFullTopic);
+  }
+
+  private boolean locked(BooleanSupplier question) {
+    lock.lock();
+    try {
+      return question.getAsBoolean();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /**
    * Sends until the connection has ended.
    *
-   * @throws TimeoutException if a PUBACK is overdue; the caller must end the connection
+   * @throws TimeoutException if an answer is overdue; the caller must end the connection
    */
   void run() throws InterruptedException, TimeoutException {
     while (true) {
-      Runnable then;
+      Runnable then = () -> {};
       lock.lock();
       try {
-        for (long nanos = waitNanos(); !stopped && nanos > 0; nanos = waitNanos()) {
-          var ignored = changed.awaitNanos(nanos);
-        }
         if (stopped) {
           return;
         }
-        then = publish(waiting.remove());
+        long now = System.nanoTime();
+        long watchNanos = Math.min(untilOverdueNanos(now), pingIfDue(now));
+        long delayNanos = delayNanos(now);
+        if (delayNanos <= 0) {
+          then = publish(waiting.remove(now));
+        } else {
+          var ignored = changed.awaitNanos(Math.min(watchNanos, delayNanos));
+        }
       } finally {
         lock.unlock();
       }
@@ -119,22 +148,59 @@ final class MqttPublisher implements Sink {
     }
   }
 
-  /** Returns the time until the next message may go, or until a PUBACK is overdue. */
-  private long waitNanos() throws TimeoutException {
-    if (unconfirmed.isEmpty()) {
-      return delayNanos();
+  private Sent oldest() {
+    return unconfirmed.firstEntry().getValue();
+  }
+
+  private boolean oldestIsUnderWay() {
+    return !unconfirmed.isEmpty() && !socket.transit.hasArrived(oldest().packet());
+  }
+
+  /** Returns when to check the timeouts again. */
+  private long untilOverdueNanos(long now) throws TimeoutException {
+    long silentNanos = socket.transit.silentNanos(now);
+    long limitNanos = Math.max(KEEP_ALIVE_NANOS, ackTimeout.toNanos());
+    if (silentNanos >= limitNanos) {
+      throw new TimeoutException(
+          "the MQTT broker has been silent for " + Units.text(Duration.ofNanos(limitNanos)));
     }
-    long leftNanos = oldestSinceNanos + ackTimeout.toNanos() - System.nanoTime();
-    if (leftNanos <= 0) {
+    if (unconfirmed.isEmpty()) {
+      return limitNanos - silentNanos;
+    }
+    long waitedNanos = now - oldestSinceNanos;
+    // The PUBACK may also be behind a large message that is coming in.
+    if (oldestIsUnderWay() || !socket.isBetweenPackets()) {
+      waitedNanos = Math.min(waitedNanos, silentNanos);
+    }
+    if (waitedNanos >= ackTimeout.toNanos()) {
       throw overdue();
     }
-    return Math.min(leftNanos, delayNanos());
+    return Math.min(limitNanos - silentNanos, ackTimeout.toNanos() - waitedNanos);
+  }
+
+  /** Asks whether the messages in flight have arrived, and returns when that is next due. */
+  private long pingIfDue(long now) {
+    long ageNanos = oldestIsUnderWay() ? now - oldest().queuedNanos() : -1;
+    if (!unanswered.isEmpty()) {
+      ageNanos = Math.max(ageNanos, now - unanswered.element().queuedNanos());
+    }
+    long leftNanos = session.mqtt.ackTimeout().toNanos() / PINGS_PER_TIMEOUT - ageNanos;
+    if (ageNanos >= 0 && (leftNanos <= 0 || unansweredBytes >= MAX_UNANSWERED_BYTES)) {
+      ping();
+    }
+    return ageNanos >= 0 && leftNanos > 0 ? leftNanos : Long.MAX_VALUE;
+  }
+
+  private void ping() {
+    if (ping == null || socket.transit.hasArrived(ping)) {
+      ping = socket.writer.ping();
+    }
   }
 
   private TimeoutException overdue() {
     String problem =
         "did not confirm a message on %s within %s"
-            .formatted(unconfirmed.firstEntry().getValue().topic(), Units.text(ackTimeout));
+            .formatted(oldest().incoming().topic(), Units.text(ackTimeout));
     session.silentConnections = anyConfirmed ? 0 : session.silentConnections + 1;
     session.throttle.slowDownAfterSilence(System.nanoTime());
     session.warnings.raise(
@@ -147,20 +213,27 @@ final class MqttPublisher implements Sink {
     return new TimeoutException("the MQTT broker " + problem);
   }
 
-  private long delayNanos() {
-    if (waiting.isEmpty() || !refused.isEmpty()) {
+  /** Returns the time until the next message may go. */
+  private long delayNanos(long now) {
+    if (!refused.isEmpty()) {
+      return Long.MAX_VALUE;
+    }
+    Incoming next = waiting.peek(now);
+    if (next == null) {
+      return waiting.untilProbeNanos(now);
+    }
+    boolean suspect = session.suspects.contains(next);
+    if (suspect && (socket.transit.roundTripNanos() < 0 || !unanswered.isEmpty())) {
+      // A suspect goes only over a link that has just carried everything else.
+      ping();
       return Long.MAX_VALUE;
     }
     boolean full =
         !unconfirmed.isEmpty()
             && (unconfirmed.size() >= Math.min(maxUnconfirmed, session.throttle.window())
-                || isSuspect(waiting.element())
-                || isSuspect(unconfirmed.firstEntry().getValue()));
-    return full ? Long.MAX_VALUE : session.throttle.delayNanos(System.nanoTime());
-  }
-
-  private boolean isSuspect(Incoming incoming) {
-    return !session.suspects.isEmpty() && session.suspects.containsKey(incoming.id());
+                || suspect
+                || session.suspects.contains(oldest().incoming()));
+    return full ? Long.MAX_VALUE : session.throttle.delayNanos(now);
   }
 
   /** Sends a message, and returns the callback to run after the lock is released. */
@@ -183,17 +256,19 @@ final class MqttPublisher implements Sink {
                       + " bytes, but the MQTT broker accepts at most "
                       + maxPacketBytes);
     }
-    session.throttle.sent(System.nanoTime());
+    long now = System.nanoTime();
+    session.throttle.sent(now);
     if (once) {
-      unanswered = true;
-      // Settles it only once it is written; otherwise a slow network would queue without limit.
-      socket.send(packet, next.settled());
+      Outgoing sent = socket.writer.send(Outgoing.Kind.PLAIN, packet, Outgoing.Steps.NONE);
+      unanswered.add(new Sent(next, sent, now));
+      unansweredBytes += packet.length;
     } else {
       if (unconfirmed.isEmpty()) {
-        oldestSinceNanos = System.nanoTime();
+        oldestSinceNanos = now;
       }
-      unconfirmed.put(id, next);
-      socket.send(packet);
+      var steps = session.suspects.steps(next, packet.length, socket.transit.roundTripNanos());
+      Outgoing sent = socket.writer.send(Outgoing.Kind.ANSWERED, packet, steps);
+      unconfirmed.put(id, new Sent(next, sent, now));
     }
     return () -> {};
   }
@@ -206,38 +281,73 @@ final class MqttPublisher implements Sink {
     return lastId;
   }
 
-  /** Handles a PUBACK; the text describes its reason code. */
-  void answered(int id, int reason, String text) {
-    Runnable then = () -> {};
+  /** Handles a PINGRESP. */
+  void ponged() {
+    List<Runnable> then;
     lock.lock();
     try {
-      Incoming one = unconfirmed.get(id);
-      if (one != null) {
-        if (unconfirmed.firstEntry().getKey() == id) {
-          oldestSinceNanos = System.nanoTime();
-        }
-        if (reason < MqttConnection.REFUSED) {
-          supersedeOlder(one);
-        }
-        unconfirmed.remove(id);
-        unanswered = false;
-        then = reason < MqttConnection.REFUSED ? confirmed(one) : refused(one, reason, text);
+      then = arrived(socket.transit::ponged);
+      changed.signal();
+    } finally {
+      lock.unlock();
+    }
+    then.forEach(Runnable::run);
+  }
+
+  /**
+   * Records an answer in the transit, and returns the callbacks of the QoS 0 messages before it.
+   */
+  private List<Runnable> arrived(Runnable answer) {
+    boolean underWay = oldestIsUnderWay();
+    answer.run();
+    if (underWay && !oldestIsUnderWay()) {
+      oldestSinceNanos = System.nanoTime();
+    }
+    List<Runnable> then = new ArrayList<>();
+    while (!unanswered.isEmpty() && socket.transit.hasArrived(unanswered.element().packet())) {
+      Sent sent = unanswered.remove();
+      unansweredBytes -= sent.packet().size;
+      then.add(sent.incoming().settled());
+    }
+    return then;
+  }
+
+  /** Handles a PUBACK; the text describes its reason code. */
+  void answered(int id, int reason, String text) {
+    List<Runnable> then;
+    lock.lock();
+    try {
+      Sent sent = unconfirmed.get(id);
+      if (sent == null) {
+        return;
       }
+      then = arrived(() -> socket.transit.answered(sent.packet()));
+      if (unconfirmed.firstEntry().getKey() == id) {
+        oldestSinceNanos = System.nanoTime();
+      }
+      Incoming one = sent.incoming();
+      if (reason < MqttConnection.REFUSED) {
+        supersedeOlder(one);
+      }
+      unconfirmed.remove(id);
+      then.add(reason < MqttConnection.REFUSED ? confirmed(one) : refused(one, reason, text));
       if (unconfirmed.isEmpty() && !refused.isEmpty()) {
-        session.throttle.slowDown(System.nanoTime());
-        refused.reversed().forEach(waiting::addFirst);
+        if (waiting.putBack(refused, System.nanoTime())) {
+          session.throttle.slowDown(System.nanoTime());
+        }
         refused.clear();
       }
       changed.signal();
     } finally {
       lock.unlock();
     }
-    then.run();
+    then.forEach(Runnable::run);
   }
 
   private Runnable confirmed(Incoming one) {
     anyConfirmed = true;
-    session.suspects.remove(one.id());
+    waiting.finished(one);
+    session.suspects.forget(one);
     session.throttle.confirmed(System.nanoTime(), unconfirmed.size() + 1);
     session.superseded.remove(one.id());
     return one.settled();
@@ -254,14 +364,18 @@ final class MqttPublisher implements Sink {
     }
     Stream.concat(
             refused.stream(),
-            unconfirmed.values().stream().takeWhile(one -> !one.id().equals(newer.id())))
+            unconfirmed.values().stream()
+                .map(Sent::incoming)
+                .takeWhile(one -> !one.id().equals(newer.id())))
         .filter(older -> older.topic().equals(newer.topic()))
         .forEach(older -> session.superseded.add(older.id()));
   }
 
   private Runnable refused(Incoming one, int reason, String text) {
-    if (concernsMessage(reason) || (!asksToSlowDown(reason) && blame(one, VAGUE_REFUSAL_BLAME))) {
-      session.suspects.remove(one.id());
+    if (concernsMessage(reason)
+        || (!asksToSlowDown(reason) && session.suspects.blame(one, Suspects.VAGUE_REFUSAL_BLAME))) {
+      waiting.finished(one);
+      session.suspects.forget(one);
       return () -> one.refused().accept("the MQTT broker refused the message" + text);
     }
     if (refused.isEmpty()) {
@@ -276,15 +390,6 @@ final class MqttPublisher implements Sink {
     }
     refused.add(one);
     return () -> {};
-  }
-
-  /** Adds blame to a message, and returns whether to give up on it. */
-  private boolean blame(Incoming one, int points) {
-    if (session.suspects.size() > 2 * MAX_UNCONFIRMED) {
-      // Those messages have expired, or were purged.
-      session.suspects.clear();
-    }
-    return session.suspects.merge(one.id(), points, Integer::sum) >= MAX_BLAME;
   }
 
   /**
@@ -310,15 +415,16 @@ final class MqttPublisher implements Sink {
    * @return {@code why}, followed by the topic of the suspected message if there is one
    */
   String end(int reason, String why) {
-    Incoming oldest;
+    Sent oldest;
     boolean alone;
     lock.lock();
     try {
-      oldest = unconfirmed.isEmpty() ? null : unconfirmed.firstEntry().getValue();
-      alone = unconfirmed.size() == 1 && !unanswered;
+      oldest = unconfirmed.isEmpty() ? null : oldest();
+      alone = unconfirmed.size() == 1 && unanswered.isEmpty();
       session.reconnectsSoon |= oldest != null && (anyConfirmed || concernsMessage(reason));
       stopped = true;
       unconfirmed.clear();
+      unanswered.clear();
       refused.clear();
       waiting.clear();
       changed.signal();
@@ -333,10 +439,13 @@ final class MqttPublisher implements Sink {
       return why;
     }
     session.throttle.closeWindow();
-    if (blame(oldest, !alone ? 0 : vague ? CLOSED_BLAME : NAMED_REASON_BLAME)) {
-      session.suspects.remove(oldest.id());
-      oldest.refused().accept("each time this message was sent, " + why);
+    Incoming one = oldest.incoming();
+    if ((alone && reason == CLOSED)
+        ? session.suspects.blameForClose(one, oldest.packet())
+        : session.suspects.blame(
+            one, !alone ? 0 : vague ? Suspects.CLOSED_BLAME : Suspects.NAMED_REASON_BLAME)) {
+      one.refused().accept("each time this message was sent, " + why);
     }
-    return why + ", while a message on " + oldest.topic() + " was unconfirmed";
+    return why + ", while a message on " + one.topic() + " was unconfirmed";
   }
 }

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -40,8 +39,7 @@ final class MqttSession {
   final Throttle throttle;
   final AtomicLong lost = new AtomicLong();
 
-  /** The blame points of each suspected message, by {@link Incoming#id}. */
-  final Map<Object, Integer> suspects = new ConcurrentHashMap<>();
+  final Suspects suspects = new Suspects();
 
   /** The ids of unconfirmed retained messages that a newer one has overtaken. */
   final Set<Object> superseded = ConcurrentHashMap.newKeySet();
@@ -106,6 +104,18 @@ final class MqttSession {
     } catch (IOException e) {
       // Brokers that do not know the level refuse it in many ways.
       return MqttConnection.open(this, MqttSocket.connect(remote, mqtt), V3, received, ended);
+    }
+  }
+
+  /** Notes a failed connection. Before the first one succeeds, the broker keeps nothing. */
+  void failed() {
+    if (!filters.isEmpty() && state.isKept() && state.get(NOTE).isEmpty()) {
+      warnings.raise(
+          "subscribed-late",
+          "The bridge could not connect at its first start, and an MQTT broker keeps messages for"
+              + " it only from the first connection on. Publish any earlier messages that it needs"
+              + " again once it is connected.",
+          Duration.ofDays(1));
     }
   }
 

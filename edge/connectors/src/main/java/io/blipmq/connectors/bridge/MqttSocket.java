@@ -1,26 +1,25 @@
 package io.blipmq.connectors.bridge;
 
 import io.blipmq.connectors.tls.PemTls;
+import io.blipmq.connectors.tls.SendBuffer;
 import io.blipmq.connectors.tls.Sockets;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Exchanges packets with an MQTT broker. One thread reads. Any thread may queue packets without
- * blocking; a writer thread sends them, and the keep-alive pings. Callers must limit how many
- * packets they queue.
+ * Exchanges packets with an MQTT broker. One thread reads. Any thread may queue packets for the
+ * {@link MqttWriter}.
  */
 final class MqttSocket implements AutoCloseable {
   /** The keep-alive interval in CONNECT. The writer pings three times as often. */
@@ -31,32 +30,21 @@ final class MqttSocket implements AutoCloseable {
   /** The limit for all handshakes together, against a peer that answers byte by byte. */
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The limit for one write, against a broker that keeps sending but has stopped reading. */
-  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(5);
-
   /** The largest incoming packet, without its fixed header. */
   static final int MAX_BODY_BYTES = 64 << 20;
 
   /** How long closing waits for queued packets to be written. */
   private static final int CLOSE_SECONDS = 5;
 
-  private static final byte[] PING = {(byte) 0xC0, 0};
-
-  /** The marker that ends the writer thread. */
-  private static final Outgoing END = new Outgoing(ByteBuffer.allocate(0), () -> {});
+  final Transit transit = new Transit();
+  final MqttWriter writer;
 
   /** The plain socket under TLS, which can be closed while the writer is blocked. */
   private final Socket socket;
 
-  private final boolean webSocket;
-  private final AtomicBoolean pongWaits = new AtomicBoolean();
   private final DataInputStream in;
-  private final BlockingQueue<Outgoing> packets = new LinkedBlockingQueue<>();
   private final Future<?> handshakeTimer;
-  private volatile long keepAliveSeconds = KEEP_ALIVE_SECONDS;
-  private volatile long pingedNanos = System.nanoTime();
-
-  private record Outgoing(ByteBuffer packet, Runnable written) {}
+  private volatile boolean betweenPackets;
 
   /**
    * A received packet.
@@ -69,12 +57,35 @@ final class MqttSocket implements AutoCloseable {
     }
   }
 
+  /** Reports each wait for bytes to the {@link Transit}. */
+  private final class Watched extends FilterInputStream {
+    Watched(InputStream bytes) {
+      super(bytes);
+    }
+
+    @Override
+    public int read(byte[] array, int start, int length) throws IOException {
+      transit.listening(true);
+      try {
+        return super.read(array, start, length);
+      } finally {
+        transit.listening(false);
+      }
+    }
+  }
+
   private MqttSocket(
-      Socket socket, DataInputStream bytes, boolean webSocket, Future<?> handshakeTimer) {
+      Socket plain,
+      Future<?> handshakeTimer,
+      InputStream in,
+      OutputStream out,
+      SendBuffer buffer,
+      boolean webSocket) {
     this.handshakeTimer = handshakeTimer;
-    this.socket = socket;
-    this.webSocket = webSocket;
-    this.in = webSocket ? new DataInputStream(new WebSocketStream(bytes, this::pong)) : bytes;
+    this.socket = plain;
+    this.writer = new MqttWriter(out, buffer, webSocket, transit);
+    var bytes = new DataInputStream(new BufferedInputStream(new Watched(in)));
+    this.in = webSocket ? new DataInputStream(new WebSocketStream(bytes, writer::pong)) : bytes;
   }
 
   /** Reads the TLS files each time, so that renewed certificates apply to the next connection. */
@@ -96,8 +107,10 @@ final class MqttSocket implements AutoCloseable {
       if (options.webSocketPath().isPresent()) {
         WebSocketStream.handshake(in, out, authority(remote), options.webSocketPath().get());
       }
-      MqttSocket open = new MqttSocket(plain, in, options.webSocketPath().isPresent(), timer);
-      Thread.ofVirtual().name("blipmq-bridge-writer").start(() -> open.write(out));
+      MqttSocket open =
+          new MqttSocket(
+              plain, timer, in, out, SendBuffer.of(plain), options.webSocketPath().isPresent());
+      Thread.ofVirtual().name("blipmq-bridge-writer").start(open::write);
       return open;
     } catch (IOException | RuntimeException e) {
       plain.close();
@@ -112,61 +125,33 @@ final class MqttSocket implements AutoCloseable {
         : host + ":" + remote.port();
   }
 
+  /** Queues a packet whose answer, if any, is not tracked. */
   void send(byte[] packet) {
-    send(packet, () -> {});
+    var ignored = writer.send(Outgoing.Kind.PLAIN, packet, Outgoing.Steps.NONE);
   }
 
-  /** Queues a packet. The callback runs once it is written, unless the connection ends first. */
-  void send(byte[] packet, Runnable written) {
-    packets.add(new Outgoing(ByteBuffer.wrap(framed(packet)), written));
-  }
-
-  private byte[] framed(byte[] packet) {
-    return webSocket ? WebSocketStream.frame(WebSocketStream.BINARY, packet) : packet;
-  }
-
-  /** Answers a WebSocket ping. At most one pong is queued, however many pings arrive. */
-  private void pong(byte[] ping) {
-    if (pongWaits.compareAndSet(false, true)) {
-      ByteBuffer frame = ByteBuffer.wrap(WebSocketStream.frame(WebSocketStream.PONG, ping));
-      packets.add(new Outgoing(frame, () -> pongWaits.set(false)));
-    }
-  }
-
-  private void write(OutputStream out) {
+  private void write() {
     try {
-      while (true) {
-        long pause = TimeUnit.SECONDS.toNanos(keepAliveSeconds) / 3;
-        Outgoing next = packets.poll(pause, TimeUnit.NANOSECONDS);
-        if (next != null && !next.packet().hasRemaining()) {
-          out.close();
-          return;
-        }
-        if (next != null) {
-          out.write(next.packet().array());
-          next.written().run();
-        }
-        // Pings even while busy, because QoS 0 traffic gets no answer to reset the read timeout.
-        if (System.nanoTime() - pingedNanos >= pause) {
-          out.write(framed(PING));
-          pingedNanos = System.nanoTime();
-        }
-        if (packets.isEmpty()) {
-          out.flush();
-        }
-      }
+      writer.run();
     } catch (IOException | InterruptedException e) {
       // Closes gracefully, so that the reader can still receive the broker's DISCONNECT.
       close();
     }
   }
 
-  /** Returns the next packet, or throws if the read times out. */
+  /** Returns whether the reader has handled all bytes that have come. */
+  boolean isBetweenPackets() {
+    return betweenPackets;
+  }
+
+  /** Returns the next packet. */
   Packet read() throws IOException {
-    if (System.nanoTime() - pingedNanos > WRITE_TIMEOUT.toNanos()) {
+    if (writer.isBlocked()) {
       throw new IOException("the MQTT broker has stopped reading");
     }
+    betweenPackets = true;
     int first = in.readUnsignedByte();
+    betweenPackets = false;
     int length = 0;
     int shift = 0;
     int b;
@@ -184,30 +169,28 @@ final class MqttSocket implements AutoCloseable {
   }
 
   /**
-   * Ends the handshake. From now on, a broker that is silent for the keep-alive interval counts as
-   * gone.
+   * Ends the handshake. From now on, the {@link MqttPublisher} watches for silence.
    *
    * @param seconds the interval that the broker asks for [MQTT-3.2.2-21]; 0 if it names none
    */
   void established(long seconds) throws IOException {
     handshakeTimer.cancel(false);
-    socket.setSoTimeout(KEEP_ALIVE_SECONDS * 1_000);
+    socket.setSoTimeout(0);
     if (seconds > 0 && seconds < KEEP_ALIVE_SECONDS) {
-      keepAliveSeconds = seconds;
-      send(PING);
+      writer.keepAlive(seconds);
     }
   }
 
   /** Writes the queued packets, for a limited time, and closes the connection. */
   @Override
   public void close() {
-    packets.add(END);
+    writer.end();
     CompletableFuture.delayedExecutor(CLOSE_SECONDS, TimeUnit.SECONDS).execute(this::abort);
   }
 
   /** Closes the connection at once. */
   void abort() {
-    packets.add(END);
+    writer.end();
     Sockets.abort(socket);
   }
 }

@@ -8,4 +8,14 @@ interface Sink {
    * not block.
    */
   void send(Incoming incoming);
+
+  /** Returns whether a topic's messages wait because the destination has no room for them. */
+  default boolean isFull(String topic) {
+    return false;
+  }
+
+  /** Returns whether any topic {@linkplain #isFull is full}. */
+  default boolean hasFullTopic() {
+    return false;
+  }
 }

@@ -11,6 +11,9 @@ import java.util.TreeMap;
 final class Warnings {
   private static final Logger LOG = Logger.of(Bridge.class);
 
+  /** A topic that refuses only shorter pauses merely slows the bridge down. */
+  private static final Duration LASTING_PAUSE = Duration.ofMillis(500);
+
   private final String bridge;
   private final Map<String, Warning> byCode = new TreeMap<>();
 
@@ -33,9 +36,24 @@ final class Warnings {
   /** Raises a warning that expires after the given time. */
   synchronized void raise(String code, String text, Duration time) {
     if (!current().containsKey(code)) {
-      log(code, text);
+      log(code, Printable.of(text));
     }
     byCode.put(code, new Warning(Printable.of(text), System.nanoTime(), time.toNanos()));
+  }
+
+  /** Reports a topic without room, until a while after its next attempt is due. */
+  void topicFull(String topic, String reason, long pauseNanos) {
+    if (pauseNanos >= LASTING_PAUSE.toNanos()) {
+      raise(
+          "topic-full",
+          "Messages on "
+              + topic
+              + " wait: "
+              + reason
+              + ". Other topics pass them until the bridge can hold no more, and then wait too."
+              + " Make room in that topic where the messages are going, or raise its limit.",
+          Duration.ofNanos(2 * pauseNanos).plusSeconds(10));
+    }
   }
 
   private void log(String code, String text) {

@@ -2,10 +2,12 @@
  * Bridges, which share topics between a BlipMQ broker and another BlipMQ or MQTT broker.
  *
  * <pre>
- *   Bridge ─┬─ out: a local group ─▶ Forwarder ─▶ BlipSink, or MqttPublisher ── Throttle
+ *   Bridge ─┬─ out: a local group ─▶ Forwarder ─▶ BlipSink, or MqttPublisher
  *           ├─ in: a remote group, or the MqttConnection ─▶ Forwarder ─▶ BlipSink
- *           ├─ MqttSession ─▶ MqttConnection ── MqttSocket ── WebSocketStream
- *           └─ BridgeState, Warnings
+ *           ├─ RetainedCopy, RetainedRepair ── RetainedDigests
+ *           ├─ MqttSession ─▶ MqttConnection ─┬─ MqttPublisher ── MqttQueue, Throttle, Suspects
+ *           │                                 └─ MqttSocket ── MqttWriter, Transit, WebSocketStream
+ *           └─ BridgeState, Warnings, Drops, UnusedGroups
  * </pre>
  *
  * <p>A message stays in the journal of its source broker until the destination has confirmed it.

@@ -17,7 +17,7 @@ import java.util.Map;
  * @param headers additional headers for each request, such as {@code authorization}; they override
  *     the webhook's {@code user-agent} and the message's {@code content-type}
  * @param concurrency the maximum number of concurrent requests, at least 1
- * @param timeout the total time allowed for one request
+ * @param timeout the time allowed for one request, not counting an upload that advances
  * @param allowPrivate whether the host may resolve to a private, loopback or link-local address
  * @param tls the trusted certificates and the client certificate for {@code https}
  */
@@ -79,7 +79,10 @@ public record Endpoint(
     return new Endpoint(url, keys, headers, requests, timeout, allowPrivate, tls);
   }
 
-  /** Sets the total time allowed for one request. Must be at least one millisecond. */
+  /**
+   * Sets the time allowed for one request, not counting an upload that advances. Must be at least
+   * one millisecond.
+   */
   public Endpoint withTimeout(Duration timeout) {
     return new Endpoint(url, keys, headers, concurrency, timeout, allowPrivate, tls);
   }

@@ -1,6 +1,7 @@
 package io.blipmq.connectors.webhook;
 
 import io.blipmq.connectors.tls.PemTls;
+import io.blipmq.connectors.tls.SendBuffer;
 import io.blipmq.connectors.tls.Sockets;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -60,9 +61,19 @@ final class HttpExchange {
     try (Socket socket = Sockets.connect(addresses, endpoint.port(), timeout)) {
       // Closes the plain socket, because closing the TLS socket would wait for a blocked writer.
       timer = Sockets.abortAfter(socket, Duration.ofNanos(deadlineNanos - System.nanoTime()));
+      SendBuffer buffer = SendBuffer.of(socket);
       try (Socket spoken =
           endpoint.isEncrypted() ? PemTls.handshake(tls.get(), socket, endpoint.host()) : socket) {
-        spoken.getOutputStream().write(request);
+        long beganNanos = System.nanoTime();
+        for (int at = 0; at < request.length; ) {
+          int count = Math.min(request.length - at, buffer.sliceBytes());
+          spoken.getOutputStream().write(request, at, count);
+          buffer.wrote(count);
+          at += count;
+          if (request.length > count && timer.cancel(false)) {
+            timer = Sockets.abortAfter(socket, timeLeft(deadlineNanos, beganNanos));
+          }
+        }
         spoken.getOutputStream().flush();
         return answer(spoken);
       }
@@ -74,6 +85,17 @@ final class HttpExchange {
     } finally {
       timer.cancel(false);
     }
+  }
+
+  /**
+   * Returns the time for the next progress or the response. An upload that advances does not use up
+   * the timeout. A slow one gets up to twice the timeout on top, for the bytes in the buffers.
+   */
+  private Duration timeLeft(long deadlineNanos, long uploadBeganNanos) {
+    Duration upload = Duration.ofNanos(System.nanoTime() - uploadBeganNanos);
+    Duration most = endpoint.timeout().multipliedBy(2);
+    return Duration.ofNanos(deadlineNanos - uploadBeganNanos)
+        .plus(upload.compareTo(most) < 0 ? upload : most);
   }
 
   private List<InetAddress> allowed(List<InetAddress> addresses) throws IOException {

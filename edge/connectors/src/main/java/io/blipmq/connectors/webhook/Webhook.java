@@ -9,7 +9,9 @@ import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.LeftUnsettledException;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
@@ -17,8 +19,11 @@ import io.blipmq.connectors.tls.PemTls;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -45,6 +50,9 @@ public final class Webhook implements AutoCloseable {
   /** The delay before rejoining the group after a failed join or an ended subscription. */
   private static final Duration REJOIN = Duration.ofSeconds(1);
 
+  /** How long a dropped message is reported. */
+  private static final Duration DROP_WARNING = Duration.ofHours(1);
+
   private final BlipMQ broker;
   private final String topic;
   private final SubscribeOptions group;
@@ -53,8 +61,16 @@ public final class Webhook implements AutoCloseable {
   private final HttpExchange server;
   private final LongAdder delivered = new LongAdder();
   private final LongAdder failed = new LongAdder();
+  private final LongAdder dropped = new LongAdder();
+
+  /** The QoS 0 messages that a pause has left unsent. The group does not take them back. */
+  private final Queue<Delivery> unsent = new ConcurrentLinkedQueue<>();
+
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  /** The number of requests in progress. */
+  private final AtomicInteger requests = new AtomicInteger();
 
   /** The number of pauses since the last success. */
   private final AtomicInteger pauses = new AtomicInteger();
@@ -65,6 +81,9 @@ public final class Webhook implements AutoCloseable {
   private volatile Optional<Long> pauseEndNanos = Optional.empty();
 
   private volatile Optional<String> gone = Optional.empty();
+  private volatile Optional<Drop> lastDrop = Optional.empty();
+
+  private record Drop(String topic, String reason, long nanos) {}
 
   /** A failed attempt; its text becomes the detail of a dead letter. */
   private static final class FailedAttempt extends IOException {
@@ -170,6 +189,42 @@ public final class Webhook implements AutoCloseable {
         pauseLeft().map(Instant.now()::plus));
   }
 
+  /**
+   * Returns how many QoS 0 messages were not delivered, because their only request failed or the
+   * webhook stopped first.
+   */
+  public long dropped() {
+    return dropped.sum();
+  }
+
+  /**
+   * Returns the current warnings, which can occur even while requests succeed. The keys are stable
+   * codes, such as {@code message-dropped}, and the values are human-readable descriptions.
+   */
+  public Map<String, String> warnings() {
+    return lastDrop
+        .filter(drop -> System.nanoTime() - drop.nanos() < DROP_WARNING.toNanos())
+        .map(drop ->
+            Map.of(
+                "message-dropped",
+                Printable.of(
+                    "A QoS 0 message on %s was dropped: %s. Dropped so far: %d. Use QoS 1 for messages that must arrive."
+                        .formatted(drop.topic(), drop.reason(), dropped.sum()))))
+        .orElse(Map.of());
+  }
+
+  private void drop(Delivery delivery, String reason) {
+    if (warnings().isEmpty()) {
+      LOG.warn(
+          "event=webhook_message_dropped topic={} endpoint={} reason=\"{}\"",
+          topic,
+          endpoint,
+          reason);
+    }
+    lastDrop = Optional.of(new Drop(delivery.topic(), reason, System.nanoTime()));
+    dropped.increment();
+  }
+
   private Optional<Duration> pauseLeft() {
     return pauseEndNanos.map(end -> Duration.ofNanos(end - System.nanoTime()));
   }
@@ -185,11 +240,22 @@ public final class Webhook implements AutoCloseable {
         }
         Waits.atMost(pauseLeft().orElse(REJOIN), closed);
         pauseEndNanos = Optional.empty();
-        consumer = closed.isDone() ? Optional.empty() : rejoin();
+        consumer = sendUnsent() ? rejoin() : Optional.empty();
       }
     } finally {
+      unsent.forEach(delivery -> drop(delivery, "the webhook stopped before it was sent"));
       ended.complete(null);
     }
+  }
+
+  /** Sends the messages that the last pause has left, and returns whether the webhook goes on. */
+  private boolean sendUnsent() {
+    CompletableFuture<Void> pause = new CompletableFuture<>();
+    while (!unsent.isEmpty() && !pause.isDone() && !closed.isDone()) {
+      Delivery next = unsent.remove();
+      request(next, pause).ifPresent(failure -> drop(next, failure.problem()));
+    }
+    return !pause.isDone() && !closed.isDone();
   }
 
   private Optional<Consumer> rejoin() {
@@ -222,45 +288,88 @@ public final class Webhook implements AutoCloseable {
       // Closes on another thread, because an unreachable broker would never answer the nacks.
       THREADS.execute(listening::close);
       Waits.atMost(endpoint.timeout().plus(REJOIN), over);
+      while (requests.get() > 0 && !closed.isDone()) {
+        // A slow upload outlasts the timeout, and would be sent twice if the consumer were closed.
+        Waits.atMost(REJOIN, over.isDone() ? closed : over);
+      }
+      keepPrefetched(consumer);
     } catch (RuntimeException e) {
       // An unexpected error is reported like any other, and the webhook rejoins its group.
       failed(e.toString());
     }
   }
 
-  /**
-   * Sends one message. The text of a failure ends up in dead letters, so it must not contain the
-   * URL's path, the headers or the response body.
-   */
+  /** Takes the QoS 0 messages that a remote broker has sent ahead; closing would discard them. */
+  private void keepPrefetched(Consumer consumer) {
+    if (broker instanceof BrokerTables<?>) {
+      return;
+    }
+    try {
+      consumer.receiveBatch(SubscribeOptions.DEFAULT_PREFETCH, Duration.ZERO).stream()
+          .filter(this::isSentOnce)
+          .forEach(unsent::add);
+    } catch (BlipException e) {
+      // The consumer has ended, and holds nothing.
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean isSentOnce(Delivery delivery) {
+    return delivery.message().qos().min(group.qos()) == QoS.AT_MOST_ONCE;
+  }
+
+  /** Handles one message of the group. */
   private void deliver(Delivery delivery, CompletableFuture<Void> pause) throws FailedAttempt {
+    boolean once = isSentOnce(delivery);
     if (pause.isDone() || closed.isDone()) {
+      if (once) {
+        unsent.add(delivery);
+      }
       throw new LeftUnsettledException();
     }
-    String problem;
-    boolean counts = true;
+    Failure failure = request(delivery, pause).orElse(null);
+    if (failure != null && once) {
+      // A QoS 0 message is never retried, so the next message with its key need not wait.
+      drop(delivery, failure.problem());
+    } else if (failure != null && failure.counts()) {
+      throw new FailedAttempt(failure.problem());
+    } else if (failure != null) {
+      throw new LeftUnsettledException();
+    }
+  }
+
+  /**
+   * A request that failed.
+   *
+   * @param problem ends up in dead letters, so it must not contain the URL's path, the headers or
+   *     the response body
+   * @param counts whether it uses up an attempt
+   */
+  private record Failure(String problem, boolean counts) {}
+
+  /** Sends one message; the result is empty if the server has accepted it. */
+  private Optional<Failure> request(Delivery delivery, CompletableFuture<Void> pause) {
+    Failure failure;
+    requests.incrementAndGet();
     try {
       Answer answer =
           server.send(WebhookRequest.of(endpoint, delivery, Instant.now().getEpochSecond()));
       if (answer.isSuccess()) {
         succeeded();
-        return;
+        return Optional.empty();
       }
-      problem = "the server answered " + answer.status();
-      counts = answer.isFailedAttempt();
+      failure = new Failure("the server answered " + answer.status(), answer.isFailedAttempt());
       obey(answer, pause);
     } catch (IOException e) {
-      problem = e.getMessage() == null ? e.toString() : e.getMessage();
+      failure = new Failure(e.getMessage() == null ? e.toString() : e.getMessage(), true);
     } catch (RuntimeException e) {
-      problem = e.toString();
+      failure = new Failure(e.toString(), true);
+    } finally {
+      requests.decrementAndGet();
     }
-    failed(problem);
-    if (!counts) {
-      throw new LeftUnsettledException();
-    }
-    // A QoS 0 message is never retried, so the next message with its key need not wait.
-    if (delivery.message().qos().min(group.qos()) == QoS.AT_LEAST_ONCE) {
-      throw new FailedAttempt(problem);
-    }
+    failed(failure.problem());
+    return Optional.of(failure);
   }
 
   /** Pauses or stops if the answer asks for it. */

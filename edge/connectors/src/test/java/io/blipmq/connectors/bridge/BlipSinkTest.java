@@ -21,7 +21,7 @@ final class BlipSinkTest {
         SubscribeOptions.group("g").withCapacity(10).withOverflow(OverflowPolicy.FAIL);
     try (BlipMQ broker = BlipMQ.open();
         Consumer reader = broker.subscribe("t", narrow)) {
-      BlipSink sink = new BlipSink(broker, ended);
+      BlipSink sink = new BlipSink(broker, new Warnings("b"), ended);
       for (int i = 0; i < 100; i++) {
         sink.send(new Incoming("t", Message.of("" + i), i, () -> {}, refused::complete));
         if (i == 50) {

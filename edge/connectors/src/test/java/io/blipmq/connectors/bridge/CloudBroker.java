@@ -139,7 +139,7 @@ final class CloudBroker implements AutoCloseable {
     return true;
   }
 
-  private static ByteBuffer body(DataInputStream in) throws IOException {
+  static ByteBuffer body(DataInputStream in) throws IOException {
     int length = 0;
     for (int shift = 0, b = 0x80; b > 0x7F; shift += 7) {
       b = in.readUnsignedByte();

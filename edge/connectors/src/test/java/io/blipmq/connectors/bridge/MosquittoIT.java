@@ -153,6 +153,30 @@ final class MosquittoIT {
     }
   }
 
+  /** Mosquitto closes the connection when it has read the size, so the rest is never sent. */
+  @Test
+  void aLargeMessageIsGivenUpIfTheBrokerClosesAtItsHeader() throws Exception {
+    Remote.Mqtt remote = Remote.Mqtt.at("127.0.0.1", port);
+    BridgeOptions options = both(remote);
+    CompletableFuture<String> refused = new CompletableFuture<>();
+    Incoming large =
+        new Incoming("t/a", Message.of("x".repeat(500_000)), 1, () -> {}, refused::complete);
+    try (Mosquitto _ = Mosquitto.start(folder, port, "max_packet_size 1000");
+        BlipMQ local = BlipMQ.open()) {
+      var session =
+          new MqttSession(remote, V3, options, new BridgeState(local, options), new Warnings("b"));
+      int connections = 0;
+      for (; !refused.isDone(); connections++) {
+        CompletableFuture<String> ended = new CompletableFuture<>();
+        try (MqttConnection connection = session.connect(_ -> {}, ended)) {
+          connection.sink().send(large);
+          assertThat(ended.join()).contains("a message on t/a");
+        }
+      }
+      assertThat(connections).isGreaterThan(5);
+    }
+  }
+
   /** The same through a bridge, which waits between its connections. */
   @Test
   @Tag("campaign")

@@ -247,7 +247,13 @@ final class MqttConnectionIT {
         Optional.empty(),
         (client, in) -> {
           reads.join();
-          in.readAllBytes();
+          while (true) {
+            boolean ping = in.readUnsignedByte() == 0xC0;
+            CloudBroker.body(in);
+            if (ping) {
+              client.getOutputStream().write(new byte[] {(byte) 0xD0, 0});
+            }
+          }
         });
     Message large = Message.builder(new byte[1 << 20]).qos(QoS.AT_MOST_ONCE).build();
     try (MqttConnection connection = open("127.0.0.1", Optional.empty())) {
@@ -255,8 +261,10 @@ final class MqttConnectionIT {
       for (int i = 0; i < 64; i++) {
         sent.add(send(connection, large));
       }
-      await().atMost(LONG).until(sent.getFirst()::isDone);
-      assertThat(sent.getLast()).isNotDone();
+      assertThat(send(connection, Message.builder("x").header("a", "\n").build()).join())
+          .as("a refusal, which shows that the others have been handed to the writer")
+          .isNotEmpty();
+      assertThat(sent).noneMatch(CompletableFuture::isDone);
       reads.complete(null);
       await().atMost(LONG).until(sent.getLast()::isDone);
     } finally {

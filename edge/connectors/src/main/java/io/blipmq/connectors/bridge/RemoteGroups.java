@@ -1,0 +1,119 @@
+package io.blipmq.connectors.bridge;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.ConnectionClaims;
+import io.blipmq.api.internal.RetainedSource;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.connectors.group.ConnectorGroups;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Prepares the groups of the {@code in} patterns on a remote BlipMQ, and fetches the retained
+ * messages that predate them. Any thread.
+ */
+final class RemoteGroups {
+  /** The notes of the copies of retained messages; the rest of a name is a pattern. */
+  static final String FETCHED_NOTE = "fetched ";
+
+  /** Holds the time of the first start in milliseconds, until the group exists. Version 1. */
+  private static final String SINCE_NOTE = "since-1 ";
+
+  /** Holds the random text that identifies the bridge's connections. Version 1. */
+  private static final String TOKEN_NOTE = "token-1";
+
+  /** A clock that shows an earlier time has never been set. */
+  private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
+
+  private static final Logger LOG = Logger.of(Bridge.class);
+
+  private final String bridge;
+  private final List<String> patterns;
+  private final SubscribeOptions group;
+  private final BridgeState state;
+  private volatile boolean late;
+
+  RemoteGroups(String bridge, List<String> patterns, SubscribeOptions group, BridgeState state) {
+    this.bridge = bridge;
+    this.patterns = patterns;
+    this.group = group.withPrefetch(0);
+    this.state = state;
+  }
+
+  /** Records the time for each pattern that is new. */
+  void started() {
+    for (String pattern : patterns) {
+      if (!state.get(SINCE_NOTE + pattern).isEmpty()) {
+        late = true;
+      } else if (state.get(FETCHED_NOTE + pattern).isEmpty()) {
+        state.put(SINCE_NOTE + pattern, Long.toString(System.currentTimeMillis()));
+      }
+    }
+  }
+
+  /** Notes that the remote broker is out of reach. */
+  void unreachable() {
+    late = true;
+  }
+
+  /**
+   * Has the broker end the bridge's earlier connection, whose consumers may still hold messages.
+   */
+  void claim(BlipMQ remote) {
+    if (!patterns.isEmpty() && remote instanceof ConnectionClaims claims) {
+      if (state.get(TOKEN_NOTE).isEmpty()) {
+        state.put(TOKEN_NOTE, UUID.randomUUID().toString());
+      }
+      claims.claim(state.get(TOKEN_NOTE));
+    }
+  }
+
+  /**
+   * Creates the groups of new patterns. If the bridge could not connect at once, they start in the
+   * topics' history, at the time of the first start.
+   */
+  void create(BlipMQ remote) {
+    for (String pattern : patterns) {
+      String note = state.get(SINCE_NOTE + pattern);
+      if (!note.isEmpty()) {
+        Instant since = Instant.ofEpochMilli(state.corrected(Long.parseLong(note)));
+        SubscribeOptions options =
+            late && since.isAfter(PLAUSIBLE) ? group.from(new StartPosition.Time(since)) : group;
+        ConnectorGroups.join(remote, pattern, options, GroupSettings.unchanged()).close();
+        state.put(SINCE_NOTE + pattern, "");
+      }
+    }
+  }
+
+  /**
+   * Fetches the retained messages that predate the bridge, once. The groups are created before the
+   * copy and consumed after it, so no change is missed and the newest value arrives last.
+   */
+  void fetchRetained(BlipMQ remote, RetainedCopy copy, Runnable longCopy) {
+    if (state.isKept()) {
+      for (String pattern : patterns) {
+        copy.all(FETCHED_NOTE + pattern, after -> page(remote, pattern, after), longCopy);
+      }
+    }
+  }
+
+  @SuppressWarnings("unchecked") // a broker retains messages
+  private List<Map.Entry<String, Message>> page(BlipMQ remote, String pattern, String after) {
+    try {
+      return remote.admin() instanceof RetainedSource<?> source
+          ? ((RetainedSource<Message>) source).retained(pattern, after, RetainedCopy.PAGE)
+          : List.of();
+    } catch (BlipException.InvalidRequest e) {
+      // An older broker does not know the operation.
+      LOG.info("event=bridge_retained_not_fetched bridge={} reason=\"{}\"", bridge, e.getMessage());
+      return List.of();
+    }
+  }
+}
