@@ -6,6 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.Retention;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.WhenFull;
 import io.blipmq.server.BlipServer;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.ServerConfig;
@@ -82,6 +86,25 @@ final class BridgesIT {
       await().atMost(LONG).until(() -> !call(near, "GET", "connectors").contains("failure"));
       call(far, "DELETE", "sessions/bridge-b");
       awaitText(near, "explain", "bridge-session-lost");
+    }
+  }
+
+  @Test
+  void aFullTopicAndADropShowInTheStatusAndInExplain() throws Exception {
+    try (BlipServer far =
+            BlipServer.start(config(Map.of("server.max_message_size_bytes", "1024")));
+        BlipServer near = BlipServer.start(withBridge("blip://127.0.0.1:" + far.port()));
+        BlipMQ there = BlipMQ.connect("127.0.0.1:" + far.port());
+        BlipMQ here = BlipMQ.connect("127.0.0.1:" + near.port())) {
+      var one = TopicOptions.defaults().withRetention(Retention.ofMessages(1), WhenFull.BLOCK);
+      there.topics().create("up", one);
+      here.topic("up").publish(Message.builder(new byte[2_000]).qos(QoS.AT_MOST_ONCE).build());
+      here.topic("up").publish("fits");
+      here.topic("up").publish("waits");
+      awaitText(
+          near, "connectors", "\"dropped\":1,\"warnings\":[\"message-dropped\",\"topic-full\"]");
+      assertThat(call(near, "GET", "explain"))
+          .contains("bridge-message-dropped", "bridge-topic-full", "Messages on up wait");
     }
   }
 

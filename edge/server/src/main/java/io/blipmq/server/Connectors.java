@@ -107,7 +107,7 @@ final class Connectors implements AutoCloseable, Check {
   List<ConnectorStats> stats() {
     List<ConnectorStats> all = new ArrayList<>();
     bridges.forEach((entry, bridge) -> all.add(stats(entry, bridge)));
-    webhooks.forEach((entry, webhook) -> all.add(stats(entry, webhook.stats())));
+    webhooks.forEach((entry, webhook) -> all.add(stats(entry, webhook)));
     all.sort(Comparator.comparing(ConnectorStats::id));
     return all;
   }
@@ -126,10 +126,12 @@ final class Connectors implements AutoCloseable, Check {
         stats.received(),
         stats.refused(),
         bridge.sessionsLost(),
-        bridge.warnings().size());
+        bridge.dropped(),
+        List.copyOf(bridge.warnings().keySet()));
   }
 
-  private static ConnectorStats stats(WebhookEntry entry, WebhookStats stats) {
+  private static ConnectorStats stats(WebhookEntry entry, Webhook webhook) {
+    WebhookStats stats = webhook.stats();
     return new ConnectorStats(
         "webhook",
         entry.name(),
@@ -141,7 +143,8 @@ final class Connectors implements AutoCloseable, Check {
         0,
         stats.failed(),
         0,
-        0);
+        webhook.dropped(),
+        List.copyOf(webhook.warnings().keySet()));
   }
 
   @Override
@@ -154,23 +157,32 @@ final class Connectors implements AutoCloseable, Check {
     webhooks.forEach((entry, webhook) -> {
       WebhookStats stats = webhook.stats();
       stats.failure().map(reason -> finding(entry, stats, reason)).ifPresent(found);
+      webhook
+          .warnings()
+          .forEach((code, text) ->
+              found.accept(
+                  warning("webhook", entry.name(), entry.endpoint().toString(), code, text)));
     });
     bridges.forEach((entry, bridge) -> {
       BridgeStats stats = bridge.stats();
       if (!stats.connected()) {
         found.accept(finding(entry, stats));
       }
-      bridge.warnings().forEach((code, text) -> found.accept(warning(entry, code, text)));
+      bridge
+          .warnings()
+          .forEach((code, text) ->
+              found.accept(warning("bridge", entry.options().name(), entry.target(), code, text)));
     });
   }
 
-  /** Converts a bridge's warning to a finding; its last sentence is the remedy. */
-  private static Finding warning(BridgeEntry entry, String code, String text) {
+  /** Converts a warning to a finding; its last sentence is the remedy. */
+  private static Finding warning(
+      String kind, String name, String target, String code, String text) {
     int remedy = text.lastIndexOf(". ") + 1;
     return new Finding(
-        "bridge-" + code,
+        kind + "-" + code,
         Severity.WARNING,
-        "The bridge " + entry.options().name() + " has a problem with " + entry.target(),
+        "The " + kind + " " + name + " has a problem with " + target,
         text.substring(0, remedy),
         text.substring(remedy).strip());
   }

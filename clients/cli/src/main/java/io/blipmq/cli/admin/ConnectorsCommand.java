@@ -5,6 +5,7 @@ import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.command.Listing;
 import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import tools.jackson.databind.JsonNode;
@@ -34,9 +35,17 @@ public final class ConnectorsCommand implements Callable<Integer> {
           each.path("sent").asLong(),
           each.path("received").asLong(),
           each.path("failed").asLong(),
-          each.path("failure").asString("up"));
+          each.path("failure").asString("up") + problems(each));
     }
     listing.finish("no bridges or webhooks are configured");
     return ExitCode.OK;
+  }
+
+  /** Returns the warnings and drops of a connector in parentheses; empty if it has none. */
+  private static String problems(JsonNode connector) {
+    StringJoiner problems = new StringJoiner(", ", " (", ")").setEmptyValue("");
+    connector.path("warnings").forEach(code -> problems.add(code.asString()));
+    long dropped = connector.path("dropped").asLong(0);
+    return (dropped > 0 ? problems.add(dropped + " dropped") : problems).toString();
   }
 }

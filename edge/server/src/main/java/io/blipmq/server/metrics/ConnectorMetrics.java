@@ -26,7 +26,12 @@ record ConnectorMetrics(Exposition out, List<ConnectorStats> connectors) {
         COUNTER,
         "Times that an MQTT broker no longer had a bridge's session.",
         ConnectorStats::sessionsLost);
-    family("warnings", GAUGE, "Bridge problems that explain reports.", ConnectorStats::warnings);
+    family(
+        "dropped_total",
+        COUNTER,
+        "Messages that a connector gave up on without a dead letter.",
+        ConnectorStats::dropped);
+    family("warnings", GAUGE, "Problems that explain reports.", each -> each.warnings().size());
   }
 
   private void family(

@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param failure why it does not work now; empty if it does
  * @param failed requests that a webhook's server did not accept; messages that a bridge gave up on
  * @param sessionsLost how often an MQTT broker no longer had a bridge's session
- * @param warnings how many problems a bridge has although it is connected
+ * @param dropped messages that it gave up on without a dead letter
+ * @param warnings the codes of the problems that it has even if it works
  */
 public record ConnectorStats(
     String kind,
@@ -26,7 +27,8 @@ public record ConnectorStats(
     long received,
     long failed,
     long sessionsLost,
-    int warnings) {
+    long dropped,
+    List<String> warnings) {
   /** Unique among all connectors. */
   public String id() {
     return kind + "/" + name;

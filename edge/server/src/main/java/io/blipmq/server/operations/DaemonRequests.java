@@ -207,7 +207,10 @@ public final class DaemonRequests {
     json.endArray();
     connector.failure().ifPresent(reason -> json.name("failure").value(reason));
     json.name("sent").value(connector.sent()).name("received").value(connector.received());
-    json.name("failed").value(connector.failed()).endObject();
+    json.name("failed").value(connector.failed()).name("dropped").value(connector.dropped());
+    json.name("warnings").beginArray();
+    connector.warnings().forEach(json::value);
+    json.endArray().endObject();
   }
 
   // ---- the journal

@@ -22,6 +22,7 @@ import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.journal.SyncLatency;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -122,7 +123,8 @@ final class FixedStats {
                 52,
                 53,
                 54,
-                55)),
+                56,
+                Collections.nCopies(55, "throttled"))),
         List.of(new AbsentSession("tablet", 4_096, 3, Duration.ofDays(1))),
         List.of(
             new PendingDeadLetters.Count("mail", "archive", 1),

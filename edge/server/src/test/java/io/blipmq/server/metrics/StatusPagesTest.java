@@ -85,6 +85,7 @@ final class StatusPagesTest {
         .containsEntry("blipmq_connector_received_total{kind=\"bridge\",name=\"shop\"}", 52.0)
         .containsEntry("blipmq_connector_failed_total{kind=\"bridge\",name=\"shop\"}", 53.0)
         .containsEntry("blipmq_connector_sessions_lost_total{kind=\"bridge\",name=\"shop\"}", 54.0)
+        .containsEntry("blipmq_connector_dropped_total{kind=\"bridge\",name=\"shop\"}", 56.0)
         .containsEntry("blipmq_connector_warnings{kind=\"bridge\",name=\"shop\"}", 55.0)
         .containsEntry("messages_published_total", 113.0)
         .containsEntry("messages_delivered_total", 114.0)

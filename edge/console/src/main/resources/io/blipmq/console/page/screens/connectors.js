@@ -20,7 +20,7 @@ export default function connectors(app) {
       { title: 'Sent', right: true, by: row => row.sent, cell: row => compact(row.sent) },
       { title: 'Received', right: true, minor: true, by: row => row.received, cell: row => (row.kind === 'bridge' ? compact(row.received) : '–') },
       { title: 'Failed', right: true, by: row => row.failed, cell: row => compact(row.failed) },
-      { title: 'Problem', minor: true, wide: true, cell: row => html`<span title=${row.failure ?? ''}>${row.failure}</span>` },
+      { title: 'Problem', minor: true, wide: true, cell: row => html`<span title=${row.failure ?? ''}>${row.failure ?? row.warnings?.join(', ')}</span>` },
     ],
   });
 
