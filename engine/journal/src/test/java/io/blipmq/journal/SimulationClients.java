@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
+import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
 import io.blipmq.journal.workload.StreamWorkload;
@@ -33,6 +34,9 @@ public final class SimulationClients {
     }
     if (random.nextInt(6) == 0) {
       add(new ScheduleWorkload(world, random));
+    }
+    if (random.nextInt(10) == 0) {
+      add(new ResultWorkload(world, random));
     }
     // Rare, because such a history costs as much as twenty others.
     if (random.nextInt(40) == 0) {
