@@ -79,7 +79,11 @@ final class DatedToken {
         ByteBuffer.allocate(DATA_BYTES)
             .putLong(DATA_BYTES - Long.BYTES, random)
             .putLong(0, createdMillis);
-    String start = MARK + Base64.getEncoder().encodeToString(data.array());
+    return filled(MARK + Base64.getEncoder().encodeToString(data.array()), hash);
+  }
+
+  /** Appends letters to a text, so that it has the given hash. */
+  static String filled(String start, long hash) {
     Change change = new Change();
     change.hash = hash ^ JobId.hash(start + FILLER);
     change.reduce(BASIS);

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.IdMarks;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -69,7 +70,8 @@ public final class JobId {
     }
     // The priorities of a queue are topics, whose jobs can have the same offset and time.
     String dedupId = headers.get(Message.DEDUP_ID).orElse("");
-    boolean generated = dedupId.startsWith(Message.GENERATED_ID_PREFIX);
+    boolean generated =
+        dedupId.startsWith(Message.GENERATED_ID_PREFIX) && !IdMarks.hasFiller(dedupId);
     long fingerprint = generated || KeptResults.isWanted(message) ? fingerprint(message) : 0;
     return new JobId(partition, offset, message.createdMillis(), fingerprint);
   }
@@ -111,7 +113,7 @@ public final class JobId {
     String nonce = message.headers().get(NONCE).orElse("");
     return dedupId.isEmpty()
         ? hash(nonce + message.key().orElse(""), message.buffer())
-        : hash(dedupId);
+        : hash(IdMarks.withoutFiller(dedupId));
   }
 
   /**
@@ -120,10 +122,9 @@ public final class JobId {
    */
   public static long alias(Message message) {
     String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
-    if (dedupId.isEmpty()
-        && !KeptResults.isWanted(message)
-        && message.headers().getOrNull(NONCE) != null) {
-      return hash(message.key().orElse(""), message.buffer());
+    String nonce = message.headers().getOrNull(NONCE);
+    if (dedupId.isEmpty() && !KeptResults.isWanted(message) && nonce != null) {
+      return nonce.startsWith(IdMarks.TWIN) ? 0 : hash(message.key().orElse(""), message.buffer());
     }
     if (dedupId.isEmpty() || dedupId.startsWith(Message.GENERATED_ID_PREFIX)) {
       return 0;
@@ -146,6 +147,21 @@ public final class JobId {
       headers = headers.with(NONCE, digits(nonce));
     }
     return message.toBuilder().headers(headers).build();
+  }
+
+  /**
+   * Appends filler to a deduplication id that asks for a short job id. Its hash becomes 0, so
+   * release 1.1.0 omits the fingerprint, as release 1.0.0 does.
+   */
+  static Message shortened(Message message) {
+    String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
+    if (!dedupId.startsWith(IdMarks.SHORT)
+        || IdMarks.hasFiller(dedupId)
+        || message.isDelayed()
+        || KeptResults.isWanted(message)) {
+      return message;
+    }
+    return message.toBuilder().dedupId(DatedToken.filled(dedupId + IdMarks.FILLER, 0)).build();
   }
 
   /** Removes the nonce, so that a broker of any release can resolve the message's id. */

@@ -37,7 +37,7 @@ public final class KeptResults {
    * makes the {@link JobId} of a delayed job unique.
    */
   public static Message addressed(String topic, Message job) {
-    Message message = JobId.renewed(job);
+    Message message = JobId.shortened(JobId.renewed(job));
     if (!isWanted(message)) {
       return message;
     }

@@ -7,6 +7,7 @@
  *   TLS        PemFiles ──▶ KeyEncodings, Renewing
  *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
  *   brokers    Providers, BrokerFeatures, BrokerTables, RetainedSource
+ *   jobs       IdMarks
  *   consumers  WorkTracker ──▶ CancelSignals
  * </pre>
  *

@@ -1,6 +1,6 @@
 /**
  * The rules for the kept results of jobs. Topics apply them to each publish, and the job look-up to
- * each reply that it finds. Stateless, and for any thread.
+ * each reply that it finds. Any thread.
  */
 @NullMarked
 package io.blipmq.core.result;

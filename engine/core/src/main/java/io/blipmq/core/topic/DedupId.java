@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.internal.IdMarks;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -31,7 +32,7 @@ record DedupId(long high, long low) implements Comparable<DedupId> {
     for (Message message : messages) {
       String text = text(message);
       if (text != null) {
-        ids.add(hash(topic + ":" + text));
+        ids.add(hash(topic + ":" + IdMarks.withoutFiller(text)));
       }
     }
     return ids;
