@@ -279,6 +279,18 @@ final class JobCommandsIT {
   }
 
   @Test
+  void aRepeatedCancellationByKeySparesAnEarlierJob() throws InterruptedException {
+    run("groups settings jobs --group workers --preset jobs");
+    Message.Builder job = Message.builder("").key("customer");
+    broker.topic("jobs").publish(job.build());
+    broker.topic("jobs").publish(job.delayMillis(3_600_000).build());
+
+    assertThat(run("job jobs customer --cancel")).isEqualTo("canceled: the job had not started\n");
+    assertThat(served.run().exit("job", "jobs", "customer", "--cancel")).isEqualTo(2);
+    assertThat(run("job jobs 0:0")).contains("waiting");
+  }
+
+  @Test
   void limitsAGroupAndCancelsAJob() throws InterruptedException {
     publish("a");
     String settings = "groups settings jobs --group workers ";

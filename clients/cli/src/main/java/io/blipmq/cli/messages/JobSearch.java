@@ -21,14 +21,22 @@ record JobSearch(Admin admin, String topic) {
       var _ = JobId.parse(idOrKey);
       return idOrKey;
     } catch (BlipException.InvalidRequest notAnId) {
-      return List.of(delayed(idOrKey), stored(idOrKey)).stream()
-          .flatMap(Optional::stream)
-          .max(Comparator.comparingLong(JobId::createdMillis))
+      return newest(idOrKey)
           .orElseThrow(() ->
               new BlipException.InvalidRequest(
-                  "no job in %s has the id or key \"%.64s\"; see blipmq jobs"
-                      .formatted(topic, idOrKey)))
-          .text();
+                  "no job in %s has the id or key \"%.64s\", or the key's newest job was canceled; see blipmq jobs"
+                      .formatted(topic, idOrKey)));
+    }
+  }
+
+  private Optional<String> newest(String key) {
+    try {
+      return admin.newestJob(topic, key);
+    } catch (BlipException.InvalidRequest earlierRelease) {
+      return List.of(delayed(key), stored(key)).stream()
+          .flatMap(Optional::stream)
+          .max(Comparator.comparingLong(JobId::createdMillis))
+          .map(JobId::text);
     }
   }
 
