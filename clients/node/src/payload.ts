@@ -50,6 +50,9 @@ const BYTES_TYPE = 'application/octet-stream';
 /** Marks the deduplication ids that the packages generate. Each is valid for one message only. */
 export const GENERATED_ID_PREFIX = 'blip-auto-';
 
+/** Asks for a job id that the Java workers of all releases compute. Only its topic tells it from others. */
+export const SHORT_ID_PREFIX = `${GENERATED_ID_PREFIX}short-`;
+
 /** The headers that ask something of the broker. It knows them only in lowercase. */
 const BROKER_HEADERS = new Set(['blip-retain', 'blip-dedup-id', 'blip-deliver-at', 'blip-keep-result']);
 

@@ -1,5 +1,6 @@
 // Queues of jobs, and plain topics.
 
+import { randomUUID } from 'node:crypto';
 import { type Client, type ClientOptions, NO_GROUP, path, sharedClient } from './client.js';
 import { type DeadLetter, type DeadLetterOptions, type DeadLetterPage, listLetters, resendLetters } from './dead-letters.js';
 import { Refused } from './errors.js';
@@ -9,7 +10,7 @@ import type { Source } from './leases.js';
 import { type JobPage, listJobs, type ListOptions } from './listing.js';
 import type { Nodes } from './nodes.js';
 import { warn, warnOfUnknown } from './options.js';
-import { encode, Message, type PublishOptions } from './payload.js';
+import { encode, Message, type PublishOptions, SHORT_ID_PREFIX } from './payload.js';
 import { Schedules } from './schedules.js';
 import { Worker, type WorkOptions } from './worker.js';
 
@@ -90,6 +91,7 @@ export class Queue<Data = unknown, Result = unknown> {
     const line = encode(data, options);
     if (options.keepResult) line.headers['blip-keep-result'] = 'true';
     const hasOwnId = line.headers['blip-dedup-id'] != null;
+    if (this.#source.priority.length === 0) line.headers['blip-dedup-id'] ??= SHORT_ID_PREFIX + randomUUID();
     await this.#ensureGroup();
     const confirmed = await this.#source.client.publish(topic, line);
     // A generated id is known only if the request was repeated.

@@ -62,6 +62,11 @@ queueTest('values and bytes make the round trip', async ({ queue, work }) => {
   assert.deepEqual(ids, jobs.map((job) => job.id));
 });
 
+queueTest('only priorities need a fingerprint in the id', async ({ queue }) => {
+  assert.match((await queue.enqueue(1)).id, /^0-0-\w+$/);
+  assert.match((await new Queue(queue.name, { client, priorities: ['low'] }).enqueue(1)).id, /^0-0-\w+-\w+$/);
+});
+
 queueTest('an error is retried and reaches the producer', async ({ queue, work, configure }) => {
   await configure({ max_retries: 2, retry_backoff_ms: 1 });
   const attempts = [];

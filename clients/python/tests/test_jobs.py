@@ -42,6 +42,10 @@ class JobsTest(BrokerTest):
         self.assertEqual([self.queue.job(job.id).result(PATIENCE) for job in jobs], values)
         self.assertEqual(ids, [job.id for job in jobs])
 
+    def test_only_priorities_need_a_fingerprint_in_the_id(self):
+        self.assertRegex(self.queue.enqueue(1).id, r"^0-0-\w+$")
+        self.assertRegex(Queue(self.name, self.client, priorities=["low"]).enqueue(1).id, r"^0-0-\w+-\w+$")
+
     def test_a_job_is_postponed_retried_and_canceled(self):
         self.configure(self.name, max_retries=0, ack_deadline_ms=3000)
         self.queue.set_limits(max_running=1)

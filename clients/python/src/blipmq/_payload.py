@@ -22,6 +22,8 @@ BYTES_TYPE = "application/octet-stream"
 
 # Marks the deduplication ids that the packages generate. Each is valid for one message only.
 GENERATED_ID_PREFIX = "blip-auto-"
+# Asks for a job id that the Java workers of all releases compute. Only its topic tells it from others.
+SHORT_ID_PREFIX = GENERATED_ID_PREFIX + "short-"
 
 # The headers that ask something of the broker. It knows them only in lowercase.
 _BROKER_HEADERS = frozenset({"blip-retain", "blip-dedup-id", "blip-deliver-at", "blip-keep-result"})

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import functools
+import os
 from collections.abc import AsyncGenerator, Callable, Iterable, Mapping, Sequence
 from contextlib import aclosing, nullcontext
 from datetime import datetime, timedelta
@@ -17,7 +18,7 @@ from ._events import EventStream, Follower
 from ._handle import JobHandle
 from ._job import Handler
 from ._listing import JobPage, ListedStatus, read_page
-from ._payload import Duration, Json, Message, encode, millis, set_times
+from ._payload import SHORT_ID_PREFIX, Duration, Json, Message, encode, millis, set_times
 from ._process import run_until_signal, sharing_loop
 from ._schedules import Schedules
 from ._worker import OnStuck, Worker
@@ -316,6 +317,9 @@ class Queue:
             self._create_group()
             if len(lines) == 1 and "blip-dedup-id" in lines[0]["headers"]:
                 return [handle(*self.client._publish_unique(topic, lines[0]))]
+            if not self._topics:
+                for line in lines:
+                    line["headers"].setdefault("blip-dedup-id", SHORT_ID_PREFIX + os.urandom(16).hex())
             return [handle(each, False) for each in self.client.publish(topic, lines)]
         except BlipError as error:
             ids = error._ids or [None] * len(lines)

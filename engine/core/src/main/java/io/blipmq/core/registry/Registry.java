@@ -13,6 +13,7 @@ import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.delay.DelayedMessages;
 import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.result.RemovedTokenLog;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Tables;
@@ -92,6 +93,7 @@ public final class Registry {
                 config.defaultTtl().toMillis(),
                 config.sizeLimit(),
                 tables.retained(),
+                new RemovedTokenLog(services::nanos),
                 this::isShuttingDown,
                 name -> topics().entry(name) != null,
                 name -> locked(() -> firstUse(name, mayCreate(name)))));

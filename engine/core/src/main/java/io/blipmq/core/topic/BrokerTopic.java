@@ -282,6 +282,9 @@ public final class BrokerTopic implements TopicEntry {
   private void publishChecked(Partition partition, Publication sent, PublishListener listener) {
     // A dead letter keeps its token, so that the job gets its result when it is resent.
     Publication open = hasDeadLetters() ? sent : sent.withoutForeignTokens(name, rules.exists());
+    if (!open.messages().equals(sent.messages())) {
+      rules.removedTokens().removedIn(name);
+    }
     PublishListener admitted = Admission.admit(rules, open, listener);
     if (admitted != null && open.asksToRetain()) {
       Admission.retain(rules, partition, open, admitted);

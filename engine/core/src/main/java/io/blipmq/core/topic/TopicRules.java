@@ -3,6 +3,7 @@ package io.blipmq.core.topic;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.result.RemovedTokenLog;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -30,6 +31,7 @@ public record TopicRules(
     long defaultTtlMillis,
     SizeLimit sizeLimit,
     Retainer retainer,
+    RemovedTokenLog removedTokens,
     BooleanSupplier shuttingDown,
     Predicate<String> exists,
     Function<String, BrokerTopic> successor) {
