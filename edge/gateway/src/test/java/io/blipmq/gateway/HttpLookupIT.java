@@ -3,9 +3,13 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.Retention;
+import io.blipmq.api.TopicOptions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -57,6 +61,70 @@ final class HttpLookupIT {
 
   private void awaitWaiters(int count) {
     await().until(() -> server.broker().explainer().waiters().count() == count);
+  }
+
+  @Test
+  void longSearchesKeepNoOtherRequestWaiting() {
+    server
+        .broker()
+        .admin()
+        .create("t", TopicOptions.defaults().withRetention(Retention.unlimited()));
+    for (int i = 0; i < 100_000; i++) {
+      server.broker().topic("t").publishAtOnce(Message.builder("").key("a").build());
+    }
+    String item = "{`topic`:`t`,`key`:`a`,`filter`:`header.kind == 'rare'`}";
+    String body = json("{`items`:[" + String.join(",", Collections.nCopies(2_000, item)) + "]}");
+    List<RawHttp> searches = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      searches.add(
+          RawHttp.connect(server.port())
+              .send(
+                  "POST %s HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s"
+                      .formatted(LOOKUP, body.length(), body)));
+    }
+    awaitWaiters(6 * 2_000);
+
+    http.get(T + "/messages/0:0").expect(200);
+    assertThat(server.broker().explainer().waiters().count()).isEqualTo(6 * 2_000);
+    searches.forEach(RawHttp::close);
+    awaitWaiters(0);
+  }
+
+  @Test
+  void noItemIsLostToAnotherWithItsRef() {
+    publish("a", "first");
+    publish("b", "second");
+    String a = "{`ref`:`1`,`topic`:`t`,`key`:`a`}";
+    String items = "`items`:[" + a + ",{`topic`:`t`,`key`:`b`}," + a + "]";
+    assertThat(ready(lookup("{" + items + "}"))).containsExactly("1=first", "1=second");
+    assertThat(http.post(LOOKUP, json("{" + items + ",`watch`:`w`}")).expect(400).body())
+        .contains("two different items have the ref");
+    assertThat(ready(lookup("{`watch`:`w`,`wait_ms`:0,`items`:[" + a + "," + a + "]}")))
+        .containsExactly("1=first");
+  }
+
+  @Test
+  void errorsQuoteLittleOfALargeInput() {
+    String large = "x".repeat(500_000);
+    JsonNode answer = lookup("{`items`:[{`topic`:`t`,`key`:`a`,`filter`:`" + large + "`}]}");
+    assertThat(answer.at("/ready/0/error/message").asString())
+        .hasSizeLessThan(700)
+        .contains("is invalid at character 1; write for example");
+    for (String item :
+        List.of(
+            "`topic`:`t`,`id`:`0:0`,`group`:`%s`",
+            "`topic`:`t`,`id`:`%s`", "`topic`:`%s`,`key`:`a`")) {
+      String body = json("{`items`:[{" + item.formatted(large) + "}]}");
+      assertThat(http.post(LOOKUP, body).body()).hasSizeLessThan(9_000);
+    }
+    String name = large.substring(0, 40_000);
+    assertThat(http.post(LOOKUP, json("{`" + name + "`:1}")).expect(400).body())
+        .hasSizeLessThan(9_000);
+    assertThat(new BlipException.InvalidRequest("group " + large + " is wrong; use another"))
+        .hasMessageStartingWith("group x")
+        .hasMessageEndingWith("x is wrong; use another")
+        .message()
+        .hasSize(8_193);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.Plural;
+import io.blipmq.api.internal.Printable;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,7 @@ public abstract sealed class BlipException extends RuntimeException {
   private final ErrorCode code;
 
   BlipException(ErrorCode code, String message) {
-    super(message);
+    super(message == null ? null : Printable.error(message));
     this.code = code;
   }
 

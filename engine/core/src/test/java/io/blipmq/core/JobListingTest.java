@@ -83,6 +83,33 @@ class JobListingTest {
   }
 
   @Test
+  void scheduledJobsOfManyTopicsAreListedInOrderAmongThoseOfOtherGroups() {
+    engine = Engine.inMemory();
+    engine.reader("jobs/+", GROUP);
+    List<String> expected = new ArrayList<>();
+    for (int i = 0; i < 5_000; i++) {
+      // Runs of equal due times cross the ends of the slices in which the index is read.
+      boolean ours = i % 512 == 0 || i % 512 == 511;
+      Message job = Message.builder("").key("k" + i).delayMillis(HOUR_MILLIS + i / 700).build();
+      engine.publish(ours ? "jobs/" + i % 7 : "other", job).confirmed();
+      if (ours) {
+        expected.add("k" + i);
+      }
+    }
+    List<String> listed = new ArrayList<>();
+    for (Optional<String> next = Optional.of(""); next.isPresent(); ) {
+      JobPage page =
+          engine
+              .broker
+              .admin()
+              .jobs("jobs/+", "g", JobQuery.all().withMax(6).withAfter(next.get()));
+      page.jobs().forEach(job -> listed.add(job.key().orElseThrow()));
+      next = page.next();
+    }
+    assertThat(listed).isEqualTo(expected);
+  }
+
+  @Test
   void retriesAreListedAfterARestartWithoutWorkers() {
     String id = fail("a", "down");
     engine = engine.restart();

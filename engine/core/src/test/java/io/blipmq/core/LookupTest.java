@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
+import io.blipmq.core.admin.Lookups;
 import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.lookup.Lookup;
+import io.blipmq.core.lookup.Searched;
 import io.blipmq.core.lookup.Waiters;
 import io.blipmq.core.lookup.Watch;
 import io.blipmq.core.topic.BrokerTopic;
@@ -49,7 +51,10 @@ final class LookupTest {
   }
 
   private void check(String key) {
-    assertThat(finder.withKey(topic, 0, key, message -> true).map(MessageFinder.Found::offset))
+    assertThat(
+            finder
+                .withKey(topic, 0, key, message -> true, new Searched())
+                .map(MessageFinder.Found::offset))
         .isEqualTo(Optional.ofNullable(newest.get(key)));
   }
 
@@ -62,6 +67,99 @@ final class LookupTest {
     }
     assertThat(topic.endOffset(0) * 7).isGreaterThan(LIMIT_BYTES / 8);
     check("missing");
+  }
+
+  /** Publishes messages of ten keys that take turns, with their offset as the header n. */
+  private void publishChat(int count, int bytes) {
+    for (int sent = 0; sent < count; sent += 10) {
+      long end = topic.endOffset(0);
+      engine
+          .publish(
+              "t",
+              IntStream.range(0, 10)
+                  .mapToObj(i ->
+                      Message.builder(new byte[bytes])
+                          .key("room" + i)
+                          .header("n", "" + (end + i))
+                          .build())
+                  .toArray(Message[]::new))
+          .confirmed();
+    }
+  }
+
+  private Optional<Long> inRoom3(MessageFinder with, long from, long n) {
+    return with.withKey(
+            topic,
+            from,
+            "room3",
+            one -> one.headers().get("n").orElseThrow().equals("" + n),
+            new Searched())
+        .map(MessageFinder.Found::offset);
+  }
+
+  @Test
+  void aFrequentKeyIsReadInPagesAndNoMatchIsMissed() {
+    publishChat(20_000, 200);
+    assertThat(inRoom3(finder, 0, -1)).isEmpty();
+    int before = engine.log.reads();
+    assertThat(inRoom3(finder, 0, 3)).contains(3L);
+    assertThat(engine.log.reads() - before).isBetween(1, 60);
+
+    publishChat(20, 300_000);
+    publishChat(2_000, 0);
+    for (int i = 0; i < 40; i++) {
+      long offset = (i < 4 ? 1_999 + i : random.nextInt(2_202)) * 10L + 3;
+      assertThat(inRoom3(finder, offset, offset)).contains(offset);
+      assertThat(inRoom3(finder, 0, offset)).contains(offset);
+      assertThat(inRoom3(finder, offset + 1, offset)).isEmpty();
+    }
+  }
+
+  @Test
+  void aSearchPausesBetweenBoundedStepsAndCanBeEndedThere() {
+    publishChat(30_000, 200);
+    int[] readsAtPause = {engine.log.reads()};
+    MessageFinder pausing =
+        finder.pausing(() -> {
+          assertThat(engine.log.reads() - readsAtPause[0]).isLessThan(12);
+          readsAtPause[0] = engine.log.reads();
+        });
+    assertThat(inRoom3(pausing, 0, 3)).contains(3L);
+
+    Lookups lookups = engine.broker.admin().lookups();
+    Watch watch = lookups.watch();
+    watch.change(List.of(), Map.of("a", new Lookup.OfKey("t", "room3", "header.n == '3'", 0)));
+    int[] steps = {0};
+    Runnable leave =
+        () -> {
+          if (++steps[0] == 100) {
+            throw new BlipException.Disconnected("left");
+          }
+        };
+    List<String> ready = new ArrayList<>();
+    assertThatThrownBy(() -> lookups.pausing(leave).poll(watch, (ref, _) -> ready.add(ref)))
+        .hasMessage("left");
+    assertThat(ready).isEmpty();
+    lookups.poll(watch, (ref, _) -> ready.add(ref));
+    assertThat(ready).containsExactly("a");
+  }
+
+  @Test
+  void aWaitingLookupSearchesOnlyNewMessages() {
+    publishChat(20_000, 200);
+    Lookups lookups = engine.broker.admin().lookups();
+    Watch watch = lookups.watch();
+    watch.change(List.of(), Map.of("a", new Lookup.OfKey("t", "room3", "header.n == '20013'", 0)));
+    List<String> ready = new ArrayList<>();
+    lookups.poll(watch, (ref, _) -> ready.add(ref));
+    int before = engine.log.reads();
+    publishChat(10, 200);
+    lookups.poll(watch, (ref, _) -> ready.add(ref));
+    assertThat(ready).isEmpty();
+    assertThat(engine.log.reads()).isEqualTo(before);
+    publishChat(10, 200);
+    lookups.poll(watch, (ref, _) -> ready.add(ref));
+    assertThat(ready).containsExactly("a");
   }
 
   @Test
@@ -91,7 +189,12 @@ final class LookupTest {
     for (long offset : List.of(0L, 65_535L, 65_536L)) {
       assertThat(
               finder
-                  .withKey(engine.broker.topic("results/t"), 0, "k" + offset, message -> true)
+                  .withKey(
+                      engine.broker.topic("results/t"),
+                      0,
+                      "k" + offset,
+                      message -> true,
+                      new Searched())
                   .map(MessageFinder.Found::offset))
           .hasValue(offset);
     }
@@ -182,9 +285,9 @@ final class LookupTest {
     }
     BrokerTopic results = engine.broker.topic("results/t");
     engine.advance(Duration.ofSeconds(2));
-    assertThat(finder.withKey(results, 0, "k0", message -> true)).isPresent();
+    assertThat(finder.withKey(results, 0, "k0", message -> true, new Searched())).isPresent();
     int before = engine.log.reads();
-    assertThat(finder.withKey(results, 0, "k1", message -> true)).isPresent();
+    assertThat(finder.withKey(results, 0, "k1", message -> true, new Searched())).isPresent();
     assertThat(engine.log.reads() - before).isOne();
   }
 

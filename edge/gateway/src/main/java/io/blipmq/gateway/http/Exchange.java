@@ -16,9 +16,9 @@ import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -189,8 +189,14 @@ public final class Exchange {
 
   /** Like {@link #slowly}, for work with a large result. Only a few of these run at a time. */
   public <T> void slowlyWithPermit(Supplier<T> work, Consumer<T> next) {
-    Slow<T> slow = new Slow<>(work, next);
-    Thread.startVirtualThread(() -> slow.runWithPermit(connection.responsePermits()));
+    inTurns(turn -> work.get(), next);
+  }
+
+  /** Like {@link #slowlyWithPermit}, for work that may be long, and so pauses between steps. */
+  public <T> void inTurns(Function<Turn, T> work, Consumer<T> next) {
+    Turn turn = new Turn(connection.responsePermits(), this::over, System::nanoTime);
+    Slow<T> slow = new Slow<>(() -> work.apply(turn), next);
+    Thread.startVirtualThread(() -> slow.runWithPermit(turn));
   }
 
   private void fail(Problem problem) {
@@ -303,8 +309,8 @@ public final class Exchange {
     }
 
     /** Holds a permit from the start of the work until the result has been written. */
-    void runWithPermit(Semaphore permits) {
-      permits.acquireUninterruptibly();
+    void runWithPermit(Turn turn) {
+      turn.begin();
       try {
         if (!over) {
           run();
@@ -313,7 +319,7 @@ public final class Exchange {
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       } finally {
-        permits.release();
+        turn.end();
       }
     }
 

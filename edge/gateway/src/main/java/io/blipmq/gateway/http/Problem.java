@@ -2,6 +2,7 @@ package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
@@ -19,6 +20,10 @@ import java.util.Optional;
 public record Problem(HttpResponseStatus status, ErrorCode code, String detail) {
   private static final String TYPE = "application/problem+json";
   private static final String SOON_SECONDS = "1";
+
+  public Problem {
+    detail = Printable.error(detail);
+  }
 
   public static Problem of(BlipException reason) {
     return of(reason.code(), String.valueOf(reason.getMessage()));

@@ -8,6 +8,9 @@ import java.util.HexFormat;
  * follows them. They are written as JSON escapes. Stateless.
  */
 public final class Printable {
+  /** Leaves room for several names of the greatest length. */
+  private static final int MAX_ERROR_CHARS = 8_192;
+
   private Printable() {}
 
   /** Returns the text on one line, with every unsafe character escaped. */
@@ -33,6 +36,22 @@ public final class Printable {
       return text;
     }
     return text.substring(0, Character.isHighSurrogate(text.charAt(max - 1)) ? max - 1 : max);
+  }
+
+  /** Returns about {@code max} chars of a text: its start and its end, around an ellipsis. */
+  public static String abridge(String text, int max) {
+    if (text.length() <= max) {
+      return text;
+    }
+    int tail = text.length() - max / 2;
+    return cut(text, max / 2)
+        + "…"
+        + text.substring(Character.isLowSurrogate(text.charAt(tail)) ? tail + 1 : tail);
+  }
+
+  /** Bounds an error's text, which may quote input of any size. Its remedy is at the end. */
+  public static String error(String text) {
+    return abridge(text, MAX_ERROR_CHARS);
   }
 
   /** Whether the text has no unsafe character. */

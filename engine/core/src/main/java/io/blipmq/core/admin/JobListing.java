@@ -24,13 +24,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -179,32 +179,28 @@ final class JobListing {
   }
 
   private List<Row> scheduled(Place after, int max) {
-    NavigableSet<Row> earliest =
-        new TreeSet<>(
-            Comparator.comparingLong((Row row) -> row.place().major())
-                .thenComparingLong(row -> row.place().minor()));
+    Map<String, Partition> byTopic = new HashMap<>();
     for (Partition partition : partitions) {
       String topic = partition.topic().name();
-      if (partition.index() > 0 || partition.topic().delayed() == 0 || !caller.mayRead(topic)) {
-        continue;
+      if (partition.index() == 0 && partition.topic().delayed() > 0 && caller.mayRead(topic)) {
+        byTopic.put(topic, partition);
       }
-      registry
-          .delayed()
-          .list(topic, null, after.major(), after.minor(), max)
-          .takeWhile(
-              one -> earliest.size() < max || one.dueMillis() <= earliest.last().place().major())
-          .forEach(one -> {
-            boolean wanted = active.wants(partition, one.message());
-            earliest.add(
-                new Row(
-                    new Place(after.state(), one.dueMillis(), one.id()),
-                    wanted ? Optional.of(scheduledJob(one)) : Optional.empty()));
-            if (earliest.size() > max) {
-              earliest.removeLast();
-            }
-          });
     }
-    return List.copyOf(earliest);
+    if (byTopic.isEmpty()) {
+      return List.of();
+    }
+    return registry
+        .delayed()
+        .list(byTopic.keySet(), after.major(), after.minor(), max)
+        .map(one -> {
+          Partition partition = Objects.requireNonNull(byTopic.get(one.topic()));
+          return new Row(
+              new Place(after.state(), one.dueMillis(), one.id()),
+              active.wants(partition, one.message())
+                  ? Optional.of(scheduledJob(one))
+                  : Optional.empty());
+        })
+        .toList();
   }
 
   private ListedJob scheduledJob(DelayedMessages.Waiting job) {

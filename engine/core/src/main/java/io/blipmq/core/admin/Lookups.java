@@ -10,6 +10,7 @@ import io.blipmq.core.explain.MessageFinder;
 import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.lookup.Lookup;
 import io.blipmq.core.lookup.LookupResult;
+import io.blipmq.core.lookup.Searched;
 import io.blipmq.core.lookup.Waiters;
 import io.blipmq.core.lookup.Watch;
 import io.blipmq.core.registry.Registry;
@@ -31,12 +32,24 @@ public final class Lookups {
   private final MessageFinder finder;
   private final Caller caller;
   private final Waiters waiters;
+  private final Runnable pause;
 
   Lookups(Registry registry, Explainer explainer, Caller caller) {
+    this(registry, explainer.finder(), explainer.waiters(), caller, () -> {});
+  }
+
+  private Lookups(
+      Registry registry, MessageFinder finder, Waiters waiters, Caller caller, Runnable pause) {
     this.registry = registry;
-    this.finder = explainer.finder();
-    this.waiters = explainer.waiters();
+    this.finder = finder.pausing(pause);
+    this.waiters = waiters;
     this.caller = caller;
+    this.pause = pause;
+  }
+
+  /** Returns lookups that run an action between their steps; see {@link MessageFinder#pausing}. */
+  public Lookups pausing(Runnable action) {
+    return new Lookups(registry, finder, waiters, caller, action);
   }
 
   /** Opens a watch for one request. The caller must release it. */
@@ -117,25 +130,27 @@ public final class Lookups {
     }
   }
 
-  private Optional<LookupResult> resolve(Lookup lookup, ObjLongConsumer<Partition> located) {
+  private Optional<LookupResult> resolve(
+      Lookup lookup, Searched searched, ObjLongConsumer<Partition> located) {
+    pause.run();
     try {
       return switch (lookup) {
         case Lookup.OfJob job ->
             Optional.of(new LookupResult.Status(job.id(), status(job, located)));
-        case Lookup.OfKey key -> newest(key);
+        case Lookup.OfKey key -> newest(key, searched);
       };
     } catch (BlipException.NotPermitted | BlipException.InvalidRequest e) {
       return Optional.of(new LookupResult.Refused(e));
     }
   }
 
-  private Optional<LookupResult> newest(Lookup.OfKey wanted) {
+  private Optional<LookupResult> newest(Lookup.OfKey wanted, Searched searched) {
     caller.checkSubscribe(TopicName.check(wanted.topic()));
     Predicate<Message> filter = MessageFilter.parse(wanted.filter());
     return Optional.ofNullable(registry.topics().find(wanted.topic()))
         .flatMap(topic ->
             finder
-                .withKey(topic, wanted.from(), wanted.key(), filter)
+                .withKey(topic, wanted.from(), wanted.key(), filter, searched)
                 .or(() ->
                     new KeySearch(registry, finder, topic, wanted.key())
                         .unsettledBeforeHistory(wanted.from())

@@ -20,6 +20,7 @@ import io.blipmq.core.topic.PublishListener;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,8 @@ public final class DelayedMessages implements DelayStore {
 
   /** A change of the due time below this is only a rounding error. */
   private static final long CHANGE_MILLIS = 1_000;
+
+  private static final int SLICE_ENTRIES = 1_024;
 
   private final EngineServices services;
   private final DelayIndex index;
@@ -302,23 +305,45 @@ public final class DelayedMessages implements DelayStore {
    */
   public Stream<Waiting> list(
       String topic, @Nullable String key, long afterMillis, long afterId, int most) {
-    List<Delayed> found;
+    return after(afterMillis, afterId)
+        .filter(one -> key == null || one.keyHash == key.hashCode())
+        .filter(one -> topic.isEmpty() || one.lane.topic.name().equals(topic))
+        .flatMap(one -> load(one).stream())
+        .filter(one -> key == null || key.equals(one.message().keyOrNull()))
+        .limit(most);
+  }
+
+  /** Like {@link #list(String, String, long, long, int)}, for all messages of several topics. */
+  public Stream<Waiting> list(Set<String> topics, long afterMillis, long afterId, int most) {
+    return after(afterMillis, afterId)
+        .filter(one -> topics.contains(one.lane.topic.name()))
+        .flatMap(one -> load(one).stream())
+        .limit(most);
+  }
+
+  /** Entries in the order of their due times, and the last one's due time when they were read. */
+  private record Slice(List<Delayed> entries, long lastMillis) {}
+
+  /** Streams the entries lazily, and holds the index's monitor for only one slice at a time. */
+  private Stream<Delayed> after(long millis, long id) {
+    return Stream.iterate(
+            slice(millis, id),
+            slice -> !slice.entries().isEmpty(),
+            slice -> slice(slice.lastMillis(), slice.entries().getLast().id))
+        .flatMap(slice -> slice.entries().stream());
+  }
+
+  private Slice slice(long afterMillis, long afterId) {
     synchronized (index) {
-      found =
+      List<Delayed> entries =
           index
               .byTime
               .from(one ->
                   one.dueMillis == afterMillis ? one.id > afterId : one.dueMillis > afterMillis)
-              .filter(one -> key == null || one.keyHash == key.hashCode())
-              .filter(one -> topic.isEmpty() || one.lane.topic.name().equals(topic))
-              .limit(key == null ? 2L * most : Long.MAX_VALUE)
+              .limit(SLICE_ENTRIES)
               .toList();
+      return new Slice(entries, entries.isEmpty() ? 0 : entries.getLast().dueMillis);
     }
-    // The surplus replaces messages that have ended meanwhile, or whose key only has the same hash.
-    return found.stream()
-        .flatMap(one -> load(one).stream())
-        .filter(one -> key == null || key.equals(one.message().keyOrNull()))
-        .limit(most);
   }
 
   private Optional<Waiting> load(Delayed one) {

@@ -29,12 +29,19 @@ import java.util.function.ToLongFunction;
  * results that no search has used count as the furthest.
  *
  * <p>An entry's lock is held while its messages are read. The index's monitor guards the map and
- * the accounting, and is never held while waiting.
+ * the accounting, and is never held while waiting. A search works in bounded steps, and holds
+ * neither between them.
  */
 final class HashIndex {
   private static final int MEMORY_SHARE = 8;
   private static final int ENTRY_BYTES = 320;
   private static final int MIN_READ_OFFSETS = 256;
+  private static final int MAX_STEP_OFFSETS = 4_096;
+  private static final long MAX_STEP_BYTES = 8 << 20;
+
+  /** Stands for an offset when a step has only extended a block. */
+  private static final long UNFINISHED = -2;
+
   private static final int UNSEARCHED_DEPTH = Integer.MAX_VALUE;
   private static final long IDLE_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -73,9 +80,16 @@ final class HashIndex {
   /**
    * Reads the offsets from {@code from} on that may have a hash, newest first, until one yields a
    * value.
+   *
+   * @param pause runs before each step; it may wait, or end the search by throwing
    */
   <T> Optional<T> search(
-      Partition partition, long from, Kind kind, long hash, LongFunction<Optional<T>> read) {
+      Partition partition,
+      long from,
+      Kind kind,
+      long hash,
+      LongFunction<Optional<T>> read,
+      Runnable pause) {
     long now = nanos.getAsLong();
     long end = partition.visible();
     for (int depth = 0; end > from; depth++) {
@@ -83,13 +97,14 @@ final class HashIndex {
       long lowest = Math.max(from, base);
       Entry entry =
           use(new Key(partition.topic().id(), partition.index(), base, kind), end, depth, now);
-      for (long at = previous(entry, partition, fold(hash), lowest, end);
-          at >= lowest;
-          at = previous(entry, partition, fold(hash), lowest, at)) {
-        Optional<T> found = read.apply(at);
+      while (end > lowest) {
+        pause.run();
+        long at = previous(entry, partition, fold(hash), lowest, end);
+        Optional<T> found = at >= lowest ? read.apply(at) : Optional.empty();
         if (found.isPresent()) {
           return found;
         }
+        end = at == UNFINISHED ? end : at;
       }
       end = base;
     }
@@ -146,26 +161,36 @@ final class HashIndex {
     }
   }
 
+  /** Returns the next older offset with a hash, -1 if there is none, or {@link #UNFINISHED}. */
   private long previous(Entry entry, Partition partition, int hash, long lowest, long before) {
     HashBlock block = entry.block;
     entry.lock.lock();
     try {
       if (block.end() < before) {
-        block.append(hashes(partition, entry.key.kind(), block.end(), before));
+        long to = block.end() + step(partition, block.end(), before);
+        block.append(hashes(partition, entry.key.kind(), block.end(), to));
+        return UNFINISHED;
       }
       long found = block.previous(hash, before);
-      while (found < 0 && block.first() > lowest) {
-        // Doubling the range keeps the cost of rebuilding the block linear.
+      if (found < 0 && block.first() > lowest) {
+        // Each extension rebuilds the block, so the range grows with the block.
         long more = Math.max(MIN_READ_OFFSETS, block.end() - block.first());
         long from = Math.max(entry.key.base(), block.first() - more);
+        from = block.first() - step(partition, from, block.first());
         block.prepend(hashes(partition, entry.key.kind(), from, block.first()));
-        found = block.previous(hash, before);
+        return UNFINISHED;
       }
       return found;
     } finally {
       charge(entry, block.bytes() + ENTRY_BYTES);
       entry.lock.unlock();
     }
+  }
+
+  /** Returns how many offsets of a range one step reads. */
+  private static long step(Partition partition, long from, long to) {
+    long averageBytes = partition.bytes(from, to) / (to - from) + 1;
+    return Math.min(to - from, Math.clamp(MAX_STEP_BYTES / averageBytes, 1, MAX_STEP_OFFSETS));
   }
 
   private static int[] hashes(Partition partition, Kind kind, long from, long to) {

@@ -4,6 +4,7 @@ import io.blipmq.api.JobId;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.core.deadletter.DeadLetters;
+import io.blipmq.core.lookup.Searched;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MessageScan;
@@ -51,10 +52,24 @@ public final class MessageFinder {
   public record Found(Partition partition, long offset, Message message) {}
 
   private final HashIndex index;
+  private final Runnable pause;
 
   MessageFinder(EngineServices services) {
-    this.index = new HashIndex(services.budget(), services::nanos);
+    this(new HashIndex(services.budget(), services::nanos), () -> {});
     services.observers().indexResultsWith(index::addResults);
+  }
+
+  private MessageFinder(HashIndex index, Runnable pause) {
+    this.index = index;
+    this.pause = pause;
+  }
+
+  /**
+   * Returns a finder that runs an action between the bounded steps of a search, without any lock.
+   * The action may wait, or end the search by throwing.
+   */
+  public MessageFinder pausing(Runnable action) {
+    return new MessageFinder(index, action);
   }
 
   /** Returns the id that a resent job has kept. */
@@ -88,36 +103,52 @@ public final class MessageFinder {
   /** Like {@link #newest}, but also searches before the partition's history. */
   public Optional<Found> newestFrom(
       Partition partition, long from, Kind kind, long hash, Predicate<Message> test) {
+    ToLongFunction<Message> hashOf = kind.hash();
+    var candidates = new Candidates(partition, from, one -> hashOf.applyAsLong(one) == hash);
     return index.search(
         partition,
         from,
         kind,
         hash,
-        offset ->
-            at(partition, offset)
-                .filter(one -> kind.hash().applyAsLong(one.message()) == hash)
-                .filter(one -> test.test(one.message())));
+        offset -> candidates.at(offset).filter(one -> test.test(one.message())),
+        pause);
   }
 
   /**
    * Returns a topic's newest unexpired message from an offset on that has this key and passes a
    * test. Creation times decide between partitions.
+   *
+   * @param searched what earlier calls with these arguments have ruled out; this call updates it
    */
   public Optional<Found> withKey(
-      BrokerTopic topic, long from, String key, Predicate<Message> test) {
+      BrokerTopic topic, long from, String key, Predicate<Message> test, Searched searched) {
     Predicate<Message> wanted =
         message ->
             key.equals(message.keyOrNull()) && !topic.isExpired(message) && test.test(message);
     return topic.partitions().stream()
-        .flatMap(partition ->
-            newest(
-                partition,
-                Math.max(from, partition.retentionFloor()),
-                Kind.KEY,
-                key.hashCode(),
-                wanted)
-                .stream())
+        .flatMap(partition -> withKey(partition, from, key, wanted, searched).stream())
         .max(Comparator.comparingLong(found -> found.message().createdMillis()));
+  }
+
+  private Optional<Found> withKey(
+      Partition partition, long from, String key, Predicate<Message> wanted, Searched searched) {
+    long first = Math.max(Math.max(from, searched.end(partition)), partition.retentionFloor());
+    long end = partition.visible();
+    boolean[] hasKey = {false};
+    Optional<Found> found =
+        newest(
+            partition,
+            first,
+            Kind.KEY,
+            key.hashCode(),
+            message -> {
+              hasKey[0] = true;
+              return wanted.test(message);
+            });
+    if (found.isEmpty() && hasKey[0]) {
+      searched.note(partition, end);
+    }
+    return found;
   }
 
   /** Returns the newest dead letter of the message at a position. */

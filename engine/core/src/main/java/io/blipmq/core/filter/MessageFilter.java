@@ -2,6 +2,7 @@ package io.blipmq.core.filter;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -23,6 +24,7 @@ public final class MessageFilter implements Predicate<Message> {
               + "(?:(==|!=|\\^=)\\s*+(?:'((?:[^']++|'')*+)'\\s*+(&&|$)?)?)?)?");
 
   private static final int MAX_SHOWN = 100;
+  private static final int MAX_QUOTED = 500;
 
   private final List<Condition> conditions;
 
@@ -54,7 +56,7 @@ public final class MessageFilter implements Predicate<Message> {
       if (!matcher.region(at, text.length()).lookingAt() || matcher.group(4) == null) {
         throw new BlipException.InvalidRequest(
             "filter \""
-                + text
+                + Printable.abridge(text, MAX_QUOTED)
                 + "\" is invalid at character "
                 + (matcher.end() + 1)
                 + "; write for example key == 'a' && header.kind ^= 'order.'");

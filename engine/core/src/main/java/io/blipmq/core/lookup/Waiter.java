@@ -13,6 +13,7 @@ final class Waiter extends Timeout {
   final Watch watch;
   final String ref;
   final Lookup lookup;
+  final Searched searched = new Searched();
 
   /** The fingerprint in the job's id; 0 if there is none. */
   final long fingerprint;

@@ -43,7 +43,8 @@ public final class Watch extends Timeout {
     /**
      * Returns nothing if no message has the key. Passes a job's position to {@code located} first.
      */
-    Optional<LookupResult> resolve(Lookup lookup, ObjLongConsumer<Partition> located);
+    Optional<LookupResult> resolve(
+        Lookup lookup, Searched searched, ObjLongConsumer<Partition> located);
   }
 
   Watch(Waiters all, String owner, Waiters.@Nullable Name name) {
@@ -140,7 +141,10 @@ public final class Watch extends Timeout {
       Optional<LookupResult> result;
       try {
         result =
-            resolver.resolve(waiter.lookup, (partition, offset) -> move(waiter, partition, offset));
+            resolver.resolve(
+                waiter.lookup,
+                waiter.searched,
+                (partition, offset) -> move(waiter, partition, offset));
       } catch (RuntimeException e) {
         signal(waiter);
         throw e;

@@ -31,7 +31,8 @@ record JobEndpoint(Duration maxWait) implements Endpoint {
             query.duration("wait", maxWait, Duration.ZERO).toMillis());
     Lookups lookups = Api.admin(exchange).lookups();
     if (waitMillis == 0) {
-      exchange.answerSlowly(() -> response(job, lookups.status(job)));
+      exchange.inTurns(
+          turn -> response(job, lookups.pausing(turn::pause).status(job)), exchange::answer);
       return;
     }
     exchange.services().refuseIfGoingDown();
@@ -40,9 +41,11 @@ record JobEndpoint(Duration maxWait) implements Endpoint {
     watch.change(List.of(), Map.of("", job));
     poll.start(
         waitMillis,
-        last ->
-            (last ? Optional.of(lookups.status(job)) : lookups.pollJob(watch))
-                .map(status -> response(job, status)));
+        (turn, last) -> {
+          Lookups pausing = lookups.pausing(turn::pause);
+          return (last ? Optional.of(pausing.status(job)) : pausing.pollJob(watch))
+              .map(status -> response(job, status));
+        });
   }
 
   static void cancel(Exchange exchange) {

@@ -5,6 +5,7 @@ import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Releasable;
 import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Turn;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class LongPoll extends Mailbox.Letter implements Releasable, Runnable {
   private final Exchange exchange;
   private final Watch watch;
-  private Attempt attempt = last -> Optional.empty();
+  private Attempt attempt = (turn, last) -> Optional.empty();
   private @Nullable Future<?> timer;
   private boolean polling;
   private boolean expired;
@@ -25,7 +26,7 @@ final class LongPoll extends Mailbox.Letter implements Releasable, Runnable {
   @FunctionalInterface
   interface Attempt {
     /** Returns the response, if there is one. The last attempt must return one. */
-    Optional<Response> run(boolean last);
+    Optional<Response> run(Turn turn, boolean last);
   }
 
   private LongPoll(Exchange exchange, Watch watch) {
@@ -63,8 +64,8 @@ final class LongPoll extends Mailbox.Letter implements Releasable, Runnable {
     }
     polling = true;
     boolean last = expired;
-    exchange.slowlyWithPermit(
-        () -> attempt.run(last),
+    exchange.inTurns(
+        turn -> attempt.run(turn, last),
         response -> response.ifPresentOrElse(exchange::answer, this::keepWaiting));
   }
 

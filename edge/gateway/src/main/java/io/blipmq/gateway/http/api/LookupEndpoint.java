@@ -5,18 +5,21 @@ import io.blipmq.api.Message;
 import io.blipmq.core.admin.Lookups;
 import io.blipmq.core.lookup.LookupResult;
 import io.blipmq.core.lookup.Watch;
+import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Page;
 import io.blipmq.gateway.http.Problem;
 import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Turn;
 import io.blipmq.wire.JsonWriter;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Looks up many jobs and keys at once, and waits until one of them is ready. Stateless. */
 record LookupEndpoint(Duration maxWait) implements Endpoint {
@@ -46,16 +49,37 @@ record LookupEndpoint(Duration maxWait) implements Endpoint {
     }
     // The client of a new watch must learn at once that its earlier items are gone.
     boolean atOnce = created || (!named && request.items.isEmpty());
+    UnaryOperator<String> refs = request.refs();
     poll.start(
         atOnce ? 0 : Math.max(0, request.waitMillis),
-        last -> {
+        (turn, last) -> {
           JsonWriter json = begin();
           int empty = json.size();
-          lookups.poll(watch, (ref, result) -> write(json, ref, result, principal.payloads()));
+          Turn.Holding response = wait -> charged(exchange, json.size() - empty, wait);
+          lookups
+              .pausing(() -> turn.pause(response))
+              .poll(
+                  watch,
+                  (name, result) -> write(json, refs.apply(name), result, principal.payloads()));
           return last || json.size() > empty
               ? Optional.of(finish(json, watch, created))
               : Optional.empty();
         });
+  }
+
+  /** Charges an unfinished response to the memory limit while other requests go first. */
+  private static void charged(Exchange exchange, long bytes, Runnable wait) {
+    MemoryBudget budget = exchange.services().broker().budget();
+    if (bytes > 0 && !budget.fitsMargin(bytes)) {
+      throw new BlipException.QueueFull(
+          "no memory for another long lookup; ask for fewer items, or raise memory_limit_bytes");
+    }
+    budget.take(bytes);
+    try {
+      wait.run();
+    } finally {
+      budget.release(bytes);
+    }
   }
 
   private static JsonWriter begin() {

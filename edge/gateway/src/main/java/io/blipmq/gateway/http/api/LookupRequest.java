@@ -6,9 +6,11 @@ import io.blipmq.gateway.http.Json;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
@@ -16,10 +18,15 @@ import tools.jackson.core.JsonToken;
 final class LookupRequest {
   private static final int MAX_ITEMS = 10_000;
   private static final int MAX_NAME_LENGTH = 64;
+  private static final char SEPARATOR = '/';
   private static final Set<String> TEXT_MEMBERS =
       Set.of("ref", "topic", "id", "group", "key", "filter");
 
+  /** The items by their name in the watch; see {@link #refs}. */
   final Map<String, Lookup> items = new LinkedHashMap<>();
+
+  private final Set<Item> given = new LinkedHashSet<>();
+
   List<String> removed = List.of();
 
   /** Empty if the broker keeps nothing after the request. */
@@ -29,6 +36,8 @@ final class LookupRequest {
   long waitMillis = -1;
 
   private int count;
+
+  private record Item(String ref, Lookup lookup) {}
 
   private LookupRequest() {}
 
@@ -45,7 +54,26 @@ final class LookupRequest {
           "watch has %d characters; use at most %d"
               .formatted(request.watch.length(), MAX_NAME_LENGTH));
     }
+    request.given.forEach(request::add);
+    request.given.clear();
     return request;
+  }
+
+  /** A named watch knows its items by their refs. Otherwise, several items may share one. */
+  private void add(Item item) {
+    if (watch.isEmpty()) {
+      // Starting with the ref lets the watch count its memory.
+      items.put(item.ref() + SEPARATOR + items.size(), item.lookup());
+    } else if (items.put(item.ref(), item.lookup()) != null) {
+      throw new BlipException.InvalidRequest(
+          "two different items have the ref \"%.64s\"; give each item of a watch its own"
+              .formatted(item.ref()));
+    }
+  }
+
+  /** Returns the ref of an item that the watch reports. */
+  UnaryOperator<String> refs() {
+    return watch.isEmpty() ? name -> name.substring(0, name.lastIndexOf(SEPARATOR)) : name -> name;
   }
 
   private boolean member(String name, JsonParser json, Duration maxWait) {
@@ -85,7 +113,7 @@ final class LookupRequest {
           }
           return true;
         }));
-    items.put(texts.getOrDefault("ref", index), lookup(what, texts, from[0]));
+    given.add(new Item(texts.getOrDefault("ref", index), lookup(what, texts, from[0])));
   }
 
   private static Lookup lookup(String what, Map<String, String> texts, long from) {
