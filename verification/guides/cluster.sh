@@ -71,6 +71,8 @@ snippet $page 'openssl req' >certificates.sh
 sh -e <(head -n 1 certificates.sh)
 for i in 1 2 3; do
   sh -e <(tail -n +2 certificates.sh | sed "s/n1/n$i/g; s/10.0.0.1/10.0.0.$i/")
+  # These are the checks that Python 3.13 makes by default.
+  openssl verify -x509_strict -purpose sslserver -CAfile nodes-ca.pem "n$i.pem"
   cp nodes-ca.pem "n$i".{pem,key} "n$i"
 done
 start_nodes 'tls_ca = '

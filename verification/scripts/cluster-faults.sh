@@ -40,7 +40,7 @@ certify() {
   # shellcheck disable=SC2016 # the dynamic linker expands it
   LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' FAKETIME=-1d openssl req -x509 "${key[@]}" "$@" 2>/dev/null
 }
-certify -subj /CN=nodes -keyout ca.key -out ca.pem
+certify -subj /CN=nodes -addext keyUsage=critical,keyCertSign,cRLSign -keyout ca.key -out ca.pem
 for i in 1 2 3; do
   ip netns add "n$i"
   ip link add name "port$i" up master switch type veth peer name eth0 netns "n$i"
