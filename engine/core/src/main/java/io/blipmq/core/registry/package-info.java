@@ -4,6 +4,7 @@
  * <pre>
  *   Registry ──▶ TopicRegistry          name ▶ topic.BrokerTopic
  *       ├──────▶ SubscriptionRegistry   name ▶ subscription.Subscription, FilterIndex
+ *       ├──────▶ PassiveReaders         ends readers whose memory publishers need
  *       ├──────▶ TopicExpiry            deletes idle implicit topics
  *       ├──────▶ PendingDeadLetters     which dead letters can still be resent
  *       └──────▶ RetryingLog ──▶ port.MessageLog
