@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.Topics;
+import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.server.BlipServer;
 import io.blipmq.server.config.ServerConfig;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -54,6 +58,43 @@ final class LookAfterCommandsIT {
     Run run = as("root");
     assertThat(run.exit(line.split(" "))).as(run.errText()).isZero();
     return run.outText();
+  }
+
+  @Test
+  void alteringATopicKeepsAConcurrentChange() {
+    run("topics create t --retain-messages 9");
+    Run slow = Run.connecting(options -> overtaken(BlipMQ.connect(options)));
+    slow.environment.putAll(as("root").environment);
+    assertThat(slow.exit("topics", "alter", "t", "--retain-age", "1h", "--json"))
+        .as(slow.errText())
+        .isZero();
+    assertThat(slow.outText())
+        .contains("\"messages\":20", "\"age_ms\":3600000", "\"when_full\":\"fail\"");
+    assertThat(run("topics alter t --capacity 7 --json"))
+        .contains("\"messages\":20", "\"age_ms\":3600000", "\"when_full\":\"fail\"");
+  }
+
+  /** Another command alters the topic right after this broker has first described it. */
+  private BlipMQ overtaken(BlipMQ real) {
+    ClassLoader loader = getClass().getClassLoader();
+    AtomicBoolean first = new AtomicBoolean(true);
+    Object topics =
+        Proxy.newProxyInstance(
+            loader,
+            new Class<?>[] {Topics.class, TopicPatch.Target.class},
+            (_, method, arguments) -> {
+              Object result = method.invoke(real.topics(), arguments);
+              if (method.getName().equals("describe") && first.getAndSet(false)) {
+                run("topics alter t --retain-messages 20 --when-full fail");
+              }
+              return result;
+            });
+    return (BlipMQ)
+        Proxy.newProxyInstance(
+            loader,
+            new Class<?>[] {BlipMQ.class},
+            (_, method, arguments) ->
+                method.getName().equals("topics") ? topics : method.invoke(real, arguments));
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BrokerFeatures;
+import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.wire.AdminCalls;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.JobTags;
@@ -50,6 +51,12 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
   @Override
   public void alter(String name, TopicOptions options) {
     clientSession.ask(new ClientFrame.TopicAlter(TopicName.check(name), options));
+  }
+
+  /** Asks only recent brokers, because the oldest ones end the connection at a CALL. */
+  @Override
+  public boolean patch(String topic, TopicPatch patch) {
+    return resolvesNonces() && super.patch(topic, patch);
   }
 
   @Override

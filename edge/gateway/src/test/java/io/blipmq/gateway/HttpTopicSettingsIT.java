@@ -2,6 +2,8 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.TopicOptions;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -41,5 +43,19 @@ final class HttpTopicSettingsIT {
         .contains("publisher or broker");
     http.send("PUT", T, "{\"timestamps\":1}").expect(400);
     http.get(T).expect(404);
+  }
+
+  @Test
+  void concurrentPatchesKeepEachOthersChanges() {
+    String path = "/api/v1/topics/patched";
+    http.send("PUT", path, "").expect(200);
+    for (int i = 1; i <= 100; i++) {
+      var capacity = http.later("PATCH", path, "{\"capacity\":" + i + "}");
+      var ttl = http.later("PATCH", path, "{\"default_ttl_ms\":" + i + "}");
+      capacity.join().expect(200);
+      ttl.join().expect(200);
+      assertThat(server.broker().options("patched"))
+          .isEqualTo(TopicOptions.defaults().withCapacity(i).withDefaultTtl(Duration.ofMillis(i)));
+    }
   }
 }

@@ -46,6 +46,7 @@ import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.BackupSource;
 import io.blipmq.api.internal.RetainedSource;
+import io.blipmq.api.spi.TopicPatch;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,7 @@ import java.util.function.Supplier;
  * it on the broker. The subclass implements the operations of {@link Topics} that have their own
  * frames. Thread-safe.
  */
-public abstract class AdminCalls implements Admin, RetainedSource<Message> {
+public abstract class AdminCalls implements Admin, RetainedSource<Message>, TopicPatch.Target {
   private static final String TOPIC = "topic";
   private static final String PATTERN = "pattern";
   private static final String GROUP = "group";
@@ -75,12 +76,13 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
    * @throws BlipException.InvalidRequest if the operation or an argument is unknown
    */
   // style: the table of all operations
-  public static <A extends Admin & RetainedSource<Message>> List<Tags> serve(
+  public static <A extends Admin & RetainedSource<Message> & TopicPatch.Target> List<Tags> serve(
       A admin, Supplier<BackupSource> backups, String operation, Tags in) {
     in.knowing();
     return switch (operation) {
       case "topic.settings" -> List.of(Tags.of(admin.topicSettings(topic(in)).toMap()));
       case "topic.alter" -> none(() -> admin.alterTopic(topic(in), knownSettings(in)));
+      case "topic.patch" -> none(() -> admin.patch(topic(in), new TopicPatch(in.texts())));
       case "topic.purge" -> rows(admin.purge(topic(in), in.numbers("up_to")));
       case "topic.preview_purge" -> rows(admin.previewPurge(topic(in), in.numbers("up_to")));
       case "topic.browse" -> rows(admin.browse(topic(in), browseOptions(in)));
@@ -195,6 +197,19 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message> {
   @Override
   public void alterTopic(String topic, TopicSettings changes) {
     call("topic.alter", Tags.of(changes.toMap()).with(TOPIC, topic));
+  }
+
+  @Override
+  public boolean patch(String topic, TopicPatch patch) {
+    try {
+      call("topic.patch", Tags.of(patch.values()).with(TOPIC, topic));
+      return true;
+    } catch (BlipException.InvalidRequest e) {
+      if (String.valueOf(e.getMessage()).contains("does not support topic.patch")) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   @Override

@@ -8,8 +8,13 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Job;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.Retention;
+import io.blipmq.api.Schedule;
+import io.blipmq.api.Schedules;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.WhenFull;
 import io.blipmq.connectors.webhook.SigningKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -284,6 +289,32 @@ final class ConsoleSystemTest {
     window.press("Run now").press("Run").see("nightly has published");
     assertThat(broker.topics().describe("cleanup").published()).isEqualTo(1);
     window.press("Delete").fill("Type nightly", "nightly").press("Delete").see("No schedules");
+  }
+
+  @Test
+  void savingAFormKeepsWhatAnotherClientHasChangedMeanwhile() throws Exception {
+    TopicOptions small =
+        TopicOptions.defaults().withRetention(new Retention(9, 1_000, Duration.ZERO));
+    broker.topics().create("prices", small);
+    ConsoleWindow window = console().go("topics/prices").press("Change").fill("Keep at most", "20");
+    TopicOptions other =
+        small
+            .withRetention(new Retention(9, 1_000, Duration.ofDays(1)), WhenFull.FAIL)
+            .withDefaultTtl(Duration.ofHours(1));
+    broker.topics().alter("prices", other);
+    window.press("Save").see("were saved");
+    assertThat(broker.topics().describe("prices").options())
+        .isEqualTo(other.withRetention(new Retention(20, 1_000, Duration.ofDays(1))));
+
+    Schedules schedules = broker.admin().schedules();
+    schedules.declare(Schedule.of("nightly", "0 3 1 1 *", "cleanup", Message.of("sweep")));
+    window.go("schedules").see("0 3 1 1 *").press("Change").fill("Topic", "chores");
+    schedules.declare(Schedule.of("nightly", "0 4 1 1 *", "cleanup", Message.of("mop")));
+    window.press("Save").see("is next due");
+    Schedule saved = schedules.find("nightly").orElseThrow().schedule();
+    assertThat(List.of(saved.cron().toString(), saved.topic(), saved.message().text()))
+        .containsExactly("0 4 1 1 *", "chores", "mop");
+    schedules.delete("nightly");
   }
 
   @Test

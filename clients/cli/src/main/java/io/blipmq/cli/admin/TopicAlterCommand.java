@@ -3,6 +3,7 @@ package io.blipmq.cli.admin;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
+import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
@@ -55,9 +56,15 @@ public final class TopicAlterCommand implements Callable<Integer> {
     TopicOptions options;
     TopicSettings changes = settings.settings();
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
-      options = settings.over(broker.topics().describe(topic).options());
+      TopicPatch patch = settings.patch();
+      // This refuses a wrong option before any setting has changed.
+      options = patch.over(broker.topics().describe(topic).options());
       TopicFlags.change(broker, topic, changes);
-      broker.topics().alter(topic, options);
+      if (broker.topics() instanceof TopicPatch.Target target && target.patch(topic, patch)) {
+        options = broker.topics().describe(topic).options();
+      } else {
+        broker.topics().alter(topic, options);
+      }
     }
     TopicOptionsReport.done(blipmq, topic, "altered", options, changes);
     return ExitCode.OK;

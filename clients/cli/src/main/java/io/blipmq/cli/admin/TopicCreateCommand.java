@@ -48,7 +48,8 @@ public final class TopicCreateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    TopicOptions options = settings.over(TopicOptions.defaults().withPartitions(partitions));
+    TopicOptions options =
+        settings.patch().over(TopicOptions.defaults().withPartitions(partitions));
     TopicSettings changes = settings.settings();
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       broker.topics().create(topic, options);

@@ -2,18 +2,14 @@ package io.blipmq.cli.admin;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.OverflowPolicy;
-import io.blipmq.api.Retention;
-import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.WhenFull;
 import io.blipmq.api.internal.TopicSetting;
+import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.cli.command.Converters;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -97,12 +93,7 @@ public final class TopicFlags {
   /** Returns the topic settings given on the command line. */
   TopicSettings settings() {
     Map<String, String> chosen = new HashMap<>();
-    settingFlags.forEach((name, flag) -> {
-      Object value = flag.getValue();
-      if (value != null) {
-        chosen.put(name, String.valueOf(value instanceof Duration time ? time.toMillis() : value));
-      }
-    });
+    settingFlags.forEach((name, flag) -> put(chosen, name, flag.getValue()));
     return TopicSettings.of(chosen);
   }
 
@@ -135,28 +126,25 @@ public final class TopicFlags {
 
   /** Returns whether no flag was given. */
   boolean isEmpty() {
-    return Stream.of(messages, bytes, age, whenFull, ttl, capacity, overflow)
-            .allMatch(Objects::isNull)
-        && settings().isEmpty();
+    return patch().values().isEmpty() && settings().isEmpty();
   }
 
-  /**
-   * Returns the options with the given flags applied. A retention without any limit becomes the
-   * broker's default.
-   */
-  TopicOptions over(TopicOptions before) {
-    Retention kept = before.retention().orElse(Retention.unlimited());
-    Retention retention =
-        new Retention(
-            messages == null ? kept.messages() : messages,
-            bytes == null ? kept.bytes() : bytes,
-            age == null ? kept.age() : age);
-    return new TopicOptions(
-        before.partitions(),
-        Optional.of(retention).filter(most -> !most.equals(Retention.unlimited())),
-        whenFull == null ? before.whenFull() : whenFull,
-        ttl == null ? before.defaultTtl() : ttl,
-        capacity == null ? before.capacity() : capacity,
-        overflow == null ? before.overflow() : Optional.ofNullable(overflow.policy));
+  /** Returns the options given on the command line. */
+  TopicPatch patch() {
+    Map<String, String> given = new HashMap<>();
+    put(given, TopicPatch.RETAIN_MESSAGES, messages);
+    put(given, TopicPatch.RETAIN_BYTES, bytes);
+    put(given, TopicPatch.RETAIN_AGE, age);
+    put(given, TopicPatch.WHEN_FULL, whenFull == null ? null : whenFull.text());
+    put(given, TopicPatch.TTL, ttl);
+    put(given, TopicPatch.CAPACITY, capacity);
+    put(given, TopicPatch.OVERFLOW, overflow);
+    return new TopicPatch(given);
+  }
+
+  private static void put(Map<String, String> given, String name, @Nullable Object value) {
+    if (value != null) {
+      given.put(name, String.valueOf(value instanceof Duration time ? time.toMillis() : value));
+    }
   }
 }

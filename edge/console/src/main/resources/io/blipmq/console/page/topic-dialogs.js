@@ -9,16 +9,25 @@ import { bytes, count } from './format.js';
 /** What is in a field of a form, as the API takes it. @param {FormData} data @param {string} name */
 const figure = (data, name) => Number(data.get(name) || 0);
 
+/** The values that the form starts with. @param {any} topic @returns {Record<string, number | string>} */
+const shown = topic => ({
+  messages: topic.retention?.messages || '',
+  mib: Math.round((topic.retention?.bytes ?? 0) / 1048576) || '',
+  hours: (topic.retention?.age_ms ?? 0) / 3_600_000 || '',
+  ttl: (topic.default_ttl_ms ?? 0) / 1000 || '',
+  when_full: topic.when_full ?? 'evict_oldest',
+});
+
 /** The options that can also be changed later. @param {any} topic as it is now */
 const options = topic => html`<div class="fields">
   <label>Keep at most <small>messages</small>
-    <input name="messages" type="number" min="0" value=${topic.retention?.messages || ''} placeholder="no limit"></label>
+    <input name="messages" type="number" min="0" value=${shown(topic).messages} placeholder="no limit"></label>
   <label>At most <small>MiB</small>
-    <input name="mib" type="number" min="0" value=${Math.round((topic.retention?.bytes ?? 0) / 1048576) || ''} placeholder="no limit"></label>
+    <input name="mib" type="number" min="0" value=${shown(topic).mib} placeholder="no limit"></label>
   <label>For at most <small>hours</small>
-    <input name="hours" type="number" min="0" step="any" value=${(topic.retention?.age_ms ?? 0) / 3_600_000 || ''} placeholder="no limit"></label>
+    <input name="hours" type="number" min="0" step="any" value=${shown(topic).hours} placeholder="no limit"></label>
   <label>Time to live <small>seconds</small>
-    <input name="ttl" type="number" min="0" value=${(topic.default_ttl_ms ?? 0) / 1000 || ''} placeholder="forever"></label>
+    <input name="ttl" type="number" min="0" value=${shown(topic).ttl} placeholder="forever"></label>
   <label class="wide">When full
     <select name="when_full">
       ${[['evict_oldest', 'drop the oldest messages'], ['block', 'make publishers wait'], ['fail', 'refuse new messages']].map(([value, text]) => html`
@@ -26,14 +35,24 @@ const options = topic => html`<div class="fields">
     </select></label>
 </div>`;
 
-/** @param {FormData} data @param {any} topic */
-function body(data, topic) {
-  const limits = { messages: figure(data, 'messages'), bytes: figure(data, 'mib') * 1048576, age_ms: Math.round(figure(data, 'hours') * 3_600_000) };
-  const any = Object.values(limits).some(limit => limit > 0);
+/**
+ * Returns only the edited options, so that saving does not undo another client's change.
+ * @param {FormData} data
+ * @param {any} topic as the form showed it
+ * @param {any} [retention] the current one, which the API replaces as a whole
+ */
+function body(data, topic, retention) {
+  const edited = (/** @type {string} */ name) => data.get(name) !== String(shown(topic)[name]);
+  const changes = {
+    ...(edited('messages') && { messages: figure(data, 'messages') }),
+    ...(edited('mib') && { bytes: figure(data, 'mib') * 1048576 }),
+    ...(edited('hours') && { age_ms: Math.round(figure(data, 'hours') * 3_600_000) }),
+  };
+  const limits = { ...retention, ...changes };
   return {
-    ...(any || topic.retention ? { retention: any ? limits : null } : {}),
-    when_full: data.get('when_full'),
-    default_ttl_ms: figure(data, 'ttl') * 1000,
+    ...(Object.keys(changes).length > 0 && { retention: Object.values(limits).some(limit => Number(limit) > 0) ? limits : null }),
+    ...(edited('when_full') && { when_full: data.get('when_full') }),
+    ...(edited('ttl') && { default_ttl_ms: figure(data, 'ttl') * 1000 }),
   };
 }
 
@@ -62,7 +81,8 @@ export function changeTopic(app, topic, changed) {
     button: 'Save',
     body: () => options(topic),
     submit: async data => {
-      await api.change('PATCH', api.path('topics', topic.topic), body(data, topic));
+      const path = api.path('topics', topic.topic);
+      await api.change('PATCH', path, body(data, topic, (await api.get(path)).retention));
       app.say(`The options of ${topic.topic} were saved.`);
       changed();
     },

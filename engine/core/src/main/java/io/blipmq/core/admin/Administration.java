@@ -28,6 +28,7 @@ import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
+import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.delay.DelayedMessages;
 import io.blipmq.core.explain.Explainer;
@@ -57,6 +58,7 @@ import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +68,8 @@ import org.jspecify.annotations.Nullable;
  * work, waits for the log and is audited. The Java API, the native protocol and HTTP all call this
  * class. Immutable; for threads that may wait, unless it is {@linkplain #deferring deferring}.
  */
-public final class Administration implements Admin, RetainedSource<Message>, MessageAges {
+public final class Administration
+    implements Admin, RetainedSource<Message>, MessageAges, TopicPatch.Target {
   /** The most entries on one page of a list. */
   private static final int MAX_PAGE = 2_000;
 
@@ -147,12 +150,24 @@ public final class Administration implements Admin, RetainedSource<Message>, Mes
 
   @Override
   public void alter(String name, TopicOptions options) {
+    change(name, before -> options);
+  }
+
+  @Override
+  public boolean patch(String topic, TopicPatch patch) {
+    change(topic, patch::over);
+    return true;
+  }
+
+  /** Computes a topic's options from its current ones, with no other change in between. */
+  public void change(String name, UnaryOperator<TopicOptions> change) {
     beginChange();
     refuseOwn(name);
     boolean changed =
         registry.locked(() -> {
           BrokerTopic topic = registry.topics().require(name);
           TopicOptions before = topic.options();
+          TopicOptions options = change.apply(before);
           registry.topics().alter(topic, options);
           return !before.equals(options);
         });

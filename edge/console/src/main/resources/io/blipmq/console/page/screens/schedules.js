@@ -65,15 +65,20 @@ export default function schedules(app) {
         if (!row && list.rows.some(each => each.name === name && !each.gone)) {
           throw new Error(`A schedule named ${name} already exists. Change it, or choose another name.`);
         }
-        const typed = String(data.get('payload'));
-        // A text field rewrites line ends, so a payload that was not edited is sent as it came.
-        const payload = typed === row?.message.payload.replace(/\r\n?/g, '\n') ? row.message.payload : typed;
-        const saved = await api.change('PUT', api.path('schedules', name), {
-          cron: data.get('cron'),
-          zone: data.get('zone'),
-          topic: data.get('topic'),
-          catch_up_ms: data.get('catch_up') || undefined,
-          message: { ...row?.message, payload, key: data.get('key') || undefined },
+        const path = api.path('schedules', name);
+        // A field that was not edited keeps its current value, which another client may have changed.
+        const now = row && await api.get(path);
+        /** @type {(field: string, shown: string | undefined, current: any) => any} */
+        const value = (field, shown, current) => (row && data.get(field) === shown ? current : data.get(field));
+        // A text field rewrites line ends.
+        const edited = data.get('payload') !== row?.message.payload.replace(/\r\n?/g, '\n');
+        const payload = edited && { payload: data.get('payload'), encoding: row?.message.encoding };
+        const saved = await api.change('PUT', path, {
+          cron: value('cron', row?.cron, now?.cron),
+          zone: value('zone', row?.zone, now?.zone),
+          topic: value('topic', row?.topic, now?.topic),
+          catch_up_ms: data.get('catch_up') ? value('catch_up', row && exact(row.catch_up_ms), now?.catch_up_ms) : undefined,
+          message: { ...now?.message, ...payload, key: value('key', row?.message.key ?? '', now?.message.key) || undefined },
         });
         app.say(`${name} is next due ${ago(saved.next_due)}, at ${time(saved.next_due)}.`);
         list.reload();

@@ -107,13 +107,14 @@ final class TopicRequests {
   static void alter(Exchange exchange) {
     String name = name(exchange);
     exchange.services().refuseIfGoingDown();
-    TopicOptions options =
-        TopicJson.options(exchange.request().body(), exchange.services().broker().options(name));
-    TopicSettings changes = TopicJson.settings(exchange.request().body());
+    // A missing topic is reported before a wrong body.
+    var ignored = exchange.services().broker().options(name);
+    byte[] body = exchange.request().body();
+    TopicSettings changes = TopicJson.settings(body);
     Api.answer(
         exchange,
         admin -> {
-          admin.alter(name, options);
+          admin.change(name, before -> TopicJson.options(body, before));
           change(admin, name, changes);
           return shown(admin, name);
         });
