@@ -324,13 +324,15 @@ public final class DelayedMessages implements DelayStore {
   /** Entries in the order of their due times, and the last one's due time when they were read. */
   private record Slice(List<Delayed> entries, long lastMillis) {}
 
-  /** Streams the entries lazily, and holds the index's monitor for only one slice at a time. */
+  /** Streams the existing entries lazily. Holds the index's monitor for one slice at a time. */
   private Stream<Delayed> after(long millis, long id) {
+    long newest = last();
     return Stream.iterate(
             slice(millis, id),
             slice -> !slice.entries().isEmpty(),
             slice -> slice(slice.lastMillis(), slice.entries().getLast().id))
-        .flatMap(slice -> slice.entries().stream());
+        .flatMap(slice -> slice.entries().stream())
+        .filter(one -> one.id <= newest);
   }
 
   private Slice slice(long afterMillis, long afterId) {
