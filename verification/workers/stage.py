@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from blipmq import JobHandle, Queue
-from blipmq._client import path
+from blipmq._client import path, transport_of
 from brokers import KEY, ROOT, Brokers
 from handlers import celery_app
 from relay import Relay
@@ -44,7 +44,7 @@ class Stage:
         self._topic = folder.name
         self._celery = None
         if kind.startswith("celery"):
-            address = ",".join(map(str, self._client._nodes))
+            address = ",".join(map(str, transport_of(self._client).nodes))
             with CELERY_LOCK:
                 self._celery = celery_app(address, KEY, folder.name, brokers.certificate, brokers.key)
             self._topic = f"celery/queues/{folder.name}"

@@ -11,6 +11,7 @@ from unittest import mock
 from urllib.request import ProxyHandler, Request, build_opener
 
 from blipmq import Client, Job, JobFailed, Queue, Refused, Topic, Unavailable
+from blipmq._transport import Transport
 from blipmq.testing import start_broker
 from support import LAUNCHER, PATIENCE, BrokerTest, until
 
@@ -41,7 +42,7 @@ class ApplicationsTest(BrokerTest):
             jobs.append(await self.queue.aenqueue(1200, keep_result=True))
             with self.assertRaisesRegex(TimeoutError, "still waiting"):
                 await jobs[0].await_done(0)
-            with mock.patch.object(Client, "_send", autospec=True, side_effect=Client._send) as sent:
+            with mock.patch.object(Transport, "send", autospec=True, side_effect=Transport.send) as sent:
                 async with self.queue.awork(handle, concurrency=4):
                     results = await asyncio.gather(*(job.aresult(PATIENCE) for job in jobs))
             self.assertEqual(results, list(range(1201)))

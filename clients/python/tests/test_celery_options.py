@@ -10,7 +10,7 @@ from pathlib import Path
 from unittest import mock
 
 from blipmq import BlipError, Client, Refused, Unavailable
-from blipmq._client import path
+from blipmq._client import path, transport_of
 from blipmq.celery import Transport
 from celery import Celery, chord, group
 from celery.app.task import Context
@@ -164,7 +164,8 @@ class CeleryOptionsTest(BrokerTest):
                 client = backend("blipmq://127.0.0.1:2", cert_reqs=ssl.CERT_NONE)._client
         self.assertEqual(len(logs.output), 2)
         self.assertRegex(str(logs.output), "ignores cert_reqs.*ca_certs.*applies to result_backend")
-        self.assertEqual((client._current.tls, client._tls_context().verify_mode), (True, ssl.CERT_REQUIRED))
+        transport = transport_of(client)
+        self.assertEqual((transport.current.tls, transport.tls_context().verify_mode), (True, ssl.CERT_REQUIRED))
 
     def test_without_options_a_key_needs_only_queues_and_results(self):
         for key in ("queues-key", "listener-key"):

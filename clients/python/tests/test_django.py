@@ -277,7 +277,7 @@ class DjangoTest(BrokerTest):
         reserved.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{reserved.getsockname()[1]}"
         timer = mock.Mock(monotonic=lambda: clock[0], sleep=wait)
-        for module in ("blipmq._client", "blipmq.django._deadline"):
+        for module in ("blipmq._transport", "blipmq.django._deadline"):
             self.enterContext(mock.patch(f"{module}.time", timer))
         patient = Backend("default", {"QUEUES": [], "OPTIONS": {"ADDRESS": address}})
         self.assertGreater(seconds_to_fail(lambda: patient.enqueue(self.task("add"), [1, 2], {})), 28)

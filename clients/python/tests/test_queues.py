@@ -5,8 +5,9 @@ import logging
 from datetime import datetime, timedelta, timezone
 from unittest import mock
 
-from blipmq import Client, Job, JobFailed, Queue, Refused, Reject, Unavailable
+from blipmq import Job, JobFailed, Queue, Refused, Reject, Unavailable
 from blipmq._client import path
+from blipmq._transport import Transport
 from support import PATIENCE, BrokerTest
 
 logging.getLogger("blipmq").setLevel(logging.CRITICAL)
@@ -92,16 +93,16 @@ class QueuesTest(BrokerTest):
 
     def test_a_repeated_request_is_no_duplicate(self):
         self.queue.enqueue(0)
-        read, lost = Client._read, []
+        read, lost = Transport.read, []
 
-        def lose_one_answer(client, sent):
-            answer = read(client, sent)
+        def lose_one_answer(transport, sent):
+            answer = read(transport, sent)
             if not lost and "results" in answer:
                 lost.append(answer)
                 raise Unavailable("cut")
             return answer
 
-        with mock.patch.object(Client, "_read", lose_one_answer):
+        with mock.patch.object(Transport, "read", lose_one_answer):
             self.assertEqual((self.queue.enqueue(1).duplicate, len(lost)), (False, 1))
 
     def test_a_forwarded_id_gets_one_warning(self):

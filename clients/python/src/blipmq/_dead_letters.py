@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from ._client import Client, member, path
+from ._client import Client, member, path, transport_of
 from ._errors import Refused
 from ._payload import Json, Message, read_time
 
@@ -112,4 +112,5 @@ def _resend(client: Client, topic: str, group: str, selection: Json) -> int:
         if refusal._is_missing:
             return 0
         raise
-    return int(member(client._read(client._send("POST", target, selection, RESEND_SECONDS)), "count"))
+    transport = transport_of(client)
+    return int(member(transport.read(transport.send("POST", target, selection, RESEND_SECONDS)), "count"))

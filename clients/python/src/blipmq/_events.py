@@ -12,9 +12,9 @@ from collections.abc import AsyncGenerator, Generator, Iterator
 from contextlib import contextmanager, suppress
 
 from ._background import shut_down
-from ._client import ANSWER_SECONDS, MAX_PAUSE_SECONDS, NETWORK_ERRORS, Client, Node, is_temporary
 from ._errors import BlipError
 from ._payload import Json, Message
+from ._transport import ANSWER_SECONDS, MAX_PAUSE_SECONDS, NETWORK_ERRORS, Node, Transport, is_temporary
 
 # The broker sends heartbeats, so a stream that is silent for this long is broken.
 SILENCE_SECONDS = 6 * ANSWER_SECONDS
@@ -24,11 +24,11 @@ READ_BYTES = 1 << 16
 class EventStream:
     """Reconnects for as long as it takes, and resumes by event id. It has one reader."""
 
-    def __init__(self, client: Client, target: str, cancelled: threading.Event | None = None) -> None:
-        self._client = client
+    def __init__(self, transport: Transport, target: str, cancelled: threading.Event | None = None) -> None:
+        self._transport = transport
         self._target = "/api/v1" + target
         self._cancelled = cancelled or threading.Event()
-        self._headers = {**client._headers, "Accept": b"text/event-stream"}
+        self._headers = {**transport.headers, "Accept": b"text/event-stream"}
         self._socket: socket.socket | None = None
         self._partial = bytearray()
 
@@ -40,8 +40,8 @@ class EventStream:
 
     def read(self) -> Generator[Json, None, None]:
         while not self._cancelled.is_set():
-            node = self._client._current
-            connection = self._client._connect(node, SILENCE_SECONDS)
+            node = self._transport.current
+            connection = self._transport.connect(node, SILENCE_SECONDS)
             self._partial.clear()
             try:
                 connection.request("GET", node.prefix + self._target, headers=self._headers)
@@ -50,7 +50,7 @@ class EventStream:
                     return
                 with connection.getresponse() as response:
                     if response.status != 200:
-                        raise self._client._failure(node, response.status, response.headers, response.read())
+                        raise self._transport.failure(node, response.status, response.headers, response.read())
                     while not self._cancelled.is_set() and (data := response.read1(READ_BYTES)):
                         yield from self._parse(data)
             except (BlipError, *NETWORK_ERRORS) as error:
@@ -61,17 +61,17 @@ class EventStream:
 
     async def aread(self) -> AsyncGenerator[Json, None]:
         while True:
-            node = self._client._current
+            node = self._transport.current
             self._partial.clear()
             writer = None
             try:
-                context = self._client._tls_context() if node.tls else None
+                context = self._transport.tls_context() if node.tls else None
                 reader, writer = await asyncio.open_connection(node.host, node.port, ssl=context)
                 writer.write(self._request(node))
                 response = _Response(reader, writer.transport)
                 status, headers = await response.head()
                 if status != 200:
-                    raise self._client._failure(node, status, headers, await response.read())
+                    raise self._transport.failure(node, status, headers, await response.read())
                 while data := await response.read():
                     for event in self._parse(data):
                         yield event
@@ -106,7 +106,7 @@ class EventStream:
             if not is_temporary(error):
                 raise error
         elif not self._cancelled.is_set():
-            self._client._unavailable(node, error)
+            self._transport.unavailable(node, error)
 
 
 class _Response:

@@ -10,11 +10,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Literal
 
-from ._client import ANSWER_SECONDS, NO_GROUP, Client, is_temporary, member, path
+from ._client import NO_GROUP, Client, in_thread, member, path, transport_of
 from ._errors import BlipError, JobFailed, NoAnswerInTime, Refused, Unavailable
 from ._payload import Json, Message
 from ._results import ENDED, MAX_POLL_SECONDS, MIN_POLL_SECONDS, OLD_BROKER_SECONDS, WAIT_SECONDS, watch
 from ._settlements import NO_RESULT_KEY
+from ._transport import ANSWER_SECONDS, is_temporary
 
 Status = Literal["scheduled", "waiting", "running", "retrying", "done", "dead", "dropped", "unknown"]
 Cancellation = Literal["not_started", "may_have_started", "running", "ended"]
@@ -75,15 +76,15 @@ class JobHandle:
 
     async def acancel(self) -> Cancellation:
         """Like `cancel`, for async code."""
-        return await self._client._in_thread(self.cancel)
+        return await in_thread(self._client, self.cancel)
 
     async def aretry_now(self) -> bool:
         """Like `retry_now`, for async code."""
-        return await self._client._in_thread(self.retry_now)
+        return await in_thread(self._client, self.retry_now)
 
     async def astatus(self) -> Status:
         """Like `status`, for async code."""
-        return await self._client._in_thread(self.status)
+        return await in_thread(self._client, self.status)
 
     async def await_done(self, timeout: float | None = None) -> None:
         """Like `wait`, for async code. Waiting takes no thread or connection of its own."""
@@ -93,7 +94,7 @@ class JobHandle:
         """Like `result`, for async code."""
         report = await self._adone(timeout)
         if "result" not in report:
-            raise await self._client._in_thread(lambda: self._no_result(report))
+            raise await in_thread(self._client, lambda: self._no_result(report))
         return Message(report["result"]).data
 
     @property
@@ -134,7 +135,7 @@ class JobHandle:
         grace = _grace(timeout)
         left = self._locate_within(math.inf if timeout is None else timeout, grace)
         # A few threads ask the broker themselves, which is quickest. Any others share the watch.
-        slots = self._client._link.direct_waits
+        slots = transport_of(self._client).link.direct_waits
         if slots.acquire(blocking=False):
             try:
                 return self._check(self._ask(left, grace), timeout)
@@ -152,7 +153,7 @@ class JobHandle:
         deadline = time.monotonic() + (math.inf if timeout is None else timeout)
         while self._candidates:
             try:
-                await self._client._in_thread(lambda: self._locate_within(0, grace))
+                await in_thread(self._client, lambda: self._locate_within(0, grace))
                 break
             except Unavailable:
                 if time.monotonic() >= deadline:
@@ -160,14 +161,15 @@ class JobHandle:
                 await asyncio.sleep(MAX_POLL_SECONDS)
         report = await _within(self._watch(), None if deadline == math.inf else deadline - time.monotonic())
         if report is None:
-            report = await _within(self._client._link.calling.call(lambda: self._ask(0, grace)), grace)
+            report = await _within(transport_of(self._client).link.calling.call(lambda: self._ask(0, grace)), grace)
         if report is None:
             raise NoAnswerInTime(f"the broker has not reported the end of job {self.id} after {timeout} s")
         return self._check(report, timeout)
 
     def _ask(self, seconds: float, grace: float, *, until_ended: bool = True) -> Json:
         """Returns the job's report once it has ended, or after `seconds`."""
-        client, link = self._client, self._client._link
+        transport = transport_of(self._client)
+        link = transport.link
         deadline = time.monotonic() + seconds
         pause, failures, refused = MIN_POLL_SECONDS, 0, False
         while True:
@@ -177,7 +179,7 @@ class JobHandle:
             target = self._target + (f"&wait_ms={math.ceil(wait * 1000)}" if wait else "")
             patience = max(MIN_POLL_SECONDS, min(ANSWER_SECONDS, deadline + grace - now))
             try:
-                report = client._read(client._send("GET", target, None, patience))
+                report = transport.read(transport.send("GET", target, None, patience))
                 if refused:
                     link.poll_until = now + OLD_BROKER_SECONDS
                 if member(report, "status") in ENDED or not until_ended or time.monotonic() >= deadline:
@@ -191,7 +193,7 @@ class JobHandle:
                 if not is_temporary(error):
                     raise
                 failures += 1
-                if time.monotonic() >= deadline + (grace if failures <= len(client._nodes) else 0):
+                if time.monotonic() >= deadline + (grace if failures <= len(transport.nodes) else 0):
                     raise NoAnswerInTime(f"the status of job {self.id} is not known: {error}") from error
             time.sleep(max(0, min(pause, deadline - time.monotonic())))
             pause = min(1.5 * pause, MAX_POLL_SECONDS)

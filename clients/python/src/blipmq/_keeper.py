@@ -18,8 +18,9 @@ from contextlib import suppress
 
 from . import _starts, _waits
 from ._background import PerProcess, log
-from ._client import Client
+from ._client import Client, transport_of
 from ._payload import Json
+from ._transport import Transport
 
 RESTART_SECONDS = 30.0
 
@@ -131,7 +132,7 @@ class KeptGroup:
     """Tells the keeper of one group's leases. Thread-safe."""
 
     def __init__(self, client: Client, pattern: str, group: str, limit: float | None) -> None:
-        self._client = client
+        self._transport = transport_of(client)
         self._settings = {"pattern": pattern, "group": group, "limit": limit}
         self._name = uuid.uuid4().hex[:12]
         self._described: tuple[object, ...] | None = None
@@ -139,15 +140,15 @@ class KeptGroup:
 
     def keep(self, receipts: list[str]) -> None:
         """Has the leases extended, for up to the limit from now."""
-        if not self._client._keeper:
+        if not self._transport.keeper:
             return
         pipe = _pipe.get()
         with pipe.lock:
             while pipe.open():
-                state = pipe.generation, self._client._identity, len(self._client._link.certificates)
+                state = pipe.generation, self._transport.identity, len(self._transport.link.certificates)
                 if self._described != state:
                     self._described = state
-                    pipe.write("group", self._name, {**self._settings, "client": _describe(self._client)})
+                    pipe.write("group", self._name, {**self._settings, "client": _describe(self._transport)})
                 if pipe.write("keep", self._name, receipts):
                     return
 
@@ -191,13 +192,13 @@ class KeptGroup:
                 pipe.write(verb, self._name, receipts)
 
 
-def _describe(client: Client) -> Json:
-    """Returns what another process needs to connect as this client does."""
-    nodes, key, context = client._identity
-    description: Json = {"nodes": nodes, "key": key, "cert": client._cert}
-    if context is not None and client._own_context:
+def _describe(transport: Transport) -> Json:
+    """Returns what another process needs to connect as this one does."""
+    nodes, key, context = transport.identity
+    description: Json = {"nodes": nodes, "key": key, "cert": transport.cert}
+    if context is not None and transport.own_context:
         # A context cannot be copied. The keeper trusts its authorities, and the servers that it has accepted.
-        trusted = set(client._link.certificates)
+        trusted = set(transport.link.certificates)
         with suppress(NotImplementedError):
             trusted.update(context.get_ca_certs(binary_form=True))
         description["trusted"] = "".join(map(ssl.DER_cert_to_PEM_cert, sorted(trusted)))

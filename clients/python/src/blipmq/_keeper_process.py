@@ -13,10 +13,11 @@ import time
 from contextlib import suppress
 
 from . import _starts
-from ._client import Client, Node, path
+from ._client import Client, path, transport_of
 from ._errors import BlipError
 from ._extender import Extender
 from ._payload import Json
+from ._transport import Node
 
 TICK_SECONDS = 0.1
 
@@ -73,7 +74,8 @@ class _Group:
         unstarted = [receipt for receipt, (_, tick) in self.parked.items() if self._ticks - tick > PARKED_TICKS]
         self.drop(unstarted)
         self._next_attempt = math.inf
-        self._extender.client._link.extending.submit(functools.partial(self._send, list(self.kept), oldest, unstarted))
+        pool = transport_of(self._extender.client).link.extending
+        pool.submit(functools.partial(self._send, list(self.kept), oldest, unstarted))
 
     def drop(self, receipts: list[str]) -> None:
         for receipt in receipts:
@@ -99,7 +101,8 @@ class _Group:
                 self._has_reported = True
                 risk = f"a job in {extender.pattern} that holds the GIL may run twice"
                 advice = "; if the broker requires a client certificate, pass it as Client(cert=...)"
-                _report(f"cannot reach the broker, so {risk}: {error}{advice if extender.client._own_context else ''}")
+                advice = advice if transport_of(extender.client).own_context else ""
+                _report(f"cannot reach the broker, so {risk}: {error}{advice}")
         finally:
             self._next_attempt = time.monotonic() + pause
 
@@ -122,7 +125,7 @@ def _client(description: str) -> Client:
             context.load_verify_locations(cadata=given["trusted"])
     urls = [Node(*each).url for each in given["nodes"]]
     client = Client(urls, api_key=given["key"], tls=context or False, cert=given["cert"])
-    client._answer_seconds = ANSWER_SECONDS
+    transport_of(client).answer_seconds = ANSWER_SECONDS
     return client
 
 

@@ -11,12 +11,13 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 
 from ._background import log, reactor
-from ._client import ANSWER_SECONDS, Client, Sent, member, path
+from ._client import Client, member, path, transport_of
 from ._errors import BlipError, Refused, Unavailable, WrongAnswer
 from ._extender import MAX_RECEIPTS, Extender
 from ._keeper import KeptGroup
 from ._payload import Json
 from ._settlements import MAX_REASON_LENGTH, Outcome, Reply, Settlements
+from ._transport import ANSWER_SECONDS, Sent
 
 __all__ = ["Leases", "log"]
 
@@ -45,6 +46,7 @@ class Leases:
         on_settled: Callable[[], None] = lambda: None,
     ) -> None:
         self._client = client
+        self._transport = transport_of(client)
         self._pattern = pattern
         order = ",".join(topic.replace(",", "\\,") for topic in priority) or None
         self._target = path(
@@ -79,12 +81,12 @@ class Leases:
         A few threads wait for their answers themselves, which is quickest. Other requests take no thread
         while the broker holds them.
         """
-        link = self._client._link
+        link = self._transport.link
 
         def send() -> None:
             count, began = room(), time.monotonic()
             try:
-                sent = self._client._send("POST", self._receiving(count, wait_seconds))
+                sent = self._transport.send("POST", self._receiving(count, wait_seconds))
             except Exception:  # noqa: BLE001 - the next attempt reports it
                 finish(count, began, None)
                 return
@@ -144,7 +146,7 @@ class Leases:
             answer = None
             if sent is not None:
                 with suppress(Unavailable):
-                    answer = self._client._read(sent)
+                    answer = self._transport.read(sent)
             if answer is None:
                 answer = self._client.request("POST", self._receiving(count, wait_seconds), timeout=0)
             messages: list[Json] = member(answer, "messages")
@@ -191,7 +193,7 @@ class Leases:
         self._on_settled()
 
     def _extend_later(self) -> None:
-        self._client._link.extending.later(min(TICK_SECONDS, self.extender.interval), self._extend)
+        self._transport.link.extending.later(min(TICK_SECONDS, self.extender.interval), self._extend)
 
     def _extend(self) -> None:
         with self._changed:

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 from ._background import PerProcess, Pool
 
 if TYPE_CHECKING:
-    from ._client import Node
     from ._results import ResultWatch
+    from ._transport import Node
 
 MAX_IDLE_CONNECTIONS = 256
 MAX_DIRECT_WAITS = 8

@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 from typing import TypeVar, overload
 
 from ._background import warn_once
-from ._client import NO_GROUP, Client, path
+from ._client import NO_GROUP, Client, in_thread, path, publish_unique, transport_of
 from ._dead_letters import DeadLetter, DeadLetterPage, list_letters, resend
 from ._errors import BlipError, Refused
 from ._events import EventStream, Follower
@@ -116,7 +116,7 @@ class Queue:
     ) -> JobHandle:
         """Like `enqueue`, for async code. A call that is cancelled may still store its job."""
         line = _line(data, key, delay, ttl, headers, dedup_id)
-        return await self.client._in_thread(lambda: self._publish_one(line, dedup_id, keep_result, priority))
+        return await in_thread(self.client, lambda: self._publish_one(line, dedup_id, keep_result, priority))
 
     def enqueue_many(
         self, items: Iterable[object], *, keep_result: bool = False, priority: str | None = None
@@ -130,7 +130,7 @@ class Queue:
         """Like `enqueue_many`, for async code."""
         lines = _lines(items)
         try:
-            return await self.client._in_thread(lambda: self._publish(lines, keep_result, priority))
+            return await in_thread(self.client, lambda: self._publish(lines, keep_result, priority))
         except BlipError as error:
             error.jobs = error.jobs or [None] * len(lines)
             raise
@@ -180,7 +180,7 @@ class Queue:
 
     async def adead_letters(self, *, after: str | None = None, limit: int = 50) -> DeadLetterPage:
         """Like `dead_letters`, for async code."""
-        return await self.client._in_thread(lambda: self.dead_letters(after=after, limit=limit))
+        return await in_thread(self.client, lambda: self.dead_letters(after=after, limit=limit))
 
     def resend_dead_letters(self, letters: Iterable[DeadLetter] | None = None) -> int:
         """Puts these dead letters, or else all, back into the queue with fresh retries. Returns how many."""
@@ -188,7 +188,7 @@ class Queue:
 
     async def aresend_dead_letters(self, letters: Iterable[DeadLetter] | None = None) -> int:
         """Like `resend_dead_letters`, for async code."""
-        return await self.client._in_thread(lambda: self.resend_dead_letters(letters))
+        return await in_thread(self.client, lambda: self.resend_dead_letters(letters))
 
     def jobs(self, status: ListedStatus | None = None, *, after: str | None = None, limit: int = 50) -> JobPage:
         """Lists up to 200 running, retrying and scheduled jobs. `after` takes the previous page's `next`."""
@@ -197,7 +197,7 @@ class Queue:
 
     async def ajobs(self, status: ListedStatus | None = None, *, after: str | None = None, limit: int = 50) -> JobPage:
         """Like `jobs`, for async code."""
-        return await self.client._in_thread(lambda: self.jobs(status, after=after, limit=limit))
+        return await in_thread(self.client, lambda: self.jobs(status, after=after, limit=limit))
 
     def schedule(
         self,
@@ -316,7 +316,7 @@ class Queue:
         try:
             self._create_group()
             if len(lines) == 1 and "blip-dedup-id" in lines[0]["headers"]:
-                return [handle(*self.client._publish_unique(topic, lines[0]))]
+                return [handle(*publish_unique(self.client, topic, lines[0]))]
             if not self._topics:
                 for line in lines:
                     line["headers"].setdefault("blip-dedup-id", SHORT_ID_PREFIX + os.urandom(16).hex())
@@ -327,7 +327,7 @@ class Queue:
             raise
 
     def _create_group(self) -> None:
-        if self._has_group_at is not (identity := self.client._identity):
+        if self._has_group_at is not (identity := transport_of(self.client).identity):
             create_group(self.client, self._pattern, self.group)
             self._has_group_at = identity
 
@@ -378,7 +378,7 @@ class Topic:
     ) -> None:
         """Like `publish`, for async code."""
         line = _line(data, key, delay, ttl, headers)
-        await self.client._in_thread(lambda: self.client.publish(self.name, [line]))
+        await in_thread(self.client, lambda: self.client.publish(self.name, [line]))
 
     def follow(self, start: str = "latest") -> Follower:
         """Yields messages from `latest`, `earliest`, `offset:N` or `time:T` on, and acknowledges nothing.
@@ -395,4 +395,4 @@ class Topic:
                 yield Message(fields)
 
     def _stream(self, start: str) -> EventStream:
-        return EventStream(self.client, path("topics", self.name, "messages", **{"from": start}))
+        return EventStream(transport_of(self.client), path("topics", self.name, "messages", **{"from": start}))

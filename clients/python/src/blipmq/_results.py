@@ -10,9 +10,10 @@ import uuid
 from concurrent.futures import Future, InvalidStateError
 from contextlib import suppress
 
-from ._client import Client, is_temporary, member, path
+from ._client import Client, member, path, transport_of
 from ._errors import BlipError, Refused, Unavailable
 from ._payload import Json
+from ._transport import is_temporary
 
 ENDED = ("done", "dead", "dropped", "unknown")
 
@@ -27,7 +28,7 @@ MAX_ITEMS = 1_000
 
 def watch(client: Client, item: Json) -> Future[Json]:
     """Returns the report of the job with this topic, id and group, once it has ended. Cancel it to give up."""
-    link = client._link
+    link = transport_of(client).link
     with link.lock:
         link.watch = link.watch or ResultWatch(client)
     return link.watch.add(item)
@@ -42,7 +43,8 @@ class ResultWatch:
 
     def __init__(self, client: Client) -> None:
         self._client = client
-        self._pool = client._link.watching
+        self._transport = transport_of(client)
+        self._pool = self._transport.link.watching
         self._name = uuid.uuid4().hex
         self._lock = threading.RLock()
         self._refs = itertools.count()
@@ -54,7 +56,7 @@ class ResultWatch:
 
     def add(self, item: Json) -> Future[Json]:
         future: Future[Json] = Future()
-        if time.monotonic() < self._client._link.poll_until:
+        if time.monotonic() < self._transport.link.poll_until:
             self._pool.submit(lambda: self._poll(item, future))
             return future
         with self._lock:
@@ -101,9 +103,9 @@ class ResultWatch:
             items = [{"ref": ref, **self._awaited[ref][0]} for ref in refs if ref in self._awaited]
             body.update(watch=self._name, items=items, remove=[ref for ref in refs if ref not in self._awaited])
             self._start_update()
-        was_failing = self._client._link.is_failing
+        was_failing = self._transport.link.is_failing
         try:
-            answer = self._client._read(self._client._send("POST", "/lookup", body, 2 * WAIT_SECONDS))
+            answer = self._transport.read(self._transport.send("POST", "/lookup", body, 2 * WAIT_SECONDS))
             ready = member(answer, "ready")
         except Unavailable:
             # The lost answer may have reported any of the jobs.
@@ -113,7 +115,7 @@ class ResultWatch:
             return
         except Exception as error:  # noqa: BLE001 - polling reports a lasting error to each caller
             if isinstance(error, Refused) and error.code in (404, 405):
-                self._client._link.poll_until = time.monotonic() + OLD_BROKER_SECONDS
+                self._transport.link.poll_until = time.monotonic() + OLD_BROKER_SECONDS
             with self._lock:
                 answer, ready = {}, [{"ref": ref} for ref in self._awaited]
         found_nothing = "wait_ms" in body and not ready

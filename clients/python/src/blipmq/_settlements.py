@@ -11,10 +11,11 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from ._background import Pool, log
-from ._client import is_temporary, member, path
+from ._client import member, path, transport_of
 from ._errors import BlipError, Refused, Unavailable, WrongAnswer
 from ._extender import MAX_RECEIPTS, Extender
 from ._payload import Json, encode, payload_bytes
+from ._transport import is_temporary
 
 # The broker keeps this much of a failure's text.
 MAX_REASON_LENGTH = 512
@@ -94,8 +95,8 @@ class Settlements:
         self._client = extender.client
         self._pattern = extender.pattern
         self._on_settled = on_settled
-        self._replies = _Lane(self._client._link.replying, self._publish_all)
-        self._receipts = _Lane(self._client._link.settling, self._settle_all)
+        self._replies = _Lane(transport_of(self._client).link.replying, self._publish_all)
+        self._receipts = _Lane(transport_of(self._client).link.settling, self._settle_all)
         self._is_failing = False
         self._lock = threading.Lock()
         # For each key, the acknowledgements from the first whose reply is not stored yet.

@@ -21,7 +21,7 @@ from typing import Literal, get_args
 
 from . import _traps
 from ._background import PerProcess, Pool, exit_at_once, log, reactor
-from ._client import Client, member, path
+from ._client import Client, member, path, transport_of
 from ._django_hooks import close_broken_async_connections, close_broken_connections, keep_logging
 from ._errors import BlipError, Refused, Reject, RetryLater, Unavailable
 from ._held import Held
@@ -183,7 +183,7 @@ class Worker:
                 if self._failing:
                     log.warning("the broker is back")
                 if self._priority and not self._has_received:
-                    self._client._link.fetching.submit(self._warn_of_stranded_jobs)
+                    transport_of(self._client).link.fetching.submit(self._warn_of_stranded_jobs)
                 self._failing, self._has_received = False, True
                 self._accept(answer)
             elif isinstance(answer, Unavailable) or (isinstance(answer, Refused) and answer.code > 404):
@@ -250,7 +250,7 @@ class Worker:
         return 0 if settling or unsettled >= MAX_UNSETTLED or now < self._next_fetch else room
 
     def _accept(self, messages: list[Json]) -> None:
-        group = self._client._identity[0], self.pattern, self._group
+        group = transport_of(self._client).identity[0], self.pattern, self._group
         arrived = [Held(fields, group) for fields in messages]
         first_of_key: dict[tuple[str, str], Held] = {}
         free = self._free_slots() - len(self._waiting)

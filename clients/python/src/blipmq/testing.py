@@ -12,7 +12,7 @@ from contextlib import contextmanager, nullcontext
 from importlib.util import find_spec
 from pathlib import Path
 
-from ._client import reread_default_address
+from ._transport import reread_default_address
 
 __all__ = ["start_broker"]
 

@@ -28,7 +28,7 @@ from celery.signals import worker_init
 from kombu.transport import virtual
 from kombu.utils.json import loads
 
-from .._client import NO_GROUP, Client, path
+from .._client import NO_GROUP, Client, path, transport_of
 from .._errors import BlipError, Refused, Unavailable
 from .._keyed import optional
 from .._leases import Leases, log
@@ -362,7 +362,8 @@ class Transport(virtual.Transport):
         if self.options.publish_timeout is not None:
             self._producer = client_for(self.urls, client.ssl)
             self._producer.timeout = self.options.publish_timeout
-            self._producer._answer_seconds = min(max(self.options.publish_timeout, 1), self.broker._answer_seconds)
+            longest = transport_of(self.broker).answer_seconds
+            transport_of(self._producer).answer_seconds = min(max(self.options.publish_timeout, 1), longest)
         self.bindings = SharedBindings(self.caller_client, self.options)
         #: Guards the inbox and the channels' leases.
         self.changed = threading.Condition()

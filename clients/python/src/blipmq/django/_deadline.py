@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 
-from .._client import Client, Sent
+from .._client import Client
 from .._payload import Json
+from .._transport import Sent, Transport
 
 MIN_ANSWER_SECONDS = 0.05
 
@@ -31,17 +32,21 @@ def _seconds_left() -> float:
     return (_deadline.get() or math.inf) - time.monotonic()
 
 
-class DeadlineClient(Client):
+class _DeadlineTransport(Transport):
     """Keeps the limit of `within`, whether the broker refuses connections or stays silent."""
 
-    def _attempts(self, timeout: float) -> Iterator[None]:
+    def attempts(self, timeout: float) -> Iterator[None]:
         left = _seconds_left()
-        for _ in super()._attempts(left if timeout and left < math.inf else timeout):
+        for _ in super().attempts(left if timeout and left < math.inf else timeout):
             yield
             if _seconds_left() <= 0:
                 return
 
-    def _send(self, method: str, target: str, body: Json | bytes | None = None, seconds: float = 0) -> Sent:
+    def send(self, method: str, target: str, body: Json | bytes | None = None, seconds: float = 0) -> Sent:
         # A silent node must leave time for the others.
-        share = max(MIN_ANSWER_SECONDS, _seconds_left() / len(self._nodes))
-        return super()._send(method, target, body, min(seconds or self._answer_seconds, share))
+        share = max(MIN_ANSWER_SECONDS, _seconds_left() / len(self.nodes))
+        return super().send(method, target, body, min(seconds or self.answer_seconds, share))
+
+
+class DeadlineClient(Client):
+    _transport_type = _DeadlineTransport

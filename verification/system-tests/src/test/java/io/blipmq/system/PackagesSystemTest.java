@@ -56,7 +56,8 @@ final class PackagesSystemTest {
     DJANGO("django.tasks", "test_django"),
     APPLICATIONS(
         "sys",
-        "test_applications test_http test_keeper test_processes test_queues test_settlements");
+        "test_applications test_http test_keeper test_pickles test_processes test_queues"
+            + " test_settlements");
 
     private final String requirement;
     private final String modules;

@@ -1,0 +1,263 @@
+"""Single HTTP requests to a broker or a cluster, with open connections and failover."""
+
+from __future__ import annotations
+
+import functools
+import http.client
+import json
+import os
+import re
+import socket
+import ssl
+import time
+import weakref
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple, TypeVar
+from urllib.parse import urlsplit
+
+from ._background import PerProcess
+from ._errors import BlipError, Refused, Unavailable, WrongAnswer
+from ._http import Connection, TlsConnection
+from ._link import Link, link_for
+from ._payload import Json
+
+T = TypeVar("T")
+
+DEFAULT_PORT = 7878
+
+# A node that takes longer than this to answer is taken to be down.
+ANSWER_SECONDS = 10.0
+
+MAX_PAUSE_SECONDS = 1.0
+
+# The broker's codes for a timeout, a full queue and a shutdown, and a proxy's for a missing broker.
+TEMPORARY_CODES = frozenset({408, 429, 502, 503, 504})
+
+NETWORK_ERRORS = (OSError, http.client.HTTPException)
+
+
+class Node(NamedTuple):
+    tls: bool
+    host: str
+    port: int
+    prefix: str
+
+    @classmethod
+    def parse(cls, address: str, tls: bool) -> Node:
+        url = urlsplit(address if "//" in address else "//" + address)
+        try:
+            port = url.port or {"http": 80, "https": 443}.get(url.scheme, DEFAULT_PORT)
+        except ValueError:
+            port = 0
+        if not port or not url.hostname or url.scheme not in ("", "http", "https", "blip", "blips"):
+            raise ValueError(f"{address!r} is not a broker's address; use host:port or https://host:port")
+        return cls(tls or url.scheme in ("https", "blips"), url.hostname, port, url.path.rstrip("/"))
+
+    @property
+    def authority(self) -> str:
+        return f"[{self.host}]:{self.port}" if ":" in self.host else str(self)
+
+    @property
+    def url(self) -> str:
+        return f"{'https' if self.tls else 'http'}://{self.authority}{self.prefix}"
+
+    def __str__(self) -> str:
+        return f"{self.host}:{self.port}"
+
+
+def worker_name() -> str:
+    """Names this process among a group's workers, in characters that a header can hold."""
+    name = os.environ.get("BLIPMQ_WORKER_NAME") or f"{socket.gethostname()}:{os.getpid()}"
+    return re.sub(r"[^ -~]", "?", name.strip()[:255])
+
+
+def is_temporary(error: BlipError) -> bool:
+    return isinstance(error, Unavailable) or (isinstance(error, Refused) and error.code in TEMPORARY_CODES)
+
+
+class Sent(NamedTuple):
+    """A request whose response has not been read."""
+
+    node: Node
+    connection: http.client.HTTPConnection
+
+
+# The transports that were given no address.
+_defaults: weakref.WeakSet[Transport] = weakref.WeakSet()
+
+
+def reread_default_address() -> None:
+    """Points the clients that were given no address at what BLIPMQ_ADDR names now."""
+    for each in list(_defaults):
+        each.set_address(None)
+
+
+class Transport:
+    """A client's nodes, credentials and connections. It is internal, and any module of the package may use it."""
+
+    def __init__(
+        self,
+        address: str | Sequence[str] | None,
+        api_key: str | None,
+        tls: bool | ssl.SSLContext,
+        cert: tuple[str, str | None] | None,
+        keeper: bool,
+    ) -> None:
+        self.secure = bool(tls or cert)
+        self.context = tls if isinstance(tls, ssl.SSLContext) else None
+        key = (api_key or os.environ.get("BLIPMQ_API_KEY", "")).strip()
+        self.headers = {"Authorization": f"Bearer {key}".encode()} if key else {}
+        self.cert = cert and (os.path.abspath(cert[0]), cert[1] and os.path.abspath(cert[1]))
+        if cert:
+            self.tls_context().load_cert_chain(*cert)
+        self.own_context = isinstance(tls, ssl.SSLContext)
+        self.keeper = keeper
+        self.credentials = key, self.context
+        self.answer_seconds = ANSWER_SECONDS
+        self.set_address(address)
+        if not address:
+            _defaults.add(self)
+
+    def set_address(self, address: str | Sequence[str] | None) -> None:
+        address = address or os.environ.get("BLIPMQ_ADDR") or f"127.0.0.1:{DEFAULT_PORT}"
+        addresses = address.split(",") if isinstance(address, str) else address
+        secure = self.secure or addresses[0].strip().startswith("blips://")
+        self.nodes = [Node.parse(each.strip(), secure) for each in addresses]
+        self.identity = (tuple(self.nodes), *self.credentials)
+        self.links = PerProcess(functools.partial(link_for, self.identity))
+
+    @property
+    def current(self) -> Node:
+        return self.link.current or self.nodes[0]
+
+    @property
+    def link(self) -> Link:
+        return self.links.get()
+
+    async def in_thread(self, call: Callable[[], T], timeout: float) -> T:
+        """Runs a blocking call outside the event loop, and outside the application's own thread pool."""
+        # The keeper process imports this module, and is much smaller without asyncio.
+        import asyncio
+
+        future = self.link.calling.call(call)
+        answer = asyncio.wrap_future(future)
+        try:
+            # In an outage, calls would otherwise queue up and each use the whole timeout in turn.
+            await asyncio.wait([answer], timeout=max(timeout, ANSWER_SECONDS))
+            while not answer.done():
+                if self.link.is_failing and future.cancel():
+                    raise Unavailable(f"no answer from the broker at {self.current}; start it, or set BLIPMQ_ADDR")
+                await asyncio.wait([answer], timeout=MAX_PAUSE_SECONDS)
+            return answer.result()
+        finally:
+            answer.cancel()
+
+    def attempts(self, timeout: float) -> Iterator[None]:
+        """Yields at once for each node and a stale connection, and then with growing pauses."""
+        deadline = time.monotonic() + timeout
+        for _ in range(len(self.nodes) + 1):
+            yield
+        pause = 0.05
+        while time.monotonic() + pause < deadline:
+            time.sleep(pause)
+            pause = min(2 * pause, MAX_PAUSE_SECONDS)
+            yield
+
+    def send(self, method: str, target: str, body: Json | bytes | None = None, seconds: float = 0) -> Sent:
+        """Sends a request once, to the current node. `seconds` replaces the usual time for an answer."""
+        headers: dict[str, str | bytes] = dict(self.headers)
+        if "/receive?" in target:
+            headers["Blipmq-Worker"] = worker_name()
+        if isinstance(body, bytes):
+            headers["Content-Type"] = "application/x-ndjson"
+            headers["Blipmq-Deadline-Ms"] = str(int(self.answer_seconds * 500))
+        data = json.dumps(body).encode() if isinstance(body, dict) else body
+        node, link, seconds = self.current, self.link, seconds or self.answer_seconds
+        idle = link.take(node)
+        connection = idle or self.connect(node, seconds)
+        try:
+            if idle is None:
+                connection.connect()
+                if isinstance(connection.sock, ssl.SSLSocket) and (certificate := connection.sock.getpeercert(True)):
+                    link.certificates |= {certificate}
+            elif connection.sock.gettimeout() != seconds:
+                connection.sock.settimeout(seconds)
+            connection.request(method, node.prefix + "/api/v1" + target, data, headers)
+        except BaseException as error:
+            connection.close()
+            if isinstance(error, NETWORK_ERRORS):
+                raise self.unavailable(node, error) from None
+            raise
+        return Sent(node, connection)
+
+    def read(self, sent: Sent) -> Json:
+        """Reads a response. Raises Unavailable after moving on to the next node."""
+        node, connection = sent
+        try:
+            response = connection.getresponse()
+            text = response.read()
+        except BaseException as error:
+            connection.close()
+            if isinstance(error, NETWORK_ERRORS):
+                raise self.unavailable(node, error) from None
+            raise
+        link = self.link
+        if response.will_close:
+            connection.close()
+        else:
+            link.put_back(node, connection)
+        if response.status >= 300:
+            raise self.failure(node, response.status, response.headers, text)
+        link.is_failing = False
+        try:
+            answer: Json = json.loads(text) if text else {}
+        except ValueError:
+            raise WrongAnswer(f"{node} does not answer like a BlipMQ broker; check the address") from None
+        return answer
+
+    def failure(self, node: Node, status: int, headers: http.client.HTTPMessage, text: bytes) -> BlipError:
+        """Returns the error for a response, and moves on if another node may answer better."""
+        if status == 307:
+            try:
+                self.link.current = Node.parse(headers.get("Location", "").partition("/api/v1")[0], node.tls)
+            except ValueError:
+                return WrongAnswer(f"{node} redirects to something other than a broker; check the address")
+            return Unavailable(f"{node}: the leader is {self.current}")
+        try:
+            detail = str(json.loads(text)["detail"])
+        except (ValueError, KeyError, TypeError):
+            detail = f"HTTP status {status} from {node}"
+        if status in TEMPORARY_CODES and status != 429:
+            self._fail_over(node)
+            return Unavailable(f"{node}: {detail}")
+        if status == 401:
+            detail += "; set BLIPMQ_API_KEY, or pass api_key"
+        refusal = Refused(status, detail)
+        refusal._from_proxy = "problem+json" not in headers.get("Content-Type", "")
+        return refusal
+
+    def unavailable(self, node: Node, error: Exception) -> Unavailable:
+        """Moves on to the next node, and returns the error to raise if none answers."""
+        if isinstance(error, ssl.SSLCertVerificationError):
+            raise BlipError(
+                f"the certificate of {node} is not trusted: {error.verify_message};"
+                " pass tls=ssl.create_default_context(cafile=...)"
+            ) from error
+        self._fail_over(node)
+        return Unavailable(f"no answer from the broker at {node} ({error}); start it, or set BLIPMQ_ADDR and tls")
+
+    def _fail_over(self, node: Node) -> None:
+        self.link.close_idle()
+        self.link.is_failing = True
+        if self.current == node:
+            place = self.nodes.index(node) if node in self.nodes else -1
+            self.link.current = self.nodes[(place + 1) % len(self.nodes)]
+
+    def connect(self, node: Node, timeout: float) -> http.client.HTTPConnection:
+        if not node.tls:
+            return Connection(node.host, node.port, timeout=timeout)
+        return TlsConnection(node.host, node.port, timeout=timeout, context=self.tls_context())
+
+    def tls_context(self) -> ssl.SSLContext:
+        self.context = self.context or ssl.create_default_context()
+        return self.context
