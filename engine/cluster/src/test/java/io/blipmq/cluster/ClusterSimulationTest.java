@@ -44,7 +44,7 @@ final class ClusterSimulationTest {
   private void run(long seed) {
     try {
       var simulation = new ClusterSimulation(seed);
-      SimulationThread.history(simulation::run);
+      SimulationTrace.digesting("seed=" + seed, () -> SimulationThread.history(simulation::run));
       overlaps.addAndGet(simulation.hasOverlapped() ? 1 : 0);
     } catch (RuntimeException | AssertionError e) {
       String failure = "-Dblipmq.seed=" + seed + ": " + e.getMessage();

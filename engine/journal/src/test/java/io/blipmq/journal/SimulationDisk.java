@@ -380,6 +380,7 @@ public final class SimulationDisk implements Disk {
     public void write(ByteBuffer source, long position) throws IOException {
       byte[] bytes = new byte[source.remaining()];
       source.get(bytes);
+      SimulationTrace.written(position, bytes);
       boolean goesOn;
       try {
         goesOn = change("write");

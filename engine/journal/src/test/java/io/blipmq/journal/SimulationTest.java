@@ -68,7 +68,11 @@ final class SimulationTest {
   private long run(SimulationPlan plan, long seed, long endAfter) {
     try {
       var operations = new AtomicLong();
-      SimulationThread.history(() -> operations.set(new Simulation(plan, seed).run(endAfter)));
+      SimulationTrace.digesting(
+          "seed=" + seed + (endAfter < 0 ? "" : " end=" + endAfter),
+          () ->
+              SimulationThread.history(
+                  () -> operations.set(new Simulation(plan, seed).run(endAfter))));
       return operations.get();
     } catch (RuntimeException | AssertionError e) {
       String where = endAfter < 0 ? "" : ", end after operation " + endAfter;

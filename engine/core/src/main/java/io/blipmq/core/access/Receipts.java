@@ -17,6 +17,7 @@ import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.random.RandomGenerator;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
@@ -41,8 +42,8 @@ public final class Receipts {
   private record Delivery(long owner, int topic, int partition, long offset) {}
 
   private final int maxOwners;
-  private final SecureRandom random = new SecureRandom();
-  private final int run = random.nextInt();
+  private final RandomGenerator random;
+  private final int run;
   private final AtomicInteger requests = new AtomicInteger();
   private final AtomicInteger owners = new AtomicInteger();
   private final Leases.Terms terms =
@@ -56,7 +57,14 @@ public final class Receipts {
 
   /** Creates an instance that lets up to {@code maxOwners} requests have unsettled messages. */
   public Receipts(int maxOwners) {
+    this(maxOwners, new SecureRandom());
+  }
+
+  /** Creates an instance for a simulation, whose secret and owners follow from {@code random}. */
+  public Receipts(int maxOwners, RandomGenerator random) {
     this.maxOwners = maxOwners;
+    this.random = random;
+    this.run = random.nextInt();
   }
 
   /** Reads the secret, or creates it. */

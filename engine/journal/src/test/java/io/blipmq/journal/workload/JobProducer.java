@@ -5,9 +5,12 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.JobId;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
+import io.blipmq.api.Requester;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
+import java.lang.reflect.Method;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,9 +117,45 @@ final class JobProducer {
     return job;
   }
 
+  /** Replaces the random tokens that the client library has drawn, so that a history repeats. */
+  private Message withSeededTokens(Message sent) {
+    Message.Builder seeded = sent.toBuilder();
+    if (sent.headers().get(JobId.NONCE).isPresent()) {
+      seeded.header(JobId.NONCE, Long.toUnsignedString(random.nextLong(), Character.MAX_RADIX));
+    }
+    if (KeptResults.isWanted(sent)) {
+      boolean dated = KeptResults.jobCreatedMillis(sent).isPresent();
+      seeded.header(Requester.CORRELATION_DATA, dated ? datedToken(sent) : plainToken());
+    }
+    return seeded.build();
+  }
+
+  private String plainToken() {
+    byte[] bytes = new byte[16];
+    random.nextBytes(bytes);
+    // The version and the variant of a random UUID.
+    bytes[6] = (byte) ((bytes[6] & 0x0f) | 0x40);
+    bytes[8] = (byte) ((bytes[8] & 0x3f) | 0x80);
+    return Base64.getEncoder().encodeToString(bytes);
+  }
+
+  /** The token of a job with a deduplication id is no part of the public API. */
+  private String datedToken(Message sent) {
+    try {
+      Method of =
+          Class.forName("io.blipmq.api.DatedToken")
+              .getDeclaredMethod("of", long.class, long.class, long.class);
+      of.setAccessible(true);
+      return (String)
+          of.invoke(null, JobId.fingerprint(sent), sent.createdMillis(), random.nextLong());
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
   /** Publishes a job, whose id must lead to {@code original}. */
   private void send(ModelJob job, ModelJob original) {
-    Message sent = KeptResults.addressed(job.topic, job.message);
+    Message sent = withSeededTokens(KeptResults.addressed(job.topic, job.message));
     job.delayedId = JobId.of(sent, 0, Confirmation.UNKNOWN_OFFSET).text();
     SimulationTrace.say(
         "enqueue %s: key %s, delay %d, TTL %d, %s, original %d",

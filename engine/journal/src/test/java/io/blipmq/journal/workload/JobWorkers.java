@@ -101,7 +101,7 @@ final class JobWorkers {
   }
 
   void restarted(boolean lossy) {
-    receipts = new Receipts(10_000);
+    receipts = new Receipts(10_000, random);
     for (Grant grant : all()) {
       grant.used &= !lossy;
       grant.old = true;

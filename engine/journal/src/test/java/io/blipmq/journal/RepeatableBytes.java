@@ -1,0 +1,52 @@
+package io.blipmq.journal;
+
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.zip.CRC32;
+
+/**
+ * Blanks what differs between two runs in the bytes of a journal. A table entry without a creation
+ * time of its own gets one from the real clock, and its record's checksum covers that.
+ */
+final class RepeatableBytes {
+  private static final int LENGTH_AT = 8;
+  private static final int CHECKSUM_AT = 12;
+  private static final int HEADER_BYTES = 16;
+
+  /** The record that lists segments with the checksums of their first records. */
+  private static final byte SEGMENTS_TYPE = 24;
+
+  private RepeatableBytes() {}
+
+  /**
+   * Returns the whole records in their places, without their checksums and without real times since
+   * a start. The rest is zeros, because it can hold the checksum of a torn record.
+   */
+  static byte[] of(byte[] written, long startMillis) {
+    ByteBuffer original = ByteBuffer.wrap(written).order(ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer copy = ByteBuffer.allocate(written.length);
+    long now = System.currentTimeMillis();
+    for (int at = 0; at + Long.BYTES <= written.length; at++) {
+      if (isRecord(original, at) && written[at + HEADER_BYTES] != SEGMENTS_TYPE) {
+        copy.put(at, written, at, HEADER_BYTES + original.getInt(at + LENGTH_AT));
+        copy.putInt(at + CHECKSUM_AT, 0);
+      }
+      if (original.getLong(at) >= startMillis && original.getLong(at) <= now) {
+        copy.putLong(at, 0);
+      }
+    }
+    return copy.array();
+  }
+
+  private static boolean isRecord(ByteBuffer bytes, int at) {
+    int room = bytes.limit() - at - HEADER_BYTES;
+    int length = room > 0 ? bytes.getInt(at + LENGTH_AT) : 0;
+    if (length <= 0 || length > room) {
+      return false;
+    }
+    var crc = new CRC32();
+    crc.update(bytes.slice(at, CHECKSUM_AT));
+    crc.update(bytes.slice(at + HEADER_BYTES, length));
+    return (int) crc.getValue() == bytes.getInt(at + CHECKSUM_AT);
+  }
+}
