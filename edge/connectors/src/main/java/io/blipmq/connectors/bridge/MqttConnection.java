@@ -378,8 +378,9 @@ final class MqttConnection implements AutoCloseable {
   }
 
   private void end(int reason, String why) {
-    socket.abort();
+    // In the other order, the reader could take the abort for the broker's, and blame a message.
     ended.complete(publisher.end(reason, why));
+    socket.abort();
   }
 
   /** Disconnects; unconfirmed messages stay with their source. Idempotent. */

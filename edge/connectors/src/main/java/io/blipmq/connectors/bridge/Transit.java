@@ -87,7 +87,9 @@ final class Transit {
 
   /** Returns how long the link has made no progress, less the allowance. */
   synchronized long silentNanos(long nowNanos) {
-    long seconds = Math.min((awaited() - arrivedBytes) / BYTES_PER_SECOND, MAX_ALLOWANCE_SECONDS);
+    // An answer can come before the writer has counted the bytes.
+    long seconds =
+        Math.clamp((awaited() - arrivedBytes) / BYTES_PER_SECOND, 0, MAX_ALLOWANCE_SECONDS);
     return listening ? nowNanos - movedNanos - TimeUnit.SECONDS.toNanos(seconds) : 0;
   }
 
