@@ -227,6 +227,7 @@ final class Simulation implements SimulationWorld {
           pump();
           readLate(anyTopic());
         });
+    actions.add(2, new SimulationVisitor(this, random)::step);
     actions.add(1, () -> purge(anyTopic()));
     actions.add(1, () -> recreate(anyTopic()));
   }
