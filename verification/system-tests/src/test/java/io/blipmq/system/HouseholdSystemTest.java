@@ -77,7 +77,7 @@ final class HouseholdSystemTest {
     assertThat(daemon.output()).doesNotContain("protocol version");
   }
 
-  private Running nodeRed(int mqttVersion) throws IOException {
+  private Running nodeRed(int port, int mqttVersion) throws IOException {
     Path program = CLIENTS.resolve("node_modules/node-red/red.js");
     assumeTrue(
         Files.exists(program), "no Node-RED: npm ci --prefix verification/third-party-clients");
@@ -85,7 +85,7 @@ final class HouseholdSystemTest {
     String flow = Files.readString(CLIENTS.resolve("node-red-flow.json"));
     Files.writeString(
         home.resolve("flows.json"),
-        flow.replace("${PORT}", "" + daemon.port()).replace("${VERSION}", "" + mqttVersion));
+        flow.replace("${PORT}", "" + port).replace("${VERSION}", "" + mqttVersion));
     // Without its editor it listens nowhere, and it reports to nobody.
     Files.writeString(
         home.resolve("settings.js"),
@@ -102,8 +102,9 @@ final class HouseholdSystemTest {
   /** Its MQTT client ignores the broker's receive maximum. */
   @Test
   void nodeRedPassesOnABurstOverMqtt5() throws IOException {
-    try (MqttWire house = subscriber(daemon.port(), "house", "flow/out/+");
-        Running _ = nodeRed(5)) {
+    try (Daemon own = Daemon.in(Files.createTempDirectory(folder, "broker")).start();
+        MqttWire house = subscriber(own.port(), "house", "flow/out/+");
+        Running _ = nodeRed(own.port(), 5)) {
       house.publish(message("flow/in/first", "{\"celsius\":17}", true)).settle();
       house.through("flow/out/first");
       List<Message> wanted = new ArrayList<>();
@@ -120,7 +121,7 @@ final class HouseholdSystemTest {
   void nodeRedRunsAFlow() throws IOException {
     try (MqttWire house = subscriber(daemon.port(), "house", "flow/out/+")) {
       house.publish(message("flow/in/kitchen", "{\"celsius\":17}", true)).settle();
-      try (Running _ = nodeRed(4)) {
+      try (Running _ = nodeRed(daemon.port(), 4)) {
         assertThat(house.through("flow/out/kitchen"))
             .containsExactlyInAnyOrder(
                 message("flow/out/status", "online", false),
