@@ -72,6 +72,7 @@ final class JobWorkers {
     actions.always(8, () -> fetchAsNewWorker(1 + random.nextInt(4)));
     actions.add(3, () -> withAny(held, grant -> fetch(grant.worker, 2, false)));
     actions.add(1, this::workSteadily);
+    actions.add(1, this::pressTheRateLimit);
     actions.add(12, () -> withAny(held, this::succeed));
     actions.add(6, () -> withAny(held, this::fail));
     actions.add(
@@ -144,6 +145,14 @@ final class JobWorkers {
       List<Grant> got = List.copyOf(held.subList(held.size() - count, held.size()));
       turns.fetched(got.stream().map(grant -> grant.copy).toList());
       got.forEach(grant -> settle(grant, new Verdict.Acknowledge()));
+    }
+  }
+
+  /** Asks for jobs a little more often than the rate limit allows. */
+  private void pressTheRateLimit() {
+    for (int i = 0; i < 10 && queue.limits.intervalMillis > 0; i++) {
+      world.advance(Duration.ofMillis(queue.limits.intervalMillis - random.nextInt(20)));
+      fetchAsNewWorker(1);
     }
   }
 

@@ -51,7 +51,8 @@ final class ModelLimits {
     long held = queue.copies.stream().filter(copy -> copy.is(Phase.HELD)).count();
     queue.world.check(maxRunning == 0 || held < maxRunning, "%s exceeds max_running", job);
     queue.world.check(now >= earliestMillis, "%s exceeds rate_limit", job);
-    earliestMillis = now + intervalMillis - TOLERANCE_MILLIS;
+    // A delivery may come early only to make up for a late one, so the tolerance does not add up.
+    earliestMillis = Math.max(earliestMillis, now - TOLERANCE_MILLIS) + intervalMillis;
     counted();
   }
 
