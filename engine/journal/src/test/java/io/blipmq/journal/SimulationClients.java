@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import io.blipmq.journal.workload.ConnectedWorkload;
 import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.ResultWorkload;
@@ -37,6 +38,9 @@ public final class SimulationClients {
     }
     if (random.nextInt(10) == 0) {
       add(new ResultWorkload(world, random));
+    }
+    if (random.nextInt(5) == 0) {
+      add(new ConnectedWorkload(world, random));
     }
     // Rare, because such a history costs as much as twenty others.
     if (random.nextInt(40) == 0) {
