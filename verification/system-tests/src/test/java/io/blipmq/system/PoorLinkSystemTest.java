@@ -162,7 +162,12 @@ final class PoorLinkSystemTest {
 
   private static void anAlarmPassesAFullTopic(ConnectorRig rig, WhenFull policy) {
     // The outgoing backlog exceeds a consumer's usual prefetch.
-    List<String> backlog = numbers(rig.route == MQTT_OUT || rig.route == BLIP_OUT ? 1_500 : 12);
+    List<String> backlog =
+        switch (rig.route) {
+          case MQTT_OUT, BLIP_OUT -> numbers(1_500);
+          case BLIP_IN -> numbers(1_000);
+          case MQTT_IN, WEBHOOK -> numbers(12);
+        };
     String logs = rig.topic("logs");
     rig.refusedTopic = logs;
     var small = TopicOptions.defaults().withRetention(Retention.ofMessages(5), policy);
