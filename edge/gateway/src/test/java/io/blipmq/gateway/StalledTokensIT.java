@@ -12,6 +12,7 @@ import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.Subscription;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -21,11 +22,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A page with a token stops reading, over each protocol that keeps a token's cursor open. */
 final class StalledTokensIT {
   private static final String PAYLOAD = "x".repeat(200_000);
+  private static final int MAX_CONNECTIONS = 8;
   private static final String[] APP = {"Authorization", "Bearer app"};
 
   private final RunningGateway server =
       RunningGateway.with(
-          new KeyRing().withManager("app", List.of("u/#"), List.of("u/#")), config -> config);
+          new KeyRing().withManager("app", List.of("u/#"), List.of("u/#")),
+          config -> config.withMaxConnections(MAX_CONNECTIONS));
   private final Broker broker = server.broker();
   private final HttpPeer http = new HttpPeer(server.port());
   private final RawHttp page = RawHttp.connect(server.port(), 4096);
@@ -95,6 +98,28 @@ final class StalledTokensIT {
         .until(() ->
             server.gateway().stats().incidents().counts().stream()
                 .anyMatch(count -> count.cause().code().equals("queue-full")));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void itGivesItsConnectionToAPublisherAtTheLimit(Reader reader) {
+    follow(reader, token);
+    List<RawHttp> publishers = new ArrayList<>();
+    try {
+      // The page and the request for its token have two connections.
+      while (publishers.size() < MAX_CONNECTIONS - 1) {
+        RawHttp publisher = RawHttp.connect(server.port());
+        publishers.add(publisher);
+        publisher.send(
+            "POST /api/v1/topics/u%2Fa/messages HTTP/1.1\r\nHost: localhost\r\n"
+                + "Authorization: Bearer app\r\nContent-Length: 1\r\n\r\nx");
+        assertThat(publisher.status()).isEqualTo(200);
+      }
+
+      await().until(() -> broker.readers("u/a").isEmpty());
+    } finally {
+      publishers.forEach(RawHttp::close);
+    }
   }
 
   @ParameterizedTest

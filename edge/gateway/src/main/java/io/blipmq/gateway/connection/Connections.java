@@ -8,11 +8,14 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The connections of all listeners, the oldest first. Any thread. */
 public final class Connections {
   private final Set<Channel> open = new LinkedHashSet<>();
+  private final SequencedSet<Channel> withToken = new LinkedHashSet<>();
   private final Pacing pacing = new Pacing();
   private final Claims claims = new Claims();
   private final int most;
@@ -20,7 +23,10 @@ public final class Connections {
   private final GatewayStats stats;
   private long last;
 
-  /** At the limit, a new connection is refused, or replaces the oldest if {@code evictsOldest}. */
+  /**
+   * At the limit, a new connection replaces the oldest if {@code evictsOldest}. Otherwise it
+   * replaces one with a browser token, or is refused.
+   */
   public Connections(int most, boolean evictsOldest, GatewayStats stats) {
     this.most = most;
     this.evictsOldest = evictsOldest;
@@ -56,19 +62,39 @@ public final class Connections {
 
   private synchronized boolean add(Channel channel) {
     if (open.size() >= most) {
-      if (!evictsOldest) {
+      Channel replaced = evictsOldest ? open.iterator().next() : newestWithToken();
+      if (replaced == null) {
         return false;
       }
-      Channel oldest = open.iterator().next();
-      open.remove(oldest);
-      ClientConnection.of(oldest).close(Cause.TOO_MANY_CONNECTIONS, "the limit is " + most);
+      remove(replaced);
+      ClientConnection.of(replaced).close(Cause.TOO_MANY_CONNECTIONS, "the limit is " + most);
     }
     ClientConnection.of(channel).admitted(++last);
     return open.add(channel);
   }
 
+  /** Notes that a connection has shown a browser token, so that it gives way at the limit. */
+  public synchronized void shownToken(Channel channel) {
+    if (open.contains(channel)) {
+      withToken.add(channel);
+    }
+  }
+
+  /** The newest goes first, so that a crowd at the limit does not disturb the established pages. */
+  private @Nullable Channel newestWithToken() {
+    while (!withToken.isEmpty()) {
+      Channel newest = withToken.removeLast();
+      // A proxy's connection may have carried a request with a key since.
+      if (ClientConnection.of(newest).principal().holdsToken()) {
+        return newest;
+      }
+    }
+    return null;
+  }
+
   private synchronized void remove(Channel channel) {
     open.remove(channel);
+    withToken.remove(channel);
   }
 
   private synchronized List<Channel> channels() {

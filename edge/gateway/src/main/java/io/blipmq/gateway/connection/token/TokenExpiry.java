@@ -25,11 +25,12 @@ public final class TokenExpiry extends Timeout {
     this.broker = broker;
   }
 
-  /** Starts or moves the timer, if the connection's principal holds a token. */
+  /** Registers the connection and starts or moves its timer, if its principal holds a token. */
   public static void watch(Channel channel, GatewayServices services) {
     if (!ClientConnection.of(channel).principal().holdsToken()) {
       return;
     }
+    services.connections().shownToken(channel);
     if (channel.attr(KEY).get() == null) {
       var created = new TokenExpiry(channel, services.broker());
       channel.attr(KEY).set(created);
