@@ -1,6 +1,8 @@
 // Lists and resends the jobs that a queue has given up on.
 
 import { type Client, isMissing, member, path } from './client.js';
+import { Refused } from './errors.js';
+import { checkGroup, isPattern, withPriorities } from './groups.js';
 import type { Source } from './leases.js';
 import { type Fields, Message } from './payload.js';
 
@@ -8,6 +10,8 @@ const MAX_LISTED = 200;
 const MAX_SELECTED = 10_000;
 const MAX_TOPIC_BYTES = 1_024;
 const RESEND_MILLIS = 600_000;
+/** Where the broker keeps dead letters whose usual topic would have too long a name. */
+const LONG_NAMES = '$dlq/long/';
 
 export interface DeadLetterOptions {
   /** The previous page's `next`. */
@@ -22,12 +26,17 @@ export interface DeadLetterPage<Data = unknown> {
   next: string | undefined;
 }
 
+interface Summaries {
+  dead_letters: { topic: string; group: string; letters: string }[];
+  next?: string;
+}
+
 interface Browsed {
   messages: (Fields & { job_id?: string })[];
   after: string;
 }
 
-/** A job that the queue has given up on. `queue.job(id)` returns its handle. */
+/** A job that the queue has given up on. `new Queue(topic).job(id)` returns its handle. */
 export class DeadLetter<Data = unknown> extends Message<Data> {
   readonly id: string;
   /** How the last attempt ended: `failed`, `deadline`, `rejected` or `worker-lost`. */
@@ -55,64 +64,100 @@ export class DeadLetter<Data = unknown> extends Message<Data> {
   }
 }
 
-function topicsOf({ pattern, priority }: Source): readonly string[] {
-  return priority.length > 0 ? priority : [pattern];
-}
-
-/** A page's `next` is the index of a topic, and an offset in its dead-letter topic. */
-export async function listLetters<Data>(source: Source, { after = '0:0', limit = 50 }: DeadLetterOptions): Promise<DeadLetterPage<Data>> {
+/** A page's `next` is an offset in a dead-letter topic, and the jobs' topic. */
+export async function listLetters<Data>(source: Source, { after, limit = 50 }: DeadLetterOptions): Promise<DeadLetterPage<Data>> {
   if (!(Number.isInteger(limit) && limit >= 1 && limit <= MAX_LISTED)) throw new RangeError(`limit is ${limit}; use 1 to ${MAX_LISTED}`);
-  const [, first, start] = /^(\d+):(\d+)$/.exec(after) ?? [];
-  if (start === undefined) throw new RangeError(`after is "${after}"; use the previous page's next`);
+  const [, start = '0', first] = /^(\d+):(.+)$/s.exec(after ?? '') ?? [];
+  if (after !== undefined && !(first && matches(source.pattern, first))) throw new RangeError(`after is "${after}"; use the previous page's next`);
   const letters: DeadLetter<Data>[] = [];
-  let [index, offset] = [Number(first), start];
-  for (;;) {
-    const topic = topicsOf(source)[index];
-    if (topic === undefined) return { letters, next: undefined };
-    if (letters.length >= limit) return { letters, next: `${index}:${offset}` };
-    const page = await browse(source, topic, offset, limit - letters.length);
-    letters.push(...member(page, 'messages').map((fields) => new DeadLetter<Data>(fields, topic)));
-    // The broker's page is also empty if it has only skipped letters that were resent.
-    [index, offset] = page.after === offset ? [index + 1, '0'] : [index, page.after];
+  for (const [topic, name] of await topicsOf(source)) {
+    if (first !== undefined && compare(source, topic, first) < 0) continue;
+    for (let offset = topic === first ? start : '0'; ; ) {
+      if (letters.length >= limit) return { letters, next: `${offset}:${topic}` };
+      const page = await browse(source.client, name, offset, limit - letters.length);
+      letters.push(...member(page, 'messages').map((fields) => new DeadLetter<Data>(fields, topic)));
+      // The broker's page is also empty if it has only skipped letters that were resent.
+      if (page.after === offset) break;
+      offset = page.after;
+    }
   }
+  return { letters, next: undefined };
 }
 
-async function browse({ client, group }: Source, topic: string, after: string, max: number): Promise<Browsed> {
-  const name = await lettersTopic(client, topic, group);
+async function browse(client: Client, name: string, after: string, max: number): Promise<Browsed> {
   try {
-    if (name !== undefined) return await client.request<Browsed>('GET', path(['topics', name, 'messages'], { after, max }));
+    return await client.request<Browsed>('GET', path(['topics', name, 'messages'], { after, max }));
   } catch (error) {
     if (!isMissing(error)) throw error;
   }
   return { messages: [], after };
 }
 
-/** Looks the name up only if the usual one is too long, because that needs another permission. */
-async function lettersTopic(client: Client, topic: string, group: string): Promise<string | undefined> {
-  const usual = `$dlq/${topic}/${group}`;
-  if (Buffer.byteLength(usual) <= MAX_TOPIC_BYTES) return usual;
-  type Summaries = { dead_letters: { topic: string; group: string; letters: string }[]; next?: string };
-  let after: string | undefined = '$dlq/long/';
-  while (after) {
-    const page: Summaries = await client.request('GET', path(['dead-letters'], { after }));
-    const found = member(page, 'dead_letters').find((each) => each.topic === topic && each.group === group);
-    if (found) return found.letters;
-    after = page.next;
+/** Orders topics by priority, and then by name. */
+function compare({ priority }: Source, one: string, other: string): number {
+  const rank = (topic: string) => (priority.includes(topic) ? priority.indexOf(topic) : priority.length);
+  return rank(one) - rank(other) || Buffer.compare(Buffer.from(one), Buffer.from(other));
+}
+
+function matches(pattern: string, topic: string): boolean {
+  const [wanted, levels] = [pattern.split('/'), topic.split('/')];
+  if (wanted.at(-1) === '#') {
+    wanted.pop();
+    levels.splice(wanted.length);
   }
-  return undefined;
+  if (pattern.startsWith('$') !== topic.startsWith('$') || wanted.length !== levels.length) return false;
+  return wanted.every((each, index) => each === '+' || each === levels[index]);
+}
+
+/**
+ * Returns the topics in order, each with its dead-letter topic. Asking the broker needs another
+ * permission, so the usual names serve where they can.
+ */
+async function topicsOf(source: Source): Promise<[string, string][]> {
+  const { pattern, priority, group } = source;
+  await checkGroup(source, withPriorities(pattern), { refuse: true });
+  let names = new Map((isPattern(pattern) ? priority : [pattern]).map((topic) => [topic, `$dlq/${topic}/${group}`]));
+  const areUsual = names.size > 0 && [...names.values()].every((name) => Buffer.byteLength(name) <= MAX_TOPIC_BYTES);
+  try {
+    if (isPattern(pattern) || !areUsual) names = await lookUp(source);
+  } catch (error) {
+    if (!(error instanceof Refused && error.code === 403 && areUsual)) throw error;
+  }
+  return [...names].sort(([one], [other]) => compare(source, one, other));
+}
+
+/** Finds the dead-letter topics with pending letters. The broker lists them by name. */
+async function lookUp({ client, pattern, group }: Source): Promise<Map<string, string>> {
+  const names = new Map<string, string>();
+  for (const prefix of [`$dlq/${pattern.replace(/[+#].*/s, '')}`, LONG_NAMES]) {
+    for (let after = prefix; after.startsWith(prefix); ) {
+      const page = await client.request<Summaries>('GET', path(['dead-letters'], { after }));
+      for (const each of member(page, 'dead_letters')) {
+        if (each.group === group && matches(pattern, each.topic)) names.set(each.topic, each.letters);
+      }
+      after = page.next ?? '';
+    }
+  }
+  return names;
 }
 
 export async function resendLetters(source: Source, letters: Iterable<DeadLetter> | undefined): Promise<number> {
-  const places = new Map(topicsOf(source).map((topic): [string, string[]] => [topic, []]));
-  for (const letter of letters ?? []) {
+  let count = 0;
+  if (letters === undefined) {
+    for (const [topic] of await topicsOf(source)) count += await resend(source, topic, {});
+    return count;
+  }
+  const places = new Map<string, string[]>();
+  for (const letter of letters) {
     const isOwn = letter.place && (letter.headers['blip-dead-subscription'] ?? source.group) === source.group;
-    if (!isOwn || !places.get(letter.topic)?.push(letter.place)) {
+    if (!isOwn || !matches(source.pattern, letter.topic)) {
       throw new RangeError('a dead letter is not from this queue and group; use those of deadLetters()');
     }
+    const selected = places.get(letter.topic) ?? [];
+    selected.push(letter.place);
+    places.set(letter.topic, selected);
   }
-  let count = 0;
   for (const [topic, selected] of places) {
-    if (letters === undefined) count += await resend(source, topic, {});
     while (selected.length > 0) count += await resend(source, topic, { letters: selected.splice(0, MAX_SELECTED) });
   }
   return count;

@@ -39,7 +39,7 @@ export interface PublishOptions {
   delay?: number | Date;
   /** How many milliseconds after publishing the message expires. */
   ttl?: number;
-  /** An id that was used in the last two minutes adds no second message. */
+  /** An id that the topic has seen in the last two minutes adds no second message. Each priority is a topic. */
   dedupId?: string;
   headers?: Record<string, string>;
 }

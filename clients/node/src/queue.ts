@@ -4,12 +4,13 @@ import { randomUUID } from 'node:crypto';
 import { type Client, type ClientOptions, NO_GROUP, path, sharedClient } from './client.js';
 import { type DeadLetter, type DeadLetterOptions, type DeadLetterPage, listLetters, resendLetters } from './dead-letters.js';
 import { Refused } from './errors.js';
+import { checkGroup, isPattern, relatedPatterns } from './groups.js';
 import { JobHandle } from './handle.js';
 import type { Handler } from './job.js';
 import type { Source } from './leases.js';
 import { type JobPage, listJobs, type ListOptions } from './listing.js';
 import type { Nodes } from './nodes.js';
-import { warn, warnOfUnknown } from './options.js';
+import { refuseUnknown, warn, warnOfUnknown } from './options.js';
 import { encode, Message, type PublishOptions, SHORT_ID_PREFIX } from './payload.js';
 import { Schedules } from './schedules.js';
 import { Worker, type WorkOptions } from './worker.js';
@@ -57,7 +58,7 @@ export interface ScheduleOptions {
   /** Default: UTC. */
   zone?: string;
   priority?: string;
-  /** All queues share the names of schedules. With this, the broker's name for it is `queue/name`. */
+  /** All queues share the names of schedules. With this, the broker's name for it is `queue+name`. */
   scoped?: boolean;
 }
 
@@ -85,8 +86,7 @@ export class Queue<Data = unknown, Result = unknown> {
 
   /** Publishes bytes or a JSON value, and resolves once the broker has stored it. Concurrent calls are batched. */
   async enqueue(data: Data, options: EnqueueOptions = {}): Promise<JobHandle<Result>> {
-    const unknown = Object.keys(options).find((name) => !ENQUEUE_OPTIONS.includes(name));
-    if (unknown) throw new TypeError(`there is no option ${unknown}; use ${ENQUEUE_OPTIONS.join(', ')}`);
+    refuseUnknown(options, ENQUEUE_OPTIONS);
     const topic = this.#topic(options.priority);
     const line = encode(data, options);
     if (options.keepResult) line.headers['blip-keep-result'] = 'true';
@@ -107,6 +107,7 @@ export class Queue<Data = unknown, Result = unknown> {
 
   /** Returns the handle of a job that was published earlier, in any language. */
   job(id: string, { priority }: { priority?: string } = {}): JobHandle<Result> {
+    if (isPattern(this.name)) warn(`queue ${this.name} is a pattern, in which job() finds no job; use the Queue of the job's topic`);
     const candidates = priority === undefined ? this.#source.priority.toReversed() : [];
     return new JobHandle(this.#source, this.#topic(priority), id, candidates);
   }
@@ -121,12 +122,15 @@ export class Queue<Data = unknown, Result = unknown> {
     }
     if (rateLimit === undefined && per !== 1_000) throw new RangeError(`per is ${per}, but rateLimit is missing; pass both`);
     const rate = rateLimit === undefined ? {} : { rate_limit: rateLimit, rate_period_ms: per };
-    await this.#configure({ ...rate, max_running: maxRunning });
+    await this.#configure({ ...rate, max_running: maxRunning }, { refuse: false });
   }
 
-  /** Sets how all workers of this queue retry a job. */
+  /**
+   * Sets how all workers of this queue retry a job. Throws if only a queue with priorities has the
+   * group, and this queue has its name or one of its topics; the pattern `name/+` manages that queue.
+   */
   async setRetries(retries: Retries): Promise<void> {
-    warnOfUnknown('setRetries', retries, ['maxRetries', 'backoff', 'maxBackoff']);
+    refuseUnknown(retries, ['maxRetries', 'backoff', 'maxBackoff']);
     const { maxRetries, backoff, maxBackoff } = retries;
     // JSON would turn NaN and Infinity into null, which restores the broker's default.
     if (maxRetries !== undefined && !Number.isInteger(maxRetries)) throw new RangeError(`maxRetries is ${maxRetries}; use a whole number`);
@@ -135,12 +139,12 @@ export class Queue<Data = unknown, Result = unknown> {
       if (!(Number.isFinite(wait) && wait > 0)) throw new RangeError(`${name} is ${wait}; use more than 0 milliseconds`);
       return Math.ceil(wait);
     });
-    await this.#configure({ max_retries: maxRetries, retry_backoff_ms: first, retry_backoff_max_ms: longest });
+    await this.#configure({ max_retries: maxRetries, retry_backoff_ms: first, retry_backoff_max_ms: longest }, { refuse: true });
   }
 
-  /** Lists a page of dead letters, by priority and oldest first. */
-  deadLetters(options: DeadLetterOptions = {}): Promise<DeadLetterPage<Data>> {
-    warnOfUnknown('deadLetters', options, ['after', 'limit']);
+  /** Lists a page of dead letters, oldest first in each priority or topic. */
+  async deadLetters(options: DeadLetterOptions = {}): Promise<DeadLetterPage<Data>> {
+    refuseUnknown(options, ['after', 'limit']);
     return listLetters(this.#source, options);
   }
 
@@ -164,8 +168,8 @@ export class Queue<Data = unknown, Result = unknown> {
   }
 
   /** Deletes a schedule, but not the jobs that it has added. Resolves to false if this queue has no such schedule. */
-  deleteSchedule(name: string, options: { scoped?: boolean } = {}): Promise<boolean> {
-    warnOfUnknown('deleteSchedule', options, ['scoped']);
+  async deleteSchedule(name: string, options: { scoped?: boolean } = {}): Promise<boolean> {
+    refuseUnknown(options, ['scoped']);
     return this.#schedules.delete(name, options.scoped ?? false);
   }
 
@@ -182,8 +186,9 @@ export class Queue<Data = unknown, Result = unknown> {
     throw new RangeError(`queue ${this.name} has no priority "${priority}"; list it in the option priorities`);
   }
 
-  async #configure(settings: object): Promise<void> {
+  async #configure(settings: object, check: { refuse: boolean }): Promise<void> {
     const { client, pattern, group } = this.#source;
+    await checkGroup(this.#source, relatedPatterns(pattern), check);
     await this.#ensureGroup();
     await client.request('PUT', path(['topics', pattern, 'groups', group]), settings);
   }

@@ -16,17 +16,23 @@ export class Schedules {
   }
 
   async declare(name: string, scoped: boolean, body: object): Promise<void> {
-    const before = await this.#topicOf(name).catch((error: unknown) => {
-      // Only the warnings depend on this.
-      if (error instanceof Refused || error instanceof WrongAnswer) return undefined;
-      throw error;
-    });
-    await this.#client.request('PUT', path(['schedules', this.#full(name, scoped)]), body);
+    const full = this.#full(name, scoped);
+    // Only the warnings depend on this.
+    const find = (each: string) =>
+      this.#topicOf(each).catch((error: unknown) => {
+        if (error instanceof Refused || error instanceof WrongAnswer) return undefined;
+        throw error;
+      });
+    const before = await find(full);
+    const unscoped = scoped ? await find(name) : undefined;
+    await this.#client.request('PUT', path(['schedules', full]), body);
     const queue = `queue ${this.#queue}`;
-    if (scoped && this.#topics.includes(before)) {
+    if (this.#topics.includes(unscoped)) {
       warn(`${queue} also has the schedule ${name} without scoped: true, so both add jobs; call deleteSchedule('${name}')`);
-    } else if (!scoped && before !== undefined && !this.#topics.includes(before)) {
-      warn(`${queue} has taken over the schedule ${name}, which adds no more jobs to ${before}; pass scoped: true to give each queue its own`);
+    }
+    if (before !== undefined && !this.#topics.includes(before) && !(scoped && this.#isOwn(before))) {
+      const remedy = scoped ? 'give one of them another name' : 'pass scoped: true to give each queue its own';
+      warn(`${queue} has taken over the schedule ${full}, which adds no more jobs to ${before}; ${remedy}`);
     }
   }
 
@@ -37,8 +43,14 @@ export class Schedules {
     return true;
   }
 
+  /** Whether the topic can be that of a priority which the queue had earlier. */
+  #isOwn(topic: string): boolean {
+    return topic.replace(/\/[^/]*$/, '') === this.#queue;
+  }
+
   #full(name: string, scoped: boolean): string {
-    return scoped ? `${this.#queue}/${name}` : name;
+    // No topic's name has a plus sign, so the first one ends the queue's name.
+    return scoped ? `${this.#queue}+${name}` : name;
   }
 
   async #topicOf(name: string): Promise<string | undefined> {

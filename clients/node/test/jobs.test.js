@@ -552,6 +552,82 @@ queueTest(
   { priorities: ['urgent', 'unused', 'normal'] },
 );
 
+queueTest('all topics have dead letters', async ({ queue: plain }, context) => {
+  const warnings = recordWarnings(context);
+  const { name } = plain;
+  const named = (suffix, options) => new Queue(name + suffix, { client, ...options });
+  const priorities = ['a', 'b', 'c', 'x'.repeat(990)];
+  const queue = named('', { priorities });
+  const jobs = await Promise.all(['a', ...priorities].map((priority, n) => queue.enqueue(n, { priority })));
+  await failAll(queue, jobs);
+  for (const other of [named('/a/deep'), named('/d', { group: 'others' })]) await failAll(other, [await other.enqueue(9)]);
+  const [pattern, some] = [named('/+'), named('', { priorities: ['c'] })];
+  const data = ({ letters }) => letters.map((each) => each.data);
+  const pages = await Promise.all([pattern, some, named('/#')].map((each) => each.deadLetters()));
+  assert.deepEqual(pages.map(data), [[0, 1, 2, 3, 4], [3, 0, 1, 2, 4], [0, 1, 9, 2, 3, 4]]);
+  for (const call of ['deadLetters', 'resendDeadLetters']) await assert.rejects(plain[call](), /use new Queue\('[\w-]+\/\+'\)/);
+
+  // The resend empties the topic in which the page has ended.
+  const first = await pattern.deadLetters({ limit: 2 });
+  assert.equal(await pattern.resendDeadLetters(first.letters), 2);
+  const rest = await pattern.deadLetters({ after: first.next });
+  assert.deepEqual([data(rest), rest.next], [[2, 3, 4], undefined]);
+  const [{ topic, id }] = rest.letters;
+  assert.deepEqual([await new Queue(topic, { client }).job(id).status(), warnings()], ['dead', []]);
+  pattern.job(id);
+  assert.deepEqual(warnings().map((text) => text.includes("use the Queue of the job's topic")), [true]);
+  assert.equal(await some.resendDeadLetters(rest.letters.slice(0, 1)), 1);
+  assert.deepEqual([await pattern.resendDeadLetters(), await pattern.resendDeadLetters()], [2, 0]);
+  assert.deepEqual(await Promise.all(jobs.map((job) => job.status())), Array(5).fill('waiting'));
+});
+
+queueTest('settings that would miss the workers are reported', async ({ queue }, context) => {
+  const warnings = recordWarnings(context);
+  const { name } = queue;
+  const groupOf = (pattern) => client.request('GET', `/topics/${encodeURIComponent(pattern)}/groups/workers`);
+  const hasRemedy = (text) => text.includes(`use new Queue('${name}/+')`);
+  await new Queue(name, { client, priorities: ['a'] }).enqueue(1);
+  for (const wrong of [name, `${name}/a`, `${name}/#`]) {
+    await assert.rejects(new Queue(wrong, { client }).setRetries({ maxRetries: 1 }), (error) => hasRemedy(error.message));
+    await assert.rejects(groupOf(wrong), { name: 'Refused' });
+  }
+  await new Queue(`${name}/+`, { client }).setRetries({ maxRetries: 2 });
+  assert.deepEqual(warnings(), []);
+  await queue.setLimits({ maxRunning: 1 });
+  assert.deepEqual(warnings().map(hasRemedy), [true]);
+  await queue.setRetries({ maxRetries: 3 });
+  assert.deepEqual([(await groupOf(`${name}/+`)).max_retries, (await groupOf(name)).max_retries], [2, 3]);
+});
+
+queueTest('the calls that manage a queue refuse unknown options', async ({ queue }) => {
+  await assert.rejects(queue.setRetries({ retries: 5 }), /TypeError: there is no option retries; use maxRetries/);
+  await assert.rejects(queue.deadLetters({ max: 5 }), /TypeError: there is no option max/);
+  await assert.rejects(queue.deleteSchedule('daily', { scope: true }), /TypeError: there is no option scope/);
+});
+
+queueTest(
+  'each priority has its own dedup ids',
+  async ({ queue }) => {
+    const jobs = await Promise.all([...'aba'].map((priority) => queue.enqueue(1, { dedupId: 'once', priority })));
+    assert.deepEqual(jobs.map((job) => job.duplicate), [false, false, true]);
+  },
+  { priorities: ['a', 'b'] },
+);
+
+queueTest('scoped names are unambiguous', async ({ queue }, context) => {
+  const warnings = recordWarnings(context);
+  const { name } = queue;
+  const declare = (each, schedule) => each.schedule(schedule, '@yearly', 1, { scoped: true });
+  await declare(new Queue(name, { client, priorities: ['former'] }), 'y/daily');
+  await declare(queue, 'y/daily');
+  await declare(new Queue(`${name}/y`, { client }), 'daily');
+  const topics = (await client.request('GET', '/schedules')).schedules.map(({ topic }) => topic);
+  assert.deepEqual([topics.filter((topic) => topic.startsWith(name)).sort(), warnings()], [[name, `${name}/y`], []]);
+  await new Queue(`${name}b`, { client }).schedule(`${name}+taken`, '@yearly', 1);
+  await declare(queue, 'taken');
+  assert.deepEqual(warnings().map((text) => text.includes(`adds no more jobs to ${name}b; give one`)), [true]);
+});
+
 queueTest('a queue with a very long name has its dead letters', async ({ queue: { name } }) => {
   const queue = new Queue(name.padEnd(1020, 'x'), { client });
   assert.deepEqual((await queue.deadLetters()).letters, []);
@@ -595,7 +671,7 @@ queueTest('schedules of two queues collide with a warning, unless they are scope
   for (const each of [queue, other]) await each.schedule('yearly', '@yearly', 1, { scoped: true });
   assert.deepEqual(warnings().map((text) => text.includes("so both add jobs; call deleteSchedule('yearly')")), [false, true]);
   assert.deepEqual([await other.deleteSchedule('yearly'), await other.deleteSchedule('yearly')], [true, false]);
-  assert.deepEqual(await found(), [[`${name}/yearly`, name], [`${name}b/yearly`, `${name}b/low`]]);
+  assert.deepEqual(await found(), [[`${name}+yearly`, name], [`${name}b+yearly`, `${name}b/low`]]);
   assert.equal(await other.deleteSchedule('yearly', { scoped: true }), true);
-  assert.deepEqual(await found(), [[`${name}/yearly`, name]]);
+  assert.deepEqual(await found(), [[`${name}+yearly`, name]]);
 });

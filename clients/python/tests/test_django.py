@@ -78,6 +78,23 @@ class DjangoTest(BrokerTest):
         for kind, error in {"object": TypeError, "nan": TypeError, "large": Reject}.items():
             self.assertEqual(finished(self.task("odd").enqueue(kind)).errors[0].exception_class, error)
 
+    def test_the_pattern_manages_a_queue(self):
+        self.worker()
+        name = f"django/default/{self.name}"
+        queue = Queue(f"{name}/+", self.client)
+        result = finished(self.task("flaky", priority=3).enqueue(9))
+        for attempts in (2, 3):
+            (letter,) = until(lambda: queue.dead_letters().letters)
+            result.refresh()
+            self.assertEqual((letter.key, result.status, result.attempts), (result.id, "FAILED", attempts))
+            self.assertEqual(queue.resend_dead_letters(), 1)
+        for wrong in (name, f"{name}/0"):
+            with self.assertRaisesRegex(ValueError, re.escape(f"use Queue('{name}/+')")):
+                Queue(wrong, self.client).set_retries(max_retries=0)
+        queue.set_retries(max_retries=0)
+        result = finished(self.task("flaky").enqueue(1))
+        self.assertEqual((result.status, result.attempts), ("FAILED", 1))
+
     def test_a_task_fails_once_the_broker_gives_up_on_it(self):
         self.worker("--timeout", "1", max_retries=0)
         (error,) = finished(self.task("hang").enqueue()).errors

@@ -74,6 +74,56 @@ class QueuesTest(BrokerTest):
         with queue.work(lambda job: job.data):
             self.assertEqual([queue.job(each.id).result(PATIENCE) for each in letters], list(range(5)))
 
+    def test_a_pattern_and_priorities_have_the_dead_letters_of_all_their_topics(self):
+        queue = Queue(self.name, self.client, priorities=["a", "b", "c", "x" * 1010])
+        jobs = [queue.enqueue(n, priority=each) for n, each in enumerate(["a", "a", "b", "c", "x" * 1010])]
+        self.fail_all(queue, jobs)
+        for other in (Queue(f"{self.name}/a/deep", self.client), Queue(f"{self.name}/d", self.client, group="others")):
+            self.fail_all(other, [other.enqueue(9)])
+        pattern, some = Queue(f"{self.name}/+", self.client), Queue(self.name, self.client, priorities=["c"])
+        wide = Queue(f"{self.name}/#", self.client)
+        listed = [[letter.data for letter in each.dead_letters().letters] for each in (pattern, some, wide)]
+        self.assertEqual(listed, [[0, 1, 2, 3, 4], [3, 0, 1, 2, 4], [0, 1, 9, 2, 3, 4]])
+        for call in (self.queue.dead_letters, self.queue.resend_dead_letters):
+            with self.assertRaisesRegex(ValueError, rf"use Queue\('{self.name}/\+'\)"):
+                call()
+
+        # The resend empties the topic in which the page has ended.
+        first = pattern.dead_letters(limit=2)
+        self.assertEqual(pattern.resend_dead_letters(first.letters), 2)
+        rest = pattern.dead_letters(after=first.next)
+        self.assertEqual(([each.data for each in rest.letters], rest.next), ([2, 3, 4], None))
+        letter = rest.letters[0]
+        self.assertEqual(Queue(letter.topic, self.client).job(letter.id).status(), "dead")
+        with self.assertLogs("blipmq") as logs:
+            pattern.job(letter.id)
+        self.assertIn("use the Queue of the job's topic", logs.output[0])
+        self.assertEqual(some.resend_dead_letters(rest.letters[:1]), 1)
+        self.assertEqual([pattern.resend_dead_letters(), pattern.resend_dead_letters()], [2, 0])
+        self.assertEqual([job.status() for job in jobs], ["waiting"] * 5)
+
+    def test_settings_that_would_miss_the_workers_are_reported(self):
+        Queue(self.name, self.client, priorities=["a"]).enqueue(1)
+        remedy = rf"use Queue\('{self.name}/\+'\)"
+        for name in (self.name, f"{self.name}/a", f"{self.name}/#"):
+            with self.assertRaisesRegex(ValueError, remedy):
+                Queue(name, self.client).set_retries(max_retries=1)
+            with self.assertRaises(Refused):
+                self.client.request("GET", path("topics", name, "groups", "workers"))
+        with self.assertNoLogs("blipmq"):
+            Queue(f"{self.name}/+", self.client).set_retries(max_retries=2)
+        with self.assertLogs("blipmq") as logs:
+            self.queue.set_limits(max_running=1)
+        self.assertRegex(logs.output[0], remedy)
+        self.queue.set_retries(max_retries=3)
+        groups = [path("topics", name, "groups", "workers") for name in (f"{self.name}/+", self.name)]
+        self.assertEqual([self.client.request("GET", each)["max_retries"] for each in groups], [2, 3])
+
+    def test_each_priority_has_its_own_dedup_ids(self):
+        queue = Queue(self.name, self.client, priorities=["a", "b"])
+        jobs = [queue.enqueue(1, dedup_id="once", priority=each) for each in "aba"]
+        self.assertEqual([job.duplicate for job in jobs], [False, False, True])
+
     def test_a_queue_with_a_very_long_name_has_its_dead_letters(self):
         queue = Queue(self.name.ljust(1020, "x"), self.client)
         self.assertEqual(queue.dead_letters().letters, [])
@@ -139,7 +189,19 @@ class QueuesTest(BrokerTest):
                 queue.schedule("daily", "@yearly", scoped=True)
         self.assertEqual(["so both add jobs; call delete_schedule('daily')" in line for line in logs.output], [True])
         self.assertTrue(self.queue.delete_schedule("daily"))
-        kept = {f"{self.name}/daily": self.name}
-        self.assertEqual(self.schedules(), {**kept, f"{other.name}/daily": f"{other.name}/low"})
+        kept = {f"{self.name}+daily": self.name}
+        self.assertEqual(self.schedules(), {**kept, f"{other.name}+daily": f"{other.name}/low"})
         self.assertTrue(other.delete_schedule("daily", scoped=True))
         self.assertEqual(self.schedules(), kept)
+
+    def test_scoped_names_are_unambiguous(self):
+        below = Queue(f"{self.name}/y", self.client)
+        with self.assertNoLogs("blipmq"):
+            Queue(self.name, self.client, priorities=["former"]).schedule("y/daily", "@yearly", scoped=True)
+            self.queue.schedule("y/daily", "@yearly", scoped=True)
+            below.schedule("daily", "@yearly", scoped=True)
+        self.assertEqual(sorted(self.schedules().values()), [self.name, below.name])
+        Queue(self.name + "b", self.client).schedule(f"{self.name}+taken", "@yearly")
+        with self.assertLogs("blipmq") as logs:
+            self.queue.schedule("taken", "@yearly", scoped=True)
+        self.assertRegex(logs.output[0], f"adds no more jobs to {self.name}b; give one")

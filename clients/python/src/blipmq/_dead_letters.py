@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from ._client import Client, member, path, transport_of
 from ._errors import Refused
+from ._groups import check_group, is_pattern, with_priorities
 from ._payload import Json, Message, read_time
 
 MAX_LISTED = 200
 MAX_SELECTED = 10_000
 MAX_TOPIC_BYTES = 1_024
 RESEND_SECONDS = 600.0
+# Where the broker keeps dead letters whose usual topic would have too long a name.
+LONG_NAMES = "$dlq/long/"
 
 
 class DeadLetter(Message):
-    """A job that the queue has given up on. `queue.job(id)` returns its handle."""
+    """A job that the queue has given up on. `Queue(topic).job(id)` returns its handle."""
 
     def __init__(self, fields: Json, topic: str) -> None:
         super().__init__(fields)
@@ -43,63 +46,114 @@ class DeadLetterPage:
     next: str | None
 
 
-def list_letters(client: Client, topics: Sequence[str], group: str, after: str | None, limit: int) -> DeadLetterPage:
-    """A page's `next` is the index of a topic, and an offset in its dead-letter topic."""
-    if not 1 <= limit <= MAX_LISTED:
-        raise ValueError(f"limit is {limit}; use 1 to {MAX_LISTED}")
-    if not (start := re.fullmatch(r"([0-9]+):([0-9]+)", "0:0" if after is None else after)):
-        raise ValueError(f"after is {after!r}; use the previous page's next")
-    index, offset = int(start[1]), start[2]
-    letters: list[DeadLetter] = []
-    while index < len(topics) and len(letters) < limit:
-        found, reached = _browse(client, topics[index], group, offset, limit - len(letters))
-        letters += [DeadLetter(each, topics[index]) for each in found]
-        # The broker's page is also empty if it has only skipped letters that were resent.
-        index, offset = (index + 1, "0") if reached == offset else (index, reached)
-    return DeadLetterPage(letters, f"{index}:{offset}" if index < len(topics) else None)
+@dataclass(frozen=True)
+class DeadLetters:
+    """A group's dead letters. The broker keeps them for each topic that the group reads."""
+
+    client: Client
+    pattern: str
+    group: str
+    # The priorities' topics, most urgent first.
+    priority: Sequence[str]
+
+    def page(self, after: str | None, limit: int) -> DeadLetterPage:
+        """A page's `next` is an offset in a dead-letter topic, and the jobs' topic."""
+        if not 1 <= limit <= MAX_LISTED:
+            raise ValueError(f"limit is {limit}; use 1 to {MAX_LISTED}")
+        start, _, first = (after or "").partition(":")
+        if after is not None and not (re.fullmatch("[0-9]+", start) and _matches(self.pattern, first)):
+            raise ValueError(f"after is {after!r}; use the previous page's next")
+        letters: list[DeadLetter] = []
+        for topic, name in self._topics():
+            if after is not None and self._order(topic) < self._order(first):
+                continue
+            offset = start if topic == first else "0"
+            while True:
+                if len(letters) >= limit:
+                    return DeadLetterPage(letters, f"{offset}:{topic}")
+                found, reached = _browse(self.client, name, offset, limit - len(letters))
+                letters += [DeadLetter(each, topic) for each in found]
+                # The broker's page is also empty if it has only skipped letters that were resent.
+                if reached == offset:
+                    break
+                offset = reached
+        return DeadLetterPage(letters, None)
+
+    def resend(self, letters: Iterable[DeadLetter] | None) -> int:
+        if letters is None:
+            return sum(_resend(self.client, topic, self.group, {}) for topic, _ in self._topics())
+        places: dict[str, list[str]] = {}
+        for letter in letters:
+            if not isinstance(letter, DeadLetter) or not _matches(self.pattern, letter.topic):
+                raise ValueError(f"{letter!r} is not a dead letter of this queue; use those of dead_letters()")
+            if letter.headers.get("blip-dead-subscription", self.group) != self.group:
+                raise ValueError(
+                    f"{letter!r} is not a dead letter of the group {self.group}; use those of dead_letters()"
+                )
+            places.setdefault(letter.topic, []).append(f"0:{letter._fields['offset']}")
+        return sum(
+            _resend(self.client, topic, self.group, {"letters": selected[first : first + MAX_SELECTED]})
+            for topic, selected in places.items()
+            for first in range(0, len(selected), MAX_SELECTED)
+        )
+
+    def _order(self, topic: str) -> tuple[int, str]:
+        return self.priority.index(topic) if topic in self.priority else len(self.priority), topic
+
+    def _topics(self) -> list[tuple[str, str]]:
+        """Returns the topics in order, each with its dead-letter topic.
+
+        Asking the broker needs another permission, so the usual names serve where they can.
+        """
+        check_group(self.client, self.pattern, self.group, with_priorities(self.pattern), refuse=True)
+        known = self.priority if is_pattern(self.pattern) else [self.pattern]
+        names = {topic: f"$dlq/{topic}/{self.group}" for topic in known}
+        are_usual = bool(names) and all(len(name.encode()) <= MAX_TOPIC_BYTES for name in names.values())
+        if is_pattern(self.pattern) or not are_usual:
+            try:
+                names = self._look_up()
+            except Refused as refusal:
+                if refusal.code != 403 or not are_usual:
+                    raise
+        return sorted(names.items(), key=lambda each: self._order(each[0]))
+
+    def _look_up(self) -> dict[str, str]:
+        prefix = "$dlq/" + re.split("[+#]", self.pattern)[0]
+        return {
+            each["topic"]: each["letters"]
+            for start in (prefix, LONG_NAMES)
+            for each in _summaries(self.client, start)
+            if each["group"] == self.group and _matches(self.pattern, each["topic"])
+        }
 
 
-def _browse(client: Client, topic: str, group: str, offset: str, count: int) -> tuple[list[Json], str]:
-    if name := _letters_topic(client, topic, group):
-        try:
-            page = client.request("GET", path("topics", name, "messages", after=offset, max=count))
-            return member(page, "messages"), page["after"]
-        except Refused as refusal:
-            if not refusal._is_missing:
-                raise
-    return [], offset
+def _matches(pattern: str, topic: str) -> bool:
+    wanted, levels = pattern.split("/"), topic.split("/")
+    if wanted[-1] == "#":
+        wanted.pop()
+        del levels[len(wanted) :]
+    if pattern.startswith("$") != topic.startswith("$") or len(wanted) != len(levels):
+        return False
+    return all(each in ("+", level) for each, level in zip(wanted, levels, strict=True))
 
 
-def _letters_topic(client: Client, topic: str, group: str) -> str | None:
-    """Looks the name up only if the usual one is too long, because that needs another permission."""
-    usual = f"$dlq/{topic}/{group}"
-    if len(usual.encode()) <= MAX_TOPIC_BYTES:
-        return usual
-    after = "$dlq/long/"
-    while after:
+def _summaries(client: Client, prefix: str) -> Iterator[Json]:
+    """Yields the dead-letter topics with pending letters, from the prefix until a page has passed it."""
+    after = prefix
+    while after.startswith(prefix):
         page = client.request("GET", path("dead-letters", after=after))
-        for each in member(page, "dead_letters"):
-            if (each["topic"], each["group"]) == (topic, group):
-                return str(each["letters"])
+        yield from member(page, "dead_letters")
         after = page.get("next", "")
-    return None
 
 
-def resend(client: Client, topics: Sequence[str], group: str, letters: Iterable[DeadLetter] | None) -> int:
-    if letters is None:
-        return sum(_resend(client, topic, group, {}) for topic in topics)
-    places: dict[str, list[str]] = {topic: [] for topic in topics}
-    for letter in letters:
-        if not isinstance(letter, DeadLetter) or letter.topic not in places:
-            raise ValueError(f"{letter!r} is not a dead letter of this queue; use those of dead_letters()")
-        if letter.headers.get("blip-dead-subscription", group) != group:
-            raise ValueError(f"{letter!r} is not a dead letter of the group {group}; use those of dead_letters()")
-        places[letter.topic].append(f"0:{letter._fields['offset']}")
-    return sum(
-        _resend(client, topic, group, {"letters": selected[first : first + MAX_SELECTED]})
-        for topic, selected in places.items()
-        for first in range(0, len(selected), MAX_SELECTED)
-    )
+def _browse(client: Client, name: str, offset: str, count: int) -> tuple[list[Json], str]:
+    try:
+        page = client.request("GET", path("topics", name, "messages", after=offset, max=count))
+        return member(page, "messages"), page["after"]
+    except Refused as refusal:
+        if not refusal._is_missing:
+            raise
+    return [], offset
 
 
 def _resend(client: Client, topic: str, group: str, selection: Json) -> int:

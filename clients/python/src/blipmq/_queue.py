@@ -12,9 +12,10 @@ from typing import TypeVar, overload
 
 from ._background import warn_once
 from ._client import NO_GROUP, Client, in_thread, path, publish_unique, transport_of
-from ._dead_letters import DeadLetter, DeadLetterPage, list_letters, resend
+from ._dead_letters import DeadLetter, DeadLetterPage, DeadLetters
 from ._errors import BlipError, Refused
 from ._events import EventStream, Follower
+from ._groups import check_group, is_pattern, related_patterns
 from ._handle import JobHandle
 from ._job import Handler
 from ._listing import JobPage, ListedStatus, read_page
@@ -69,7 +70,8 @@ def _lines(items: Iterable[object]) -> list[Json]:
 class Queue:
     """A topic and the group whose workers share its jobs. Creating one performs no I/O.
 
-    With `priorities`, most urgent first, each has its own topic, `name/priority`.
+    With `priorities`, most urgent first, each has its own topic, `name/priority`. The pattern
+    `name/+` manages such a queue without listing them.
     """
 
     def __init__(
@@ -98,7 +100,8 @@ class Queue:
         """Publishes bytes or a JSON value, and returns once the broker has stored it.
 
         Jobs with the same `key` run one at a time, in order. Times are in seconds; `delay` can also
-        be the time to run at. A `dedup_id` that was used in the last two minutes adds no second job.
+        be the time to run at. A `dedup_id` that was used in the last two minutes, with the same priority,
+        adds no second job.
         """
         return self._publish_one(_line(data, key, delay, ttl, headers, dedup_id), dedup_id, keep_result, priority)
 
@@ -137,6 +140,8 @@ class Queue:
 
     def job(self, job_id: str, *, priority: str | None = None) -> JobHandle:
         """Returns the handle of a job that was published earlier, in any language."""
+        if is_pattern(self.name):
+            warn_once(f"queue {self.name} is a pattern, in which job() finds no job; use the Queue of the job's topic")
         handle = JobHandle(self.client, self._topic(priority), self.group, job_id)
         if priority is None:
             handle._candidates = list(reversed(self._topics.values()))
@@ -154,15 +159,15 @@ class Queue:
         body = {} if rate_limit is None else {"rate_limit": rate_limit, "rate_period_ms": millis(per)}
         if max_running is not None:
             body["max_running"] = max_running
-        self._create_group()
-        self.client.request("PUT", path("topics", self._pattern, "groups", self.group), body)
+        self._configure(body, refuse=False)
 
     def set_retries(
         self, *, max_retries: int | None = None, backoff: Duration | None = None, max_backoff: Duration | None = None
     ) -> None:
         """Sets how often all workers retry a job. The wait begins at `backoff` seconds, and doubles to `max_backoff`.
 
-        A setting that is omitted stays as it is.
+        A setting that is omitted stays as it is. Raises ValueError if only a queue with priorities has the
+        group, and this queue has its name or one of its topics.
         """
         body = {} if max_retries is None else {"max_retries": max_retries}
         waits = ("backoff", "retry_backoff_ms", backoff), ("max_backoff", "retry_backoff_max_ms", max_backoff)
@@ -171,12 +176,11 @@ class Queue:
                 body[setting] = millis(wait)
                 if body[setting] == 0:
                     raise ValueError(f"{name} is {wait!r}; use more than 0 seconds")
-        self._create_group()
-        self.client.request("PUT", path("topics", self._pattern, "groups", self.group), body)
+        self._configure(body, refuse=True)
 
     def dead_letters(self, *, after: str | None = None, limit: int = 50) -> DeadLetterPage:
-        """Lists up to 200 dead letters, by priority and oldest first. `after` takes the previous page's `next`."""
-        return list_letters(self.client, self._job_topics, self.group, after, limit)
+        """Lists up to 200 dead letters, oldest first in each priority or topic. `after` takes a page's `next`."""
+        return self._dead_letters.page(after, limit)
 
     async def adead_letters(self, *, after: str | None = None, limit: int = 50) -> DeadLetterPage:
         """Like `dead_letters`, for async code."""
@@ -184,7 +188,7 @@ class Queue:
 
     def resend_dead_letters(self, letters: Iterable[DeadLetter] | None = None) -> int:
         """Puts these dead letters, or else all, back into the queue with fresh retries. Returns how many."""
-        return resend(self.client, self._job_topics, self.group, letters)
+        return self._dead_letters.resend(letters)
 
     async def aresend_dead_letters(self, letters: Iterable[DeadLetter] | None = None) -> int:
         """Like `resend_dead_letters`, for async code."""
@@ -211,7 +215,7 @@ class Queue:
     ) -> None:
         """Declares a recurring job. Declaring it again changes nothing, so call this at every start.
 
-        All queues share the names of schedules. With `scoped`, the broker's name for it is `queue/name`.
+        All queues share the names of schedules. With `scoped`, the broker's name for it is `queue+name`.
         """
         self._create_group()
         body = {"cron": cron, "zone": zone, "topic": self._topic(priority), "message": encode(data)}
@@ -284,8 +288,8 @@ class Queue:
         return Worker(self.client, self._pattern, self.group, priority, handler, concurrency, seconds, on_stuck)
 
     @property
-    def _job_topics(self) -> list[str]:
-        return list(self._topics.values()) or [self.name]
+    def _dead_letters(self) -> DeadLetters:
+        return DeadLetters(self.client, self._pattern, self.group, list(self._topics.values()))
 
     @property
     def _schedules(self) -> Schedules:
@@ -325,6 +329,11 @@ class Queue:
             ids = error._ids or [None] * len(lines)
             error.jobs = [None if each is None else handle(each, False) for each in ids]
             raise
+
+    def _configure(self, settings: Json, *, refuse: bool) -> None:
+        check_group(self.client, self._pattern, self.group, related_patterns(self._pattern), refuse=refuse)
+        self._create_group()
+        self.client.request("PUT", path("topics", self._pattern, "groups", self.group), settings)
 
     def _create_group(self) -> None:
         if self._has_group_at is not (identity := transport_of(self.client).identity):

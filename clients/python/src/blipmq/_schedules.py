@@ -19,20 +19,22 @@ class Schedules:
     topics: Collection[str]
 
     def declare(self, name: str, scoped: bool, body: Json) -> None:
-        before = None
+        full = self._full(name, scoped)
+        before = unscoped = None
         # Only the warnings depend on this.
         with suppress(Refused, WrongAnswer):
-            before = self._topic_of(name)
-        self.client.request("PUT", path("schedules", self._full(name, scoped)), body)
-        if scoped and before in self.topics:
+            before = self._topic_of(full)
+            unscoped = self._topic_of(name) if scoped else None
+        self.client.request("PUT", path("schedules", full), body)
+        if unscoped in self.topics:
             warn_once(
                 f"queue {self.queue} also has the schedule {name} without scoped=True, so both add jobs;"
                 f" call delete_schedule({name!r})"
             )
-        elif not scoped and before is not None and before not in self.topics:
+        if before is not None and before not in self.topics and not (scoped and self._is_own(before)):
+            remedy = "give one of them another name" if scoped else "pass scoped=True to give each queue its own"
             warn_once(
-                f"queue {self.queue} has taken over the schedule {name}, which adds no more jobs to {before};"
-                " pass scoped=True to give each queue its own"
+                f"queue {self.queue} has taken over the schedule {full}, which adds no more jobs to {before}; {remedy}"
             )
 
     def delete(self, name: str, scoped: bool) -> bool:
@@ -42,8 +44,13 @@ class Schedules:
         self._request("DELETE", name)
         return True
 
+    def _is_own(self, topic: str) -> bool:
+        """Whether the topic can be that of a priority which the queue had earlier."""
+        return topic.rpartition("/")[0] == self.queue
+
     def _full(self, name: str, scoped: bool) -> str:
-        return f"{self.queue}/{name}" if scoped else name
+        # No topic's name has a plus sign, so the first one ends the queue's name.
+        return f"{self.queue}+{name}" if scoped else name
 
     def _topic_of(self, name: str) -> str | None:
         found = self._request("GET", name)
