@@ -90,7 +90,7 @@ final class RunningBroker implements BlipServer.Serving {
   }
 
   /**
-   * Recovers the broker from its log, and opens the listeners.
+   * Recovers the broker from its log, starts the connectors, and opens the listeners.
    *
    * @param recovered runs after the log has been read, and before any client can connect
    * @throws StartFailedException if a step fails; the log is then closed, unless reading it failed
@@ -109,14 +109,15 @@ final class RunningBroker implements BlipServer.Serving {
       Keys keys = new Keys(config.keys(), process.users());
       keys.open(broker);
       DaemonRequests requests = new DaemonRequests(config, keys, journal, process.cluster());
+      // A new connector carries only later messages, so it must exist before clients can publish.
+      Connectors connectors = Connectors.start(config.connectors(), broker);
+      opened.add(connectors);
+      requests.connectors(connectors::stats);
       Gateway gateway = listen(process, broker, keys, requests.routes());
       opened.add(gateway);
       keys.whenRevoked(gateway::disconnect);
       process.users().whenChanged(gateway::disconnect);
       requests.listening(gateway.addresses());
-      Connectors connectors = Connectors.start(config.connectors(), broker);
-      opened.add(connectors);
-      requests.connectors(connectors::stats);
       process.pages().running(broker, journal, gateway.stats(), connectors::stats);
       broker.explainer().segments(new SegmentExplainer(broker, journal));
       checks(process, keys, gateway).forEach(broker.explainer()::add);

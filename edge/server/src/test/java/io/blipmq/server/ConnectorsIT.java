@@ -1,13 +1,23 @@
 package io.blipmq.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.Message;
 import io.blipmq.connectors.webhook.SigningKey;
+import io.blipmq.core.embedded.EmbeddedBroker;
+import io.blipmq.gateway.Gateway;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.ServerConfig;
+import io.blipmq.server.metrics.StatusPages;
+import io.blipmq.server.operations.PasswordUsers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -15,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -91,6 +102,63 @@ final class ConnectorsIT {
           .untilAsserted(() ->
               assertThat(client.get("explain").toString())
                   .contains("webhook-fails", "webhook-crm", "answered 500"));
+    } finally {
+      receiver.stop(0);
+    }
+  }
+
+  /** Every way to start a broker opens its port through this opener, also on a new leader. */
+  @Test
+  void carriesAMessageThatIsConfirmedAsSoonAsThePortIsOpen() throws Exception {
+    CompletableFuture<String> posted = new CompletableFuture<>();
+    HttpServer receiver =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    receiver.createContext(
+        "/",
+        exchange -> {
+          posted.complete(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+          exchange.sendResponseHeaders(204, -1);
+          exchange.close();
+        });
+    receiver.start();
+    try (BlipMQ far =
+            BlipMQ.open(
+                EmbeddedOptions.inMemory(), BrokerSettings.defaults().withListen("127.0.0.1:0"));
+        Consumer bridged = far.topic("t").subscribe("reader")) {
+      String webhook =
+          "name=crm;topic=t;url=http://127.0.0.1:%d;secret=%s;allow_private"
+              .formatted(receiver.getAddress().getPort(), SigningKey.generate());
+      Map<String, String> options =
+          Map.of(
+              "server.port",
+              "0",
+              "wal.enabled",
+              "false",
+              "connectors.bridges",
+              "name=b;out=t;url=mqtt://127.0.0.1:" + far.port().orElseThrow(),
+              "connectors.webhooks",
+              webhook);
+      ServerConfig config = ServerConfig.load(Optional.empty(), Map.of(), options);
+      RunningBroker.GatewayOpener opener =
+          (listeners, broker, keys, routes) -> {
+            Gateway gateway = Gateway.start(listeners, broker, keys, routes);
+            new EmbeddedBroker(broker).topic("t").publishAsync(Message.of("first")).join();
+            return gateway;
+          };
+      var process =
+          new RunningBroker.Context(
+              config,
+              new StatusPages(1, 1),
+              OptionalInt.empty(),
+              opener,
+              new PasswordUsers(config.users()),
+              Optional.empty(),
+              false);
+      try (var _ =
+          RunningBroker.begin(process, RunningBroker.Storage.of(Optional.empty()), () -> {})) {
+        assertThat(posted).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("first");
+        assertThat(bridged.receive(LONG).orElseThrow().text()).isEqualTo("first");
+      }
     } finally {
       receiver.stop(0);
     }

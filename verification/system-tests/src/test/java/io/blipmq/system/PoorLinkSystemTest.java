@@ -60,6 +60,7 @@ final class PoorLinkSystemTest {
           new Row("restart", PoorLinkSystemTest::sendsOnlyTheMissedValues, MQTT_OUT, BLIP_OUT),
           new Row("reboot", PoorLinkSystemTest::replacesItsDeadConnection, MQTT_IN, BLIP_IN),
           new Row("offline", PoorLinkSystemTest::firstStartsOffline, MQTT_IN, BLIP_IN),
+          new Row("dialing", PoorLinkSystemTest::firstConnectsSlowly, BLIP_IN),
           new Row("narrowed", PoorLinkSystemTest::namesAnUnusedGroup, MQTT_OUT, BLIP_OUT, BLIP_IN));
 
   @TempDir private Path folder;
@@ -262,6 +263,20 @@ final class PoorLinkSystemTest {
     } else {
       assertThat(rig.warnings()).containsOnlyKeys("subscribed-late");
     }
+  }
+
+  private static void firstConnectsSlowly(ConnectorRig rig) {
+    rig.link.bytesPerSecond = 40;
+    rig.read("prices");
+    rig.start("#");
+    rig.publish("prices", AT_LEAST_ONCE, List.of("early"));
+    long published = System.currentTimeMillis();
+    await().until(() -> System.currentTimeMillis() > published + 1_500);
+    rig.link.bytesPerSecond = 0;
+    await().until(rig::isUp);
+    rig.publish("prices", AT_LEAST_ONCE, List.of("online"));
+    await().until(() -> rig.arrived("prices").contains("online"));
+    assertThat(rig.arrived("prices")).containsExactly("early", "online");
   }
 
   private static void namesAnUnusedGroup(ConnectorRig rig) {

@@ -10,6 +10,7 @@ import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,9 @@ final class RemoteGroups {
   /** A clock that shows an earlier time has never been set. */
   private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
 
+  /** A first connection within this time counts as immediate, and does not rely on the clocks. */
+  private static final Duration PROMPT = Duration.ofSeconds(1);
+
   private static final Logger LOG = Logger.of(Bridge.class);
 
   private final String bridge;
@@ -39,6 +43,7 @@ final class RemoteGroups {
   private final SubscribeOptions group;
   private final BridgeState state;
   private volatile boolean late;
+  private volatile long startedNanos;
 
   RemoteGroups(String bridge, List<String> patterns, SubscribeOptions group, BridgeState state) {
     this.bridge = bridge;
@@ -49,6 +54,7 @@ final class RemoteGroups {
 
   /** Records the time for each pattern that is new. */
   void started() {
+    startedNanos = System.nanoTime();
     for (String pattern : patterns) {
       if (!state.get(SINCE_NOTE + pattern).isEmpty()) {
         late = true;
@@ -84,8 +90,9 @@ final class RemoteGroups {
       String note = state.get(SINCE_NOTE + pattern);
       if (!note.isEmpty()) {
         Instant since = Instant.ofEpochMilli(state.corrected(Long.parseLong(note)));
+        boolean missed = late || System.nanoTime() - startedNanos > PROMPT.toNanos();
         SubscribeOptions options =
-            late && since.isAfter(PLAUSIBLE) ? group.from(new StartPosition.Time(since)) : group;
+            missed && since.isAfter(PLAUSIBLE) ? group.from(new StartPosition.Time(since)) : group;
         ConnectorGroups.join(remote, pattern, options, GroupSettings.unchanged()).close();
         state.put(SINCE_NOTE + pattern, "");
       }
