@@ -57,7 +57,7 @@ final class PackagesSystemTest {
     APPLICATIONS(
         "sys",
         "test_applications test_http test_keeper test_pickles test_processes test_queues"
-            + " test_settlements");
+            + " test_queue_permissions test_settlements");
 
     private final String requirement;
     private final String modules;
