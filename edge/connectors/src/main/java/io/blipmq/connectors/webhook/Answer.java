@@ -12,11 +12,14 @@ import org.jspecify.annotations.Nullable;
  * An HTTP server's response.
  *
  * @param status the status code
- * @param retryAfter the delay that its {@code Retry-After} header asks for, if any
+ * @param retryAfter the delay that its {@code Retry-After} header asks for, if any; zero if that
+ *     time has come
  */
 record Answer(int status, Optional<Duration> retryAfter) {
   /** Caps the delay that a server can ask for. */
   private static final Duration MAX_PAUSE = Duration.ofDays(1);
+
+  private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
 
   private static final int TOO_MANY_REQUESTS = 429;
   private static final int GONE = 410;
@@ -27,6 +30,9 @@ record Answer(int status, Optional<Duration> retryAfter) {
   /** Pauses double from a second to about a minute. */
   private static final int MAX_DOUBLINGS = 6;
 
+  /** A number with more digits may not fit into a {@code long}. */
+  private static final int MAX_DIGITS = 18;
+
   static Answer of(int status, @Nullable String retryAfter, Instant now) {
     boolean waits = isOverloaded(status) || status == UNAVAILABLE;
     return new Answer(
@@ -36,8 +42,8 @@ record Answer(int status, Optional<Duration> retryAfter) {
   /** Parses {@code Retry-After}, which is a number of seconds or a date (RFC 9110, 10.2.3). */
   private static Optional<Duration> duration(String text, Instant now) {
     Duration wait;
-    if (text.matches("[0-9]{1,9}")) {
-      wait = Duration.ofSeconds(Long.parseLong(text));
+    if (text.matches("[0-9]+")) {
+      wait = text.length() > MAX_DIGITS ? MAX_PAUSE : Duration.ofSeconds(Long.parseLong(text));
     } else {
       try {
         wait =
@@ -47,8 +53,8 @@ record Answer(int status, Optional<Duration> retryAfter) {
         return Optional.empty();
       }
     }
-    if (wait.isNegative() || wait.isZero()) {
-      return Optional.empty();
+    if (wait.isNegative()) {
+      return Optional.of(Duration.ZERO);
     }
     return Optional.of(wait.compareTo(MAX_PAUSE) > 0 ? MAX_PAUSE : wait);
   }
@@ -58,12 +64,13 @@ record Answer(int status, Optional<Duration> retryAfter) {
   }
 
   /**
-   * Returns how long the whole webhook pauses, given the number of pauses since the last success.
+   * Returns how long the whole webhook pauses, given the number of pauses since the last success. A
+   * busy server that asks for no delay gets a growing one.
    */
   Optional<Duration> pause(int earlier) {
-    return retryAfter.isEmpty() && isOverloaded(status)
+    return retryAfter.map(Duration::isZero).orElse(isOverloaded(status))
         ? Optional.of(Duration.ofSeconds(1L << Math.min(earlier, MAX_DOUBLINGS)))
-        : retryAfter;
+        : retryAfter.map(wait -> wait.compareTo(MIN_PAUSE) < 0 ? MIN_PAUSE : wait);
   }
 
   /** Returns whether the server wants no more messages at all. */
