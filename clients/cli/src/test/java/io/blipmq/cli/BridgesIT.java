@@ -105,6 +105,24 @@ final class BridgesIT {
           near, "connectors", "\"dropped\":1,\"warnings\":[\"message-dropped\",\"topic-full\"]");
       assertThat(call(near, "GET", "explain"))
           .contains("bridge-message-dropped", "bridge-topic-full", "Messages on up wait");
+      assertThat(call(near, "GET", "explain?topic=up&group=bridge-b"))
+          .contains("bridge-topic-full", "is waiting for the bridge b")
+          .doesNotContain("making progress");
+    }
+  }
+
+  @Test
+  void aDisconnectedBridgeExplainsTheGroupOfEachPattern() throws Exception {
+    try (BlipServer far = BlipServer.start(config(Map.of("auth.allowed_api_keys", "secret")))) {
+      String bridge = "name=b;out=up/#;out=alarms;url=mqtt://127.0.0.1:" + far.port();
+      try (BlipServer near = BlipServer.start(config(Map.of("connectors.bridges", bridge)))) {
+        for (String topic : new String[] {"up/1", "alarms"}) {
+          retain(near, topic);
+          assertThat(call(near, "GET", "explain?group=bridge-b&topic=" + topic))
+              .contains("bridge-disconnected", "1 message is waiting")
+              .doesNotContain("group-without-consumers", "delete");
+        }
+      }
     }
   }
 

@@ -154,25 +154,45 @@ final class Connectors implements AutoCloseable, Check {
 
   @Override
   public void run(Consumer<Finding> found) {
-    webhooks.forEach((entry, webhook) -> {
-      WebhookStats stats = webhook.stats();
-      stats.failure().map(reason -> finding(entry, stats, reason)).ifPresent(found);
-      webhook
-          .warnings()
-          .forEach((code, text) ->
-              found.accept(
-                  warning("webhook", entry.name(), entry.endpoint().toString(), code, text)));
-    });
-    bridges.forEach((entry, bridge) -> {
-      BridgeStats stats = bridge.stats();
-      if (!stats.connected()) {
-        found.accept(finding(entry, stats));
-      }
-      bridge
-          .warnings()
-          .forEach((code, text) ->
-              found.accept(warning("bridge", entry.options().name(), entry.target(), code, text)));
-    });
+    owners().forEach(owner -> owner.findings().forEach(found));
+  }
+
+  /** Returns each connector's groups and current findings. */
+  List<ConnectorReports.Owner> owners() {
+    List<ConnectorReports.Owner> all = new ArrayList<>();
+    webhooks.forEach((entry, webhook) -> all.add(owner(entry, webhook)));
+    bridges.forEach((entry, bridge) -> all.add(owner(entry, bridge)));
+    return all;
+  }
+
+  private static ConnectorReports.Owner owner(WebhookEntry entry, Webhook webhook) {
+    String group = entry.group().group().orElseThrow();
+    List<Finding> found = new ArrayList<>();
+    webhook
+        .warnings()
+        .forEach((code, text) ->
+            found.add(
+                warning("webhook", entry.name(), entry.endpoint().toString(), code, text)
+                    .about(entry.topic(), group)));
+    WebhookStats stats = webhook.stats();
+    stats.failure().map(reason -> finding(entry, stats, reason)).ifPresent(found::add);
+    return new ConnectorReports.Owner(
+        "webhook " + entry.name(), group, List.of(entry.topic()), found);
+  }
+
+  private static ConnectorReports.Owner owner(BridgeEntry entry, Bridge bridge) {
+    BridgeOptions options = entry.options();
+    List<Finding> found = new ArrayList<>();
+    BridgeStats stats = bridge.stats();
+    if (!stats.connected()) {
+      found.add(finding(entry, stats));
+    }
+    bridge
+        .warnings()
+        .forEach((code, text) ->
+            found.add(warning("bridge", options.name(), entry.target(), code, text)));
+    return new ConnectorReports.Owner(
+        "bridge " + options.name(), options.group(), options.out(), found);
   }
 
   /** Converts a warning to a finding; its last sentence is the remedy. */

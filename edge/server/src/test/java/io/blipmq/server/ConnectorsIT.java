@@ -11,6 +11,7 @@ import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Message;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.connectors.webhook.SigningKey;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.gateway.Gateway;
@@ -23,12 +24,14 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Connectors as the daemon runs them. */
 final class ConnectorsIT {
@@ -159,6 +162,48 @@ final class ConnectorsIT {
         assertThat(posted).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("first");
         assertThat(bridged.receive(LONG).orElseThrow().text()).isEqualTo("first");
       }
+    } finally {
+      receiver.stop(0);
+    }
+  }
+
+  @Test
+  void aPausedWebhookExplainsItsGroupAndNothingOffersToDeleteIt() throws Exception {
+    HttpServer receiver =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    receiver.createContext(
+        "/",
+        exchange -> {
+          exchange.getResponseHeaders().add("Retry-After", "3600");
+          exchange.sendResponseHeaders(429, -1);
+          exchange.close();
+        });
+    receiver.start();
+    String url = "allow_private;url=http://127.0.0.1:" + receiver.getAddress().getPort();
+    try (BlipServer server = BlipServer.start(withWebhook(url))) {
+      ApiClient client = new ApiClient(server.port(), "");
+      server.broker().subscribe("t", SubscribeOptions.group("other"), () -> {}).close();
+      client.call(200, "POST", "topics/t/messages", "alarm");
+      await()
+          .atMost(LONG)
+          .until(() ->
+              server.broker().explainer().group("t", "webhook-crm").findings().stream()
+                  .anyMatch(one -> one.code().equals("group-without-consumers")));
+
+      JsonNode group = client.get("explain?topic=t&group=webhook-crm");
+      assertThat(group.findValuesAsString("code"))
+          .containsExactly("webhook-paused", "webhook-fails", "group-waiting-for-connector");
+      assertThat(group.toString()).contains("paused until", "1 message is waiting");
+      assertThat(group.findValues("actions")).allMatch(JsonNode::isEmpty);
+      assertThat(client.get("explain?topic=t&group=webhook-crm&offset=0").toString())
+          .contains("webhook-paused")
+          .doesNotContain("Delete the group");
+      for (String path : List.of("explain", "explain?topic=t")) {
+        assertThat(client.get(path).findValuesAsString("code")).containsOnlyOnce("webhook-paused");
+      }
+      assertThat(client.get("explain?topic=t&group=other").findValuesAsString("code"))
+          .containsExactly("group-without-consumers");
+      assertThat(client.get("connectors").toString()).contains("\"warnings\":[\"paused\"]");
     } finally {
       receiver.stop(0);
     }

@@ -19,9 +19,12 @@ import io.blipmq.connectors.tls.PemTls;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -199,22 +202,34 @@ public final class Webhook implements AutoCloseable {
 
   /**
    * Returns the current warnings, which can occur even while requests succeed. The keys are stable
-   * codes, such as {@code message-dropped}, and the values are human-readable descriptions.
+   * codes, such as {@code paused} or {@code message-dropped}, and the values are human-readable
+   * descriptions.
    */
   public Map<String, String> warnings() {
-    return lastDrop
-        .filter(drop -> System.nanoTime() - drop.nanos() < DROP_WARNING.toNanos())
-        .map(drop ->
-            Map.of(
+    Map<String, String> texts = new TreeMap<>();
+    recentDrop()
+        .ifPresent(drop ->
+            texts.put(
                 "message-dropped",
                 Printable.of(
                     "A QoS 0 message on %s was dropped: %s. Dropped so far: %d. Use QoS 1 for messages that must arrive."
-                        .formatted(drop.topic(), drop.reason(), dropped.sum()))))
-        .orElse(Map.of());
+                        .formatted(drop.topic(), drop.reason(), dropped.sum()))));
+    pauseLeft()
+        .filter(left -> left.isPositive() && gone.isEmpty())
+        .ifPresent(left ->
+            texts.put(
+                "paused",
+                "The server is busy, so the webhook is paused until %s. It resumes by itself, or earlier if you restart it."
+                    .formatted(Instant.now().plus(left).truncatedTo(ChronoUnit.SECONDS))));
+    return Collections.unmodifiableMap(texts);
+  }
+
+  private Optional<Drop> recentDrop() {
+    return lastDrop.filter(drop -> System.nanoTime() - drop.nanos() < DROP_WARNING.toNanos());
   }
 
   private void drop(Delivery delivery, String reason) {
-    if (warnings().isEmpty()) {
+    if (recentDrop().isEmpty()) {
       LOG.warn(
           "event=webhook_message_dropped topic={} endpoint={} reason=\"{}\"",
           topic,
@@ -385,8 +400,12 @@ public final class Webhook implements AutoCloseable {
         answer.pause(pauses.get()).map(time -> System.nanoTime() + time.toNanos());
     if (until.isPresent()) {
       pauseEndNanos = pauseEndNanos.filter(end -> end - until.get() > 0).or(() -> until);
-      if (pause.complete(null)) {
-        pauses.incrementAndGet();
+      if (pause.complete(null) && pauses.getAndIncrement() == 0) {
+        LOG.info(
+            "event=webhook_paused topic={} endpoint={} pause_ms={}",
+            topic,
+            endpoint,
+            pauseLeft().orElse(Duration.ZERO).toMillis());
       }
     }
   }

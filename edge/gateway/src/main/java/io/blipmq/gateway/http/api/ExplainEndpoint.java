@@ -20,7 +20,8 @@ final class ExplainEndpoint {
   private ExplainEndpoint() {}
 
   static void handle(Exchange exchange) {
-    Function<Explainer, Report> question = question(exchange);
+    Function<Explainer, Report> question =
+        question(exchange).andThen(exchange.services().reportRevision().get());
     Explainer explainer = exchange.services().broker().explainer();
     exchange.answerSlowly(() ->
         Response.json(
