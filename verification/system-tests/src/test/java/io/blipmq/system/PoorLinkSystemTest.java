@@ -58,6 +58,8 @@ final class PoorLinkSystemTest {
               BLIP_IN,
               MQTT_IN),
           new Row("restart", PoorLinkSystemTest::sendsOnlyTheMissedValues, MQTT_OUT, BLIP_OUT),
+          new Row("expired", rig -> clearsExpiredValues(rig, false), MQTT_OUT, BLIP_OUT),
+          new Row("lapsed", rig -> clearsExpiredValues(rig, true), MQTT_OUT, BLIP_OUT),
           new Row("reboot", PoorLinkSystemTest::replacesItsDeadConnection, MQTT_IN, BLIP_IN),
           new Row("offline", PoorLinkSystemTest::firstStartsOffline, MQTT_IN, BLIP_IN),
           new Row("dialing", PoorLinkSystemTest::firstConnectsSlowly, BLIP_IN),
@@ -201,10 +203,17 @@ final class PoorLinkSystemTest {
   private static Map<String, String> retained(ConnectorRig rig) {
     return ((RetainedSource<?>) rig.destination().admin())
         .retained(rig.topic("#"), "", 100).stream()
+            .filter(entry -> isAlive((Message) entry.getValue()))
             .collect(
                 Collectors.toMap(
                     entry -> entry.getKey().substring(rig.topic("").length()),
                     entry -> ((Message) entry.getValue()).text()));
+  }
+
+  /** The table also lists expired values, which no subscriber receives. */
+  private static boolean isAlive(Message value) {
+    return value.ttlMillis() == 0
+        || value.createdMillis() + value.ttlMillis() > System.currentTimeMillis();
   }
 
   private static void sendsOnlyTheMissedValues(ConnectorRig rig) throws InterruptedException {
@@ -229,6 +238,40 @@ final class PoorLinkSystemTest {
     assertThat(rig.arrived("mixed")).containsExactly("old", "new");
     assertThat(rig.arrived("same")).containsExactly("old");
     assertThat(rig.arrived("sure")).containsExactly("new");
+  }
+
+  private static void retainFor(ConnectorRig rig, String level, String text, long ttlMillis)
+      throws InterruptedException {
+    Message message = Message.builder(text).ttlMillis(ttlMillis).header("blip-retain", "1").build();
+    rig.source().topic(rig.topic(level)).publish(message);
+  }
+
+  private static void clearsExpiredValues(ConnectorRig rig, boolean restart)
+      throws InterruptedException {
+    connect(rig, "kept");
+    retain(rig, "door", "old", AT_LEAST_ONCE);
+    retain(rig, "same", "old", AT_LEAST_ONCE);
+    retainFor(rig, "kept", "old", 3_600_000);
+    await().until(() -> rig.forwarded() == 4);
+    rig.link.goDown();
+    await().until(rig::reportsFailure);
+    retainFor(rig, "door", "new", 100);
+    retainFor(rig, "same", "old", 100);
+    long published = System.currentTimeMillis();
+    await().until(() -> System.currentTimeMillis() > published + 300);
+    if (restart) {
+      rig.restartBroker();
+      rig.start("#");
+    }
+    rig.link.heal();
+    await().untilAsserted(() -> assertThat(retained(rig)).isEqualTo(Map.of("kept", "old")));
+
+    // Each start compares the values again, and must find nothing to send.
+    await().during(Duration.ofSeconds(1)).until(rig::isUp);
+    rig.restartBroker();
+    rig.start("#");
+    await().during(Duration.ofSeconds(2)).until(() -> rig.isUp() && rig.forwarded() == 0);
+    assertThat(rig.arrived("kept")).containsExactly("old");
   }
 
   private static void replacesItsDeadConnection(ConnectorRig rig) {

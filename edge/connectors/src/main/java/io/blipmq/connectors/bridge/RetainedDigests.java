@@ -1,6 +1,7 @@
 package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.Message;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The digests are stored in up to {@value #NOTES} notes named {@code digests-1 <number>}, where
  * 1 is the version of the format. The number is the topic's {@link String#hashCode} modulo {@value
  * #NOTES}. A note holds one entry for each topic: the digest in hexadecimal, a space, the topic and
- * a NUL. A digest is the payload's size times 2³², plus its CRC-32C.
+ * a NUL. A digest is the payload's size times 2³², plus its CRC-32C. For a value with a TTL, the
+ * CRC also covers the TTL's milliseconds as decimal text.
  */
 final class RetainedDigests {
   /** The digest of a topic without a value. It is not stored. */
@@ -43,6 +45,9 @@ final class RetainedDigests {
     }
     CRC32C checksum = new CRC32C();
     value.readPayload(checksum::update);
+    if (value.ttlMillis() > 0) {
+      checksum.update(Long.toString(value.ttlMillis()).getBytes(StandardCharsets.US_ASCII));
+    }
     return (long) value.size() << Integer.SIZE | checksum.getValue();
   }
 

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An operator can remove a local value without a message, and a bridge does not carry that. So a
  * missing value is cleared remotely only if a message may have been lost meanwhile.
+ *
+ * <p>A value that expires before it has crossed is cleared remotely, because the remote broker
+ * still has the value that it replaced. An expired value stays in the local table.
  */
 final class RetainedRepair {
   /** The notes of the outgoing patterns. The text is "1" while the pattern's digests are kept. */
@@ -231,18 +234,28 @@ final class RetainedRepair {
     }
     known.stream()
         .filter(topic -> !state.retained().containsKey(topic))
-        .forEach(topic -> compare(topic, RetainedDigests.NONE, mayBeLost));
+        .forEach(topic -> compare(topic, RetainedDigests.NONE, false, mayBeLost));
     state
         .retained()
         .forEach((topic, value) -> {
           if (isOutgoing(topic)) {
-            compare(topic, RetainedDigests.of(value), mayBeLost);
+            compare(topic, RetainedDigests.of(value), hasExpired(value), mayBeLost);
           }
         });
   }
 
-  private synchronized void compare(String topic, long digest, boolean mayBeLost) {
-    if (digests.get(topic) != digest) {
+  private boolean hasExpired(@Nullable Message value) {
+    return value != null && RetainedCopy.hasExpired(state.withTrueAge(value));
+  }
+
+  /** Returns whether the remote broker has the local value, or none in place of an expired one. */
+  private boolean agrees(String topic, long digest, boolean expired) {
+    long confirmed = digests.get(topic);
+    return confirmed == digest || (expired && confirmed == RetainedDigests.NONE);
+  }
+
+  private synchronized void compare(String topic, long digest, boolean expired, boolean mayBeLost) {
+    if (!agrees(topic, digest, expired)) {
       difference(topic).mayBeLost |= mayBeLost;
       if (digests.get(topic) == RetainedDigests.NONE) {
         // The value's message may still cross, even if the message that clears it is lost.
@@ -255,9 +268,10 @@ final class RetainedRepair {
   private boolean resolve(String topic, Difference difference, BiConsumer<String, Message> send) {
     Message value = state.retained().get(topic);
     long digest = RetainedDigests.of(value);
+    boolean expired = hasExpired(value);
     if (underWay.containsKey(topic)) {
       return false;
-    } else if (digest == digests.get(topic)) {
+    } else if (agrees(topic, digest, expired)) {
       return true;
     } else if (digest != difference.digest) {
       difference.digest = digest;
@@ -268,9 +282,9 @@ final class RetainedRepair {
       difference.passed = groupsHavePassed(topic, difference);
       return false;
     }
-    if (value != null) {
+    if (value != null && !expired) {
       send.accept(topic, state.withTrueAge(value));
-    } else if (difference.mayBeLost) {
+    } else if (expired || difference.mayBeLost) {
       send.accept(topic, CLEARED);
     } else {
       digests.put(topic, RetainedDigests.NONE);
