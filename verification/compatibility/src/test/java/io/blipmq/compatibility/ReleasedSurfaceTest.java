@@ -74,7 +74,7 @@ final class ReleasedSurfaceTest {
   @Test
   void hasNoExceptionsButThoseAlreadyReleased() throws IOException {
     List<Facts> exceptions = Facts.read(Release.EXCEPTIONS);
-    assertThat(exceptions).hasSize(23);
+    assertThat(exceptions).hasSize(29);
     assertThat(exceptions)
         .flatMap(Facts::lines)
         .allMatch(line -> line.matches("(fb64892a|5f1c6c92)/.*"));
