@@ -51,40 +51,10 @@ module io.blipmq.core {
       io.blipmq.gateway;
 
   // The parts of a subscription, which appear in its signatures.
-  exports io.blipmq.core.backlog to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.context to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.deadletter to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.filter to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.flight to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.lease to
-      io.blipmq.gateway,
-      io.blipmq.server;
   exports io.blipmq.core.lock to
       io.blipmq.gateway,
       io.blipmq.server;
   exports io.blipmq.core.outcome to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.progress to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.report to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.waiting to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.worker to
       io.blipmq.gateway,
       io.blipmq.server;
 

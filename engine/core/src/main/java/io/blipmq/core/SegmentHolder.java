@@ -2,7 +2,7 @@ package io.blipmq.core;
 
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.recovery.EngineNeeds;
-import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.subscription.SubscriptionReport;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;

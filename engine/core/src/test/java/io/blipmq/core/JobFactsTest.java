@@ -13,7 +13,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.core.report.WaitingMessages;
+import io.blipmq.core.subscription.WaitingMessages;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.subscription.ConsumerState.Running;
-import io.blipmq.core.worker.Worker;
+import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.access.TopicList;
 import io.blipmq.core.admin.LocalCaller;
-import io.blipmq.core.lease.Leases;
+import io.blipmq.core.subscription.Leases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

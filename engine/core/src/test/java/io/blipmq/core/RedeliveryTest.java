@@ -7,7 +7,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine.Got;
-import io.blipmq.core.deadletter.DeadLetters;
+import io.blipmq.core.subscription.DeadLetters;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -163,7 +163,7 @@ class RedeliveryTest {
         Engine.inMemory(
             Engine.defaults()
                 .withSubscriptions(
-                    new io.blipmq.core.context.SubscriptionSettings(
+                    new io.blipmq.core.subscription.SubscriptionSettings(
                         subscriptionSettings.capacity(),
                         subscriptionSettings.overflow(),
                         subscriptionSettings.ackDeadline(),

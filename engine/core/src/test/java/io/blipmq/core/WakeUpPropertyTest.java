@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
-import io.blipmq.core.worker.Worker;
+import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

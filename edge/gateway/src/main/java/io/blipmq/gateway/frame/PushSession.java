@@ -3,7 +3,7 @@ package io.blipmq.gateway.frame;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.worker.Worker;
+import io.blipmq.core.subscription.Worker;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.blipmq.gateway.connection.GatewayServices;

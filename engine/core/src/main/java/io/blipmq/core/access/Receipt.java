@@ -1,7 +1,7 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.lease.LeaseClaim;
+import io.blipmq.core.subscription.LeaseClaim;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 

@@ -1,10 +1,10 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.lease.Lease;
-import io.blipmq.core.lease.Leases;
 import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;

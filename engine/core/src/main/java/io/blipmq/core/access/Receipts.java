@@ -2,10 +2,10 @@ package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
-import io.blipmq.core.lease.Lease;
-import io.blipmq.core.lease.LeaseClaim;
-import io.blipmq.core.lease.Leases;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.subscription.LeaseClaim;
+import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.table.Table;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.MessageFilter;
 import io.blipmq.core.table.RetainedStore;
 import io.blipmq.core.timer.EngineClock;
 import java.util.Iterator;

@@ -26,41 +26,41 @@ public final class Attempts {
   public final long offset;
 
   /** How often the message had been delivered when it last came back. */
-  public int deliveries;
+  int deliveries;
 
   /** Negative acknowledgements and missed deadlines; these count against the retry limit. */
-  public int failures;
+  int failures;
 
   /** How many workers were lost while they held the message. */
-  public int losses;
+  int losses;
 
   /** How many workers were lost while they held only this message, as a suspect. */
-  public int blames;
+  int blames;
 
   /** Whether an ack deadline has passed, so that a late acknowledgement may still arrive. */
-  public boolean overdue;
+  boolean overdue;
 
   /** Whether the message was canceled while a worker held it, and ends with that delivery. */
-  public boolean canceled;
+  boolean canceled;
 
   // The following fields are set when the payload leaves memory, and are not stored.
 
   /** The number of the consumer that held the message last; 0 if unknown. */
-  public int lastConsumer;
+  int lastConsumer;
 
   /** Whether the message was returned unstarted, so that its next delivery is not counted. */
-  public boolean released;
+  boolean released;
 
   /** The key that the message blocks while it waits for a retry. */
-  public @Nullable String key;
+  @Nullable String key;
 
-  public long createdMillis;
+  long createdMillis;
 
   /** When the backoff ends, on the monotonic clock. */
-  public long dueNanos;
+  long dueNanos;
 
   /** The place in a schedule of retries; negative if it is in none. */
-  public int slot = -1;
+  int slot = -1;
 
   /** Whether an {@link AttemptTable} contains this object. */
   boolean listed;
@@ -79,6 +79,88 @@ public final class Attempts {
 
   public Attempts(long offset) {
     this.offset = offset;
+  }
+
+  public int deliveries() {
+    return deliveries;
+  }
+
+  public int failures() {
+    return failures;
+  }
+
+  public int losses() {
+    return losses;
+  }
+
+  public int blames() {
+    return blames;
+  }
+
+  public boolean overdue() {
+    return overdue;
+  }
+
+  public boolean canceled() {
+    return canceled;
+  }
+
+  public boolean released() {
+    return released;
+  }
+
+  public long createdMillis() {
+    return createdMillis;
+  }
+
+  public long dueNanos() {
+    return dueNanos;
+  }
+
+  public int lastConsumer() {
+    return lastConsumer;
+  }
+
+  public @Nullable String key() {
+    return key;
+  }
+
+  /** Returns whether the message is in a {@link RetrySchedule}. */
+  public boolean isScheduled() {
+    return slot >= 0;
+  }
+
+  /** Notes how often the message has been delivered, before this row is stored. */
+  public void delivered(int times) {
+    deliveries = times;
+  }
+
+  /** Counts a negative acknowledgement or a missed deadline. */
+  public void failed() {
+    failures++;
+  }
+
+  public void deadlinePassed() {
+    overdue = true;
+  }
+
+  public void cancel() {
+    canceled = true;
+  }
+
+  /** Takes over the facts of an entry that becomes a position. */
+  public void deferred(int times, boolean unstarted, long messageCreatedMillis) {
+    deliveries = times;
+    released = unstarted;
+    createdMillis = messageCreatedMillis;
+  }
+
+  public void lastConsumer(int number) {
+    lastConsumer = number;
+  }
+
+  public void key(@Nullable String blocked) {
+    key = blocked;
   }
 
   public boolean isSuspect() {

@@ -17,7 +17,7 @@ import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
-import io.blipmq.core.worker.Worker;
+import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.MessageLogProvider;
-import io.blipmq.core.worker.Worker;
+import io.blipmq.core.subscription.Worker;
 import java.util.Optional;
 import java.util.ServiceLoader;
 

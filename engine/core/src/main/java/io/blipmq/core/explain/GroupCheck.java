@@ -1,11 +1,11 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.internal.Plural;
-import io.blipmq.core.deadletter.DeadLetters;
-import io.blipmq.core.progress.Progress;
-import io.blipmq.core.report.Retries;
-import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Progress;
+import io.blipmq.core.subscription.Retries;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionReport;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,12 +1,12 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.deadletter.DeadLetters;
-import io.blipmq.core.filter.MessageFilter;
-import io.blipmq.core.progress.Progress;
 import io.blipmq.core.registry.PendingDeadLetters;
-import io.blipmq.core.report.WorkerProcesses;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.MessageFilter;
+import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.WorkerProcesses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,10 +1,10 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.Units;
-import io.blipmq.core.progress.Progress;
-import io.blipmq.core.report.SubscriptionReport;
+import io.blipmq.core.subscription.Progress;
 import io.blipmq.core.subscription.Refusal;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionReport;
 import java.time.Duration;
 import java.util.Optional;
 

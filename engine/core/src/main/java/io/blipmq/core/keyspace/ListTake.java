@@ -3,7 +3,7 @@ package io.blipmq.core.keyspace;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.TopicList;
 import io.blipmq.core.access.TopicList.Outcome;
-import io.blipmq.core.lease.Lease;
+import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.timer.Timeout;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.blipmq.core.outcome;
 
-import io.blipmq.core.context.SubscriptionContext;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.MemoryBudget;
@@ -23,13 +22,13 @@ public final class SettlementLedger {
   private int countedRanges;
 
   /** Creates the ledger of a cursor that starts at an offset, and so skips all before it. */
-  public SettlementLedger(SubscriptionContext owner, Partition partition, long start) {
-    this.budget = owner.services().budget();
-    this.subscription = owner.id();
+  public SettlementLedger(int subscription, boolean named, Partition partition, long start) {
+    this.budget = partition.services().budget();
+    this.subscription = subscription;
     this.topic = partition.topic().id();
     this.partition = partition.index();
     this.offsets = new SettledOffsets(start);
-    this.outcomes = new Outcomes(budget, owner.named());
+    this.outcomes = new Outcomes(budget, named);
     outcomes.set(0, start, Outcome.BEFORE_START);
   }
 

@@ -2,7 +2,6 @@ package io.blipmq.core.recovery;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
-import io.blipmq.core.context.SubscriptionSettings;
 import io.blipmq.core.delay.DelayedMessages;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
@@ -14,6 +13,7 @@ import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.registry.TopicRounds;
 import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.table.Tables;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;

@@ -5,10 +5,9 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
-import io.blipmq.core.context.SubscriptionSettings;
-import io.blipmq.core.lease.KeptLeases;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.subscription.SubscriptionSettings;
 import io.blipmq.core.table.Table;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
@@ -126,8 +125,7 @@ public final class SubscriptionRegistry {
   }
 
   private Subscription add(Subscription.Identity identity, SubscriptionSettings settings) {
-    Subscription subscription =
-        new Subscription(identity, settings, services, deadLetters, KeptLeases::new);
+    Subscription subscription = new Subscription(identity, settings, services, deadLetters);
     subscription.journal().storeAttemptsIn(attempts);
     lastId = Math.max(lastId, identity.id());
     services.budget().takeState(bytes(identity), identity.passive());

@@ -1,6 +1,5 @@
 package io.blipmq.core.subscription;
 
-import io.blipmq.core.backlog.BacklogPosition;
 import io.blipmq.core.topic.ArrivalClock;
 import java.util.Queue;
 import java.util.TreeSet;

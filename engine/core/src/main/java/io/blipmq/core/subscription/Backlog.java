@@ -1,17 +1,12 @@
 package io.blipmq.core.subscription;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
-import io.blipmq.core.backlog.BacklogPosition;
-import io.blipmq.core.backlog.ChunkWalker;
-import io.blipmq.core.context.SubscriptionSettings;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.MemoryPressure;
-import io.blipmq.core.topic.Partition;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -22,18 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Backlog extends BacklogPosition {
 
-  private final Cursor cursor;
-  private final Subscription subscription;
-
-  /** Droppable messages from this offset up to {@link #dropBelow} (exclusive) are skipped. */
-  private long dropFrom;
-
-  private long dropBelow;
-
-  Backlog(Cursor cursor, Partition partition) {
-    super(cursor, partition, cursor.subscription.backlogs(), cursor.subscription.lock);
-    this.cursor = cursor;
-    this.subscription = cursor.subscription;
+  Backlog(Cursor cursor) {
+    super(cursor);
   }
 
   /**
@@ -270,56 +255,5 @@ public final class Backlog extends BacklogPosition {
       }
     }
     commit();
-  }
-
-  @Override
-  public long firstUnsettled(long offset) {
-    return cursor.settled().firstUnsettled(offset);
-  }
-
-  @Override
-  public boolean isMerged() {
-    return cursor.head != null;
-  }
-
-  @Override
-  public void look() {
-    subscription.look(cursor);
-  }
-
-  @Override
-  public void readEnded() {
-    subscription.dispatcher.pageSettled();
-  }
-
-  @Override
-  public void unreadable(long offset, BlipException reason) {
-    cursor.counters.logUnreadable(offset, reason);
-  }
-
-  @Override
-  protected void passedGap(long from, long to) {
-    cursor.passOverGap(from, to);
-  }
-
-  @Override
-  protected boolean isRecovering() {
-    return subscription.journal().isRecovering();
-  }
-
-  @Override
-  protected boolean needsPurged() {
-    return cursor.recovery.nextAwaitingHolder() < partition.purged();
-  }
-
-  @Override
-  protected void jumping() {
-    cursor.limitChanged();
-    dropBelow = 0;
-  }
-
-  @Override
-  protected void reached(long offset) {
-    cursor.outOfTurn.reached(offset);
   }
 }

@@ -3,12 +3,7 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.AttemptStore;
-import io.blipmq.core.flight.AckDeadlines;
-import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.outcome.RecordedListener;
-import io.blipmq.core.worker.Isolation;
-import io.blipmq.core.worker.Pace;
-import io.blipmq.core.worker.Worker;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -21,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * broker is embedded: it has credit, and hears about revoked deliveries. Guarded by the
  * subscription's lock.
  */
-final class ConnectedConsumer implements ConsumerRole, Pace.Owner {
+final class ConnectedConsumer implements ConsumerRole {
   private final ConsumerState consumer;
   private final Subscription subscription;
-  private final AckDeadlines<UnackedMessage> inFlight;
+  private final AckDeadlines inFlight;
 
   /** The deliveries that the broker has taken back. Guarded by the subscription's lock. */
   private final List<Revocation> revoked = new ArrayList<>(0);
@@ -139,21 +134,6 @@ final class ConnectedConsumer implements ConsumerRole, Pace.Owner {
     }
   }
 
-  @Override
-  public boolean hasEnded() {
-    return consumer.ended != null;
-  }
-
-  @Override
-  public long lagPerConsumer() {
-    return subscription.lag() / Math.max(1, subscription.consumers.all().size());
-  }
-
-  @Override
-  public void widened() {
-    subscription.dispatcher.await(consumer.poller);
-  }
-
   long usableCredit() {
     return byBytes && creditBytes <= 0 ? 0 : credit;
   }
@@ -247,7 +227,7 @@ final class ConnectedConsumer implements ConsumerRole, Pace.Owner {
   private void tellCanceled(UnackedMessage unacked) {
     ConsumerState.CancelListener listener = cancelListener;
     if (listener != null
-        && unacked.state == MessageEntry.State.IN_FLIGHT
+        && unacked.state == UnackedMessage.State.IN_FLIGHT
         && unacked.consumer == consumer) {
       int attempt = unacked.attempt;
       subscription.lock.later(() -> listener.canceled(unacked.cursor, unacked.offset, attempt));

@@ -9,13 +9,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.deadletter.DeadLetters;
-import io.blipmq.core.flight.AckDeadlines;
-import io.blipmq.core.flight.Disposition;
 import io.blipmq.core.outcome.RecordedListener;
-import io.blipmq.core.worker.Isolation;
-import io.blipmq.core.worker.Pace;
-import io.blipmq.core.worker.Worker;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -41,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * that is not in flight with this consumer is skipped and counted. A message that was taken back
  * from this consumer can still be acknowledged until another consumer gets it.
  */
-public final class ConsumerState implements AutoCloseable, Isolation.Member {
+public final class ConsumerState implements AutoCloseable {
   /** A shared instance, never thrown. Every HTTP request closes a consumer, so it must be cheap. */
   @SuppressWarnings("StaticAssignmentOfThrowable")
   private static final BlipException CLOSED =
@@ -52,7 +46,7 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
   public final Subscription subscription;
   volatile QoS qos;
 
-  public final AckDeadlines<UnackedMessage> inFlight;
+  public final AckDeadlines inFlight;
   final InFlightRuns runs = new InFlightRuns(this);
 
   /**
@@ -104,7 +98,7 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
   /** Creates a consumer without credit. */
   ConsumerState(Subscription subscription, SubscribeOptions options, Runnable ready) {
     this.subscription = subscription;
-    this.inFlight = new AckDeadlines<>(new ConsumerDeadlines(this), subscription.services());
+    this.inFlight = new AckDeadlines(this, subscription.services());
     this.qos = options.qos();
     this.poller = new Poller(this, options, ready);
     this.connection = new ConnectedConsumer(this);
@@ -144,7 +138,7 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
    *     that could not be resumed
    */
   public CompletableFuture<List<Integer>> resume(List<Running> running) {
-    return subscription.keptLeases().resume(this, running);
+    return subscription.keptLeases.resume(this, running);
   }
 
   /** A delivery that a worker has from an earlier connection. */
@@ -165,7 +159,7 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
 
   /** Limits the messages in flight by how quickly this consumer answers; see {@link Pace}. */
   public void pace(boolean strict) {
-    subscription.lock.run(() -> connection.pace = new Pace(connection, subscription, strict));
+    subscription.lock.run(() -> connection.pace = new Pace(this, strict));
   }
 
   /**
@@ -480,13 +474,8 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
     isolation = worker;
   }
 
-  @Override
-  public AckDeadlines<UnackedMessage> inFlight() {
-    return inFlight;
-  }
-
-  @Override
-  public void signalPollers() {
+  /** Signals the clients that poll for this consumer. */
+  void signalPollers() {
     role.pollers().forEach(Poller::signal);
   }
 
@@ -510,7 +499,7 @@ public final class ConsumerState implements AutoCloseable, Isolation.Member {
   }
 
   boolean heldLast(Attempts position) {
-    return number != 0 && position.lastConsumer == number;
+    return number != 0 && position.lastConsumer() == number;
   }
 
   /**

@@ -6,12 +6,9 @@ import io.blipmq.api.Position;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.context.SubscriptionSettings;
-import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.outcome.SettledOffsets;
 import io.blipmq.core.outcome.SettlementLedger;
 import io.blipmq.core.port.Outcome;
-import io.blipmq.core.progress.CursorCounters;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
@@ -94,13 +91,15 @@ public final class Cursor extends PartitionReader {
     this.keepsSettled = subscription.durable() || isDeadLetterDesk();
     this.id = id;
     this.counters = new CursorCounters(subscription, subscription.stalls, partition);
-    this.backlog = new Backlog(this, partition);
+    this.backlog = new Backlog(this);
     this.taken = new UnackedMessages(this, subscription);
     this.pending = new PendingMessages(this);
     this.redeliveries = new Redeliveries(this);
     this.outOfTurn = new OutOfTurnMessages(this);
     this.dispositions = new Dispositions(this);
-    this.ledger = new SettlementLedger(subscription, partition, readPosition.offset());
+    this.ledger =
+        new SettlementLedger(
+            subscription.id(), subscription.named(), partition, readPosition.offset());
     this.start = readPosition.offset();
 
     backlog.moveTo(readPosition);

@@ -89,6 +89,6 @@ public final class CursorRecovery {
   /** Like {@link #awaitsHolder}, but false once that lease has expired. */
   public boolean isLeasedUnread(long offset) {
     Holder holder = cursor.attempts == null ? null : cursor.attempts.holders().get(offset);
-    return holder != null && cursor.subscription.keptLeases().left(holder).isPositive();
+    return holder != null && cursor.subscription.keptLeases.left(holder).isPositive();
   }
 }

@@ -5,7 +5,6 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.spi.Logger;
-import io.blipmq.core.deadletter.DeadLetters;
 import io.blipmq.core.topic.PublishListener;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

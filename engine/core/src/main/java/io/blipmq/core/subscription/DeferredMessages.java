@@ -1,17 +1,11 @@
 package io.blipmq.core.subscription;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.flight.KeyLanes;
-import io.blipmq.core.flight.MessageEntry;
-import io.blipmq.core.flight.UnackedMemory;
+import io.blipmq.core.attempt.RetrySchedule;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.timer.Timeout;
-import io.blipmq.core.waiting.OffsetSet;
-import io.blipmq.core.waiting.PositionReader;
-import io.blipmq.core.waiting.RetrySchedule;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Positions become entries again only as fast as consumers take them, lowest offset first. So a
  * million retries that are due together take no more memory than while they waited.
  */
-public final class DeferredMessages extends Timeout implements PositionReader.Demand {
+public final class DeferredMessages extends Timeout {
   /** Nothing is read while this many entries are ready for any consumer. */
   private static final int MAX_READY = 128;
 
@@ -39,7 +33,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
 
   private final Cursor cursor;
   private final Subscription subscription;
-  private final KeyLanes<UnackedMessage, ConsumerState> lanes;
+  private final KeyLanes lanes;
   private final UnackedMemory memory;
   private final AttemptTable rows;
   private final PositionReader reader;
@@ -55,16 +49,13 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
   /** The retention has been applied to the positions before this offset. */
   private long retiredTo;
 
-  DeferredMessages(
-      Cursor cursor, KeyLanes<UnackedMessage, ConsumerState> lanes, UnackedMemory memory) {
+  DeferredMessages(Cursor cursor, KeyLanes lanes, UnackedMemory memory) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
     this.lanes = lanes;
     this.memory = memory;
     this.rows = cursor.requireAttempts();
-    this.reader =
-        new PositionReader(
-            cursor.partition(), subscription.services(), subscription.lock::leave, this);
+    this.reader = new PositionReader(cursor, this);
   }
 
   /** Returns all positions. The caller must not change them. */
@@ -96,7 +87,7 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     while (row != null && row.offset < cursor.position() && !positions.contains(row.offset)) {
       row = rows.ceiling(positions.ceiling(row.offset));
     }
-    return row == null ? 0 : row.createdMillis;
+    return row == null ? 0 : row.createdMillis();
   }
 
   // ---- becoming a position
@@ -125,11 +116,11 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     KeyLanes.Lane lane = unacked.lane;
     Attempts retry = unacked.attempts();
     replace(unacked);
-    retry.dueNanos = dueNanos;
+
     positions.add(retry.offset);
-    retries.add(retry, expires);
+    retries.add(retry, dueNanos, expires);
     if (lane != null) {
-      retry.key = lane.key;
+      retry.key(lane.key);
       lanes.countDeferredWait(lane, 1);
       for (UnackedMessage behind : lanes.pending(lane).reversed()) {
         if (cursor.taken.mayDefer(behind.message) && !cursor.isSettled(behind.offset)) {
@@ -147,15 +138,13 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     assert !cursor.isSettled(unacked.offset) : "the journal may delete offset " + unacked.offset;
     if (unacked.delivered) {
       Attempts row = unacked.attempts();
-      row.deliveries = unacked.attempt;
-      row.released = unacked.released;
-      row.createdMillis = unacked.message.createdMillis();
+      row.deferred(unacked.attempt, unacked.released, unacked.message.createdMillis());
       if (unacked.consumer != null) {
-        row.lastConsumer = unacked.consumer.deferred(cursor, unacked.offset);
+        row.lastConsumer(unacked.consumer.deferred(cursor, unacked.offset));
       }
       rows.keep(row);
     }
-    cursor.taken.forget(unacked, MessageEntry.State.DEFERRED);
+    cursor.taken.forget(unacked, UnackedMessage.State.DEFERRED);
   }
 
   // ---- ceasing to be one
@@ -164,10 +153,10 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
   void remove(long offset) {
     positions.remove(offset);
     Attempts row = rows.get(offset);
-    if (row != null && row.slot >= 0) {
+    if (row != null && row.isScheduled()) {
       retries.remove(row);
-      KeyLanes.Lane lane = lanes.find(row.key);
-      row.key = null;
+      KeyLanes.Lane lane = lanes.find(row.key());
+      row.key(null);
       if (lane != null) {
         lanes.countDeferredWait(lane, -1);
         lanes.waitOver(lane, offset);
@@ -201,9 +190,9 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
         row != null && row.offset <= last;
         row = rows.ceiling(row.offset + 1)) {
       boolean entitled =
-          (anyOverdue && row.overdue) || (consumer != null && consumer.heldLast(row));
+          (anyOverdue && row.overdue()) || (consumer != null && consumer.heldLast(row));
       if (entitled && positions.contains(row.offset)) {
-        if (row.overdue) {
+        if (row.overdue()) {
           subscription.failureLog().lateAcknowledgement(true);
         }
         cursor.counters.countAcknowledged(1);
@@ -252,14 +241,13 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
   /** Ends the backoff of one position; returns false if it has none. */
   boolean retryNow(long offset) {
     Attempts row = history(offset);
-    if (row == null || row.slot < 0 || retries.isDue(row)) {
+    if (row == null || !row.isScheduled() || retries.isDue(row)) {
       return false;
     }
     retries.remove(row);
-    row.dueNanos = subscription.services().nanos();
-    retries.add(row, false);
+    retries.add(row, subscription.services().nanos(), false);
     rows.store(row, 0);
-    advance(row.dueNanos);
+    advance(row.dueNanos());
     return true;
   }
 
@@ -301,11 +289,11 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
 
   private boolean isParked(long offset) {
     Attempts row = rows.get(offset);
-    return positions.contains(offset) && (row == null || row.slot < 0);
+    return positions.contains(offset) && (row == null || !row.isScheduled());
   }
 
-  @Override
-  public long first() {
+  /** Returns the offset to read now, or {@link PositionReader#NONE}. */
+  long first() {
     KeyLanes.Lane lane = lanes.nextUnread(0);
     while (lane != null && !isParked(lane.firstParked())) {
       lanes.trim(lane, this::isParked);
@@ -316,12 +304,12 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
       return lane.firstParked();
     }
     Attempts retry = rows.get(retries.firstDue());
-    reading = retry == null ? null : lanes.find(retry.key);
+    reading = retry == null ? null : lanes.find(retry.key());
     return retries.firstDue();
   }
 
-  @Override
-  public long next(long from, long to) {
+  /** Like {@link #first}, for the first wanted offset of a range. The end is exclusive. */
+  long next(long from, long to) {
     KeyLanes.Lane other = lanes.nextUnread(from);
     long next = Math.min(to, other == null ? to : other.firstParked());
     next = Math.min(next, reading == null ? to : reading.nextParked(from));
@@ -335,15 +323,19 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     return next < to ? next : PositionReader.NONE;
   }
 
-  @Override
-  public void offer(long offset, Message message, long deadlineNanos, boolean first) {
+  /**
+   * Takes a message that was read, if it is wanted.
+   *
+   * @param first whether the read was for this message, so that it must not be left for later
+   */
+  void offer(long offset, Message message, long deadlineNanos, boolean first) {
     if (!positions.contains(offset) || !(first || memory.mayReadAhead())) {
       return;
     }
     Attempts row = rows.get(offset);
     KeyLanes.Lane lane = lanes.find(subscription.laneKey(message));
     boolean wanted =
-        (row != null && row.slot >= 0)
+        (row != null && row.isScheduled())
             ? retries.isDue(row)
             : isNext(Objects.requireNonNull(lane), offset);
     if (wanted) {
@@ -364,8 +356,8 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
                 && lanes.pending() < limit(MAX_AHEAD)));
   }
 
-  @Override
-  public void missing(long offset) {
+  /** Notes that the journal no longer has a message. */
+  void missing(long offset) {
     if (positions.contains(offset)) {
       remove(offset);
       cursor.partition().lost(offset, offset + 1);
@@ -373,14 +365,8 @@ public final class DeferredMessages extends Timeout implements PositionReader.De
     }
   }
 
-  @Override
-  public void unreadable(long offset, BlipException reason) {
-    subscription.dispatcher.rereads(cursor, false);
-    cursor.counters.logUnreadable(offset, reason);
-  }
-
-  @Override
-  public void finished() {
+  /** Notes that the reader has finished a batch, or has found nothing to read. */
+  void finished() {
     reading = null;
     justRead = true;
     subscription.dispatcher.rereads(cursor, false);

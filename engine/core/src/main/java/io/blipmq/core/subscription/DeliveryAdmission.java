@@ -7,8 +7,6 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Holder;
 import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.timer.Timeout;
-import io.blipmq.core.waiting.DeliveryRate;
-import io.blipmq.core.worker.Isolation;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -303,7 +301,7 @@ public final class DeliveryAdmission {
           continue;
         }
         for (Holder holder : cursor.attempts.holders().values()) {
-          long left = subscription.keptLeases().left(holder).toNanos();
+          long left = subscription.keptLeases.left(holder).toNanos();
           if (left > 0) {
             running++;
             soonest = Math.min(soonest, left);

@@ -1,8 +1,5 @@
 package io.blipmq.core.subscription;
 
-import io.blipmq.core.deadletter.DeadLetters;
-import io.blipmq.core.flight.Disposition;
-import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -43,7 +40,7 @@ public final class Dispositions {
         unacked.consumer == null
             ? unacked.history != null && consumer.heldLast(unacked.history)
             : unacked.consumer == consumer;
-    if (!own || unacked.state != MessageEntry.State.IN_FLIGHT) {
+    if (!own || unacked.state != UnackedMessage.State.IN_FLIGHT) {
       return disposition instanceof Disposition.Accept accept
           && (own || !accept.through())
           && acceptLate(unacked, own);
@@ -133,9 +130,10 @@ public final class Dispositions {
   }
 
   private boolean acceptLate(UnackedMessage unacked, boolean byLastConsumer) {
-    boolean overdue = unacked.history != null && unacked.history.overdue;
+    boolean overdue = unacked.history != null && unacked.history.overdue();
     boolean free =
-        unacked.state == MessageEntry.State.WAITING || unacked.state == MessageEntry.State.PENDING;
+        unacked.state == UnackedMessage.State.WAITING
+            || unacked.state == UnackedMessage.State.PENDING;
     if (!free || !(overdue || byLastConsumer)) {
       return false;
     }

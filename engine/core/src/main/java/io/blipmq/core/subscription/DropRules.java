@@ -45,7 +45,7 @@ public final class DropRules {
       Cursor cursor, long offset, @Nullable Message message, long deadlineNanos) {
     Attempts row = cursor.storedAttempts(offset);
     return of(
-        cursor, offset, row != null && row.canceled, row == null ? message : null, deadlineNanos);
+        cursor, offset, row != null && row.canceled(), row == null ? message : null, deadlineNanos);
   }
 
   private static @Nullable Outcome of(

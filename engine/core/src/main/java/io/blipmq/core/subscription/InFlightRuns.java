@@ -2,9 +2,6 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.AttemptTimes;
-import io.blipmq.core.flight.AckDeadlines;
-import io.blipmq.core.flight.Disposition;
-import io.blipmq.core.flight.MessageEntry;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +94,7 @@ final class InFlightRuns {
   }
 
   private Run begin(Cursor cursor, long offset) {
-    AckDeadlines<UnackedMessage> deadlines = consumer.inFlight;
+    AckDeadlines deadlines = consumer.inFlight;
     long now = consumer.subscription.services().nanos();
     var messages = new @Nullable Message[INITIAL_CAPACITY];
     Run run = new Run(cursor, offset, now + deadlines.deadlineNanos(), messages);
@@ -210,7 +207,7 @@ final class InFlightRuns {
       while (run.from < run.end) {
         var unacked = new UnackedMessage(run.cursor, run.from, run.removeFirst(), 0);
         unacked.attempt = 1;
-        unacked.state = MessageEntry.State.IN_FLIGHT;
+        unacked.state = UnackedMessage.State.IN_FLIGHT;
         unacked.consumer = consumer;
         unacked.started = run.started;
         unacked.sinceNanos = run.sinceNanos;

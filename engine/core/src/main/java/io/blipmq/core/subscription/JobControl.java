@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Cancellation;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 
 /** Cancels one message of a cursor, or ends its backoff. Requires the subscription's lock. */
@@ -18,18 +17,18 @@ public record JobControl(Cursor cursor, long offset) {
           "a member of the cluster cannot store canceled jobs; upgrade all members first");
     }
     UnackedMessage entry = cursor.taken.findDelivered(offset);
-    if (entry != null && entry.state == MessageEntry.State.DEAD) {
+    if (entry != null && entry.state == UnackedMessage.State.DEAD) {
       return Cancellation.ENDED;
     }
     Attempts row = cursor.storedAttempts(offset);
     boolean inFlight = false;
-    if (entry != null && entry.state == MessageEntry.State.IN_FLIGHT) {
+    if (entry != null && entry.state == UnackedMessage.State.IN_FLIGHT) {
       row = entry.attempts();
-      row.deliveries = entry.attempt;
+      row.delivered(entry.attempt);
       inFlight = true;
     }
     if (row != null && (inFlight || cursor.recovery.isLeasedUnread(offset))) {
-      row.canceled = true;
+      row.cancel();
       if (store != null) {
         cursor.requireAttempts().storeHeld(row);
       }
@@ -51,7 +50,7 @@ public record JobControl(Cursor cursor, long offset) {
   public boolean isCanceled() {
     UnackedMessage entry = cursor.taken.findDelivered(offset);
     Attempts row = entry == null ? cursor.storedAttempts(offset) : entry.history;
-    return row != null && row.canceled;
+    return row != null && row.canceled();
   }
 
   /** Ends the message's backoff; returns false if it has none. */

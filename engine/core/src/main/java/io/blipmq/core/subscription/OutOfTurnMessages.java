@@ -2,7 +2,6 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.util.Collection;
 import java.util.List;
@@ -54,7 +53,7 @@ public final class OutOfTurnMessages {
     if (unacked == null && unread && cursor.recovery.awaitsHolder(offset)) {
       // Neither its TTL nor a new filter ends a running job.
       unacked = enterAhead(offset, message);
-      if (unacked.state == MessageEntry.State.IN_FLIGHT) {
+      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
         return false;
       }
     }
@@ -75,12 +74,12 @@ public final class OutOfTurnMessages {
     }
     if (unacked == null) {
       unacked = enterAhead(offset, message);
-    } else if (unacked.state == MessageEntry.State.WAITING) {
+    } else if (unacked.state == UnackedMessage.State.WAITING) {
       taken.withdraw(unacked, false);
       unacked.lane = null;
     }
     boolean sent =
-        unacked.state != MessageEntry.State.IN_FLIGHT
+        unacked.state != UnackedMessage.State.IN_FLIGHT
             && cursor.pending.offer(unacked, consumer, sink);
     assert sent || !position : "a position was removed but not delivered: " + offset;
     return sent;
@@ -111,7 +110,7 @@ public final class OutOfTurnMessages {
     taken.enter(unacked);
     cursor.takenAhead(offset);
     if (row != null) {
-      subscription.keptLeases().restore(unacked);
+      subscription.keptLeases.restore(unacked);
     }
     return unacked;
   }
@@ -146,7 +145,7 @@ public final class OutOfTurnMessages {
     while (ahead != null && ahead.firstKey() < position) {
       UnackedMessage unacked = ahead.firstEntry().getValue();
       leaveAhead(unacked);
-      if (unacked.state == MessageEntry.State.PENDING) {
+      if (unacked.state == UnackedMessage.State.PENDING) {
         cursor.pending.queue(unacked);
       }
     }

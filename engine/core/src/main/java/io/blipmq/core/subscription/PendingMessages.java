@@ -3,8 +3,6 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.flight.KeyLanes;
-import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -26,11 +24,11 @@ final class PendingMessages {
   private final Cursor cursor;
   private final Subscription subscription;
   private final UnackedMessages taken;
-  private final KeyLanes<UnackedMessage, ConsumerState> lanes;
+  private final KeyLanes lanes;
   private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
 
   private final PriorityQueue<UnackedMessage> returned =
-      new PriorityQueue<>(1, MessageEntry.BY_OFFSET);
+      new PriorityQueue<>(1, UnackedMessage.BY_OFFSET);
 
   PendingMessages(Cursor cursor) {
     this.cursor = cursor;
@@ -129,7 +127,7 @@ final class PendingMessages {
       drop(unacked, ended);
       return;
     }
-    unacked.state = MessageEntry.State.PENDING;
+    unacked.state = UnackedMessage.State.PENDING;
     if (cursor.outOfTurn.isAhead(unacked.offset)) {
       unacked.lane = null;
     } else {
@@ -194,7 +192,7 @@ final class PendingMessages {
     } else {
       lanes.leave(suspect, true);
     }
-    suspect.state = MessageEntry.State.WAITING;
+    suspect.state = UnackedMessage.State.WAITING;
     suspect.ackDeadlineNanos = subscription.services().nanos();
     suspect.sinceNanos = suspect.setAside ? suspect.sinceNanos : suspect.ackDeadlineNanos;
     suspect.setAside = true;
@@ -203,7 +201,7 @@ final class PendingMessages {
 
   private @Nullable UnackedMessage next(ConsumerState consumer) {
     while (true) {
-      UnackedMessage best = MessageEntry.lower(returned.peek(), lanes.peek(consumer));
+      UnackedMessage best = UnackedMessage.lower(returned.peek(), lanes.peek(consumer));
       UnackedMessage kept = held.peekFirst();
       if (kept != null && (best == null || kept.offset < best.offset)) {
         String key = subscription.laneKey(kept.message);
@@ -216,7 +214,7 @@ final class PendingMessages {
       if (best == null) {
         return null;
       }
-      boolean settled = best.state == MessageEntry.State.SETTLED;
+      boolean settled = best.state == UnackedMessage.State.SETTLED;
       Outcome ended = settled ? null : DropRules.of(best);
       if (!settled && ended == null) {
         return best;

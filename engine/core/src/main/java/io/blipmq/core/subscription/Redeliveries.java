@@ -6,9 +6,6 @@ import io.blipmq.api.Units;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.attempt.Failure;
-import io.blipmq.core.deadletter.DeadLetters;
-import io.blipmq.core.flight.KeyLanes;
-import io.blipmq.core.flight.MessageEntry;
 import io.blipmq.core.port.Outcome;
 import java.time.Duration;
 import java.util.Objects;
@@ -27,7 +24,7 @@ final class Redeliveries {
   private final Cursor cursor;
   private final Subscription subscription;
   private final UnackedMessages taken;
-  private final KeyLanes<UnackedMessage, ConsumerState> lanes;
+  private final KeyLanes lanes;
 
   /** How many entries have a timer for their backoff. */
   private int retrying;
@@ -46,7 +43,7 @@ final class Redeliveries {
 
   /** Takes an entry back at once if it is still in flight, without counting a failed attempt. */
   void giveBackIfInFlight(UnackedMessage unacked) {
-    if (unacked.state != MessageEntry.State.IN_FLIGHT) {
+    if (unacked.state != UnackedMessage.State.IN_FLIGHT) {
       return;
     }
     rewind(unacked);
@@ -72,9 +69,9 @@ final class Redeliveries {
    */
   void takeBack() {
     for (UnackedMessage unacked : taken.delivered()) {
-      if (unacked.state == MessageEntry.State.IN_FLIGHT) {
+      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
         giveBack(unacked);
-      } else if (unacked.state == MessageEntry.State.WAITING) {
+      } else if (unacked.state == UnackedMessage.State.WAITING) {
         taken.withdraw(unacked, false);
         cursor.pending.makePending(unacked);
       }
@@ -98,7 +95,7 @@ final class Redeliveries {
    */
   void fail(UnackedMessage unacked, DeadLetters.Cause cause, String detail, long delayNanos) {
     ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
-    assert unacked.state == MessageEntry.State.IN_FLIGHT : unacked.state;
+    assert unacked.state == UnackedMessage.State.IN_FLIGHT : unacked.state;
     boolean alone =
         consumer.isolation != null
             && consumer.isolation.failed(unacked, cause == DeadLetters.Cause.DEADLINE);
@@ -106,29 +103,30 @@ final class Redeliveries {
     unacked.attemptEnded();
     rewind(unacked);
     taken.leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
-    unacked.state = MessageEntry.State.WAITING;
+    unacked.state = UnackedMessage.State.WAITING;
     if (DropRules.isWithdrawn(unacked)) {
       backoffOver(unacked);
       return;
     }
     Attempts attempts = unacked.attempts();
-    attempts.overdue |=
-        cause == DeadLetters.Cause.DEADLINE
-            || (cause == DeadLetters.Cause.WORKER_LOST && consumer.isLostAtDeadline());
+    if (cause == DeadLetters.Cause.DEADLINE
+        || (cause == DeadLetters.Cause.WORKER_LOST && consumer.isLostAtDeadline())) {
+      attempts.deadlinePassed();
+    }
     if (cause == DeadLetters.Cause.WORKER_LOST) {
       attempts.workerLost(alone);
     } else {
-      attempts.failures++;
+      attempts.failed();
     }
     boolean exhausted =
         cause == DeadLetters.Cause.WORKER_LOST
             ? hasKilledTooMany(unacked)
-            : attempts.failures > subscription.settings().maxRetries();
+            : attempts.failures() > subscription.settings().maxRetries();
     if (exhausted && !cursor.readsDeadLetters()) {
       bury(unacked, cause, detail, cause == DeadLetters.Cause.FAILED ? consumer : null);
       return;
     }
-    long delay = delayNanos < 0 ? subscription.backoffNanos(attempts.failures) : delayNanos;
+    long delay = delayNanos < 0 ? subscription.backoffNanos(attempts.failures()) : delayNanos;
     unacked.leaseEnded(cause != DeadLetters.Cause.FAILED);
     keepFailure(unacked, cause, detail);
     unacked.storeWait(delay);
@@ -144,7 +142,7 @@ final class Redeliveries {
     subscription.answered();
     rewind(unacked);
     taken.leaveFlight(unacked, true, true);
-    unacked.state = MessageEntry.State.WAITING;
+    unacked.state = UnackedMessage.State.WAITING;
     boolean ends = DropRules.isWithdrawn(unacked);
     if (!ends) {
       unacked.leaseEnded(false);
@@ -171,7 +169,7 @@ final class Redeliveries {
   private boolean hasKilledTooMany(UnackedMessage unacked) {
     return subscription.countsLostWorkers()
         && !cursor.readsDeadLetters()
-        && unacked.attempts().blames >= subscription.settings().maxLostWorkers();
+        && unacked.attempts().blames() >= subscription.settings().maxLostWorkers();
   }
 
   /**
@@ -187,7 +185,7 @@ final class Redeliveries {
     }
     var unacked = new UnackedMessage(cursor, offset, message, deadlineNanos);
     taken.enter(unacked, row);
-    if (subscription.keptLeases().restore(unacked)) {
+    if (subscription.keptLeases.restore(unacked)) {
       return true;
     }
     String key = subscription.laneKey(message);
@@ -195,7 +193,7 @@ final class Redeliveries {
       lanes.await(unacked, key);
     }
     long waitMillis = row.waitMillis(subscription.services().clock());
-    unacked.state = MessageEntry.State.WAITING;
+    unacked.state = UnackedMessage.State.WAITING;
     if (hasKilledTooMany(unacked)) {
       bury(unacked, DeadLetters.Cause.WORKER_LOST, "", null);
     } else if (waitMillis > 0) {
@@ -208,7 +206,7 @@ final class Redeliveries {
 
   /** Lets an entry wait for its backoff, but not beyond its TTL, because it blocks its key. */
   private void waitFor(UnackedMessage unacked, long delayNanos) {
-    unacked.state = MessageEntry.State.WAITING;
+    unacked.state = UnackedMessage.State.WAITING;
     if (DropRules.of(unacked) != null) {
       backoffOver(unacked);
       return;
@@ -232,7 +230,7 @@ final class Redeliveries {
 
   /** Makes an entry pending after its backoff, unless it has been settled meanwhile. */
   void backoffOver(UnackedMessage unacked) {
-    if (unacked.state == MessageEntry.State.WAITING) {
+    if (unacked.state == UnackedMessage.State.WAITING) {
       waitOver(unacked);
       cursor.pending.makePending(unacked);
     }
@@ -266,12 +264,12 @@ final class Redeliveries {
       String detail,
       @Nullable ConsumerState asker) {
     if (unacked.isCanceled()) {
-      unacked.state = MessageEntry.State.WAITING;
+      unacked.state = UnackedMessage.State.WAITING;
       backoffOver(unacked);
       return;
     }
     cursor.counters.deadLettered++;
-    unacked.state = MessageEntry.State.DEAD;
+    unacked.state = UnackedMessage.State.DEAD;
     String why = describe(unacked, cause, detail);
     subscription.failureLog().deadLetter(cursor.topic(), unacked, cause, why);
     if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
@@ -285,7 +283,7 @@ final class Redeliveries {
   }
 
   void deadLetterStored(UnackedMessage unacked) {
-    if (unacked.state == MessageEntry.State.DEAD) {
+    if (unacked.state == UnackedMessage.State.DEAD) {
       waitOver(unacked);
       settleDead(unacked);
     }
@@ -300,7 +298,7 @@ final class Redeliveries {
 
   /** Keeps an entry for another attempt, because the dead-letter topic has refused it. */
   void deadLetterRefused(UnackedMessage unacked) {
-    if (unacked.state == MessageEntry.State.DEAD) {
+    if (unacked.state == UnackedMessage.State.DEAD) {
       cursor.counters.deadLettered--;
       waitFor(unacked, subscription.settings().retryBackoffMax().toNanos());
     }
@@ -320,9 +318,9 @@ final class Redeliveries {
                       (subscription.services().nanos() - unacked.sinceNanos) / 1_000_000));
       case FAILED, REJECTED -> "";
       case WORKER_LOST ->
-          Plural.of(unacked.attempts().losses, "worker")
+          Plural.of(unacked.attempts().losses(), "worker")
               + " died while holding this message, "
-              + unacked.attempts().blames
+              + unacked.attempts().blames()
               + " of them while it ran alone";
     };
   }

@@ -7,18 +7,8 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.AttemptTimes;
-import io.blipmq.core.attempt.Holder;
-import io.blipmq.core.backlog.BacklogScheduler;
-import io.blipmq.core.context.SubscriptionContext;
-import io.blipmq.core.context.SubscriptionSettings;
-import io.blipmq.core.deadletter.DeadLetters;
-import io.blipmq.core.filter.GroupFilter;
-import io.blipmq.core.filter.MessageFilter;
 import io.blipmq.core.lock.DeferringLock;
 import io.blipmq.core.outcome.RecordedListener;
-import io.blipmq.core.progress.FailureLog;
-import io.blipmq.core.progress.Progress;
-import io.blipmq.core.progress.StallTracker;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
@@ -28,8 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * DeferringLock#later} until the lock is free. {@link Dispatcher} decides which consumer to signal,
  * and {@link SubscriptionJournal} writes settlements to the journal.
  */
-public final class Subscription implements SubscriptionContext {
+public final class Subscription {
   /** The memory charged for a cursor, without its unsettled messages, in bytes. */
   public static final long CURSOR_BYTES = 1_200;
 
@@ -61,7 +49,7 @@ public final class Subscription implements SubscriptionContext {
   private final SubscriptionJournal journal;
 
   public final DeliveryRecorder deliveries = new DeliveryRecorder(this);
-  private final LeaseRestorer keptLeases;
+  final KeptLeases keptLeases = new KeptLeases(this);
   final StallTracker stalls;
 
   /** Null unless this subscription is a group of a topic or pattern. */
@@ -87,8 +75,7 @@ public final class Subscription implements SubscriptionContext {
       Identity identity,
       SubscriptionSettings settings,
       EngineServices services,
-      DeadLetterPublisher deadLetters,
-      Function<Subscription, LeaseRestorer> leases) {
+      DeadLetterPublisher deadLetters) {
     this.identity = identity;
     this.named = identity.group().isPresent();
     this.settings = settings;
@@ -100,7 +87,7 @@ public final class Subscription implements SubscriptionContext {
     this.backlogs = new BacklogScheduler(services, lock);
     this.consumers = new Consumers(this);
     this.positions = new Positions(this);
-    this.keptLeases = leases.apply(this);
+
     this.stalls = new StallTracker(this);
     this.times = named && !identity.pattern().isEmpty() ? new AttemptTimes(services) : null;
   }
@@ -117,24 +104,29 @@ public final class Subscription implements SubscriptionContext {
     return identity;
   }
 
-  @Override
+  /** Returns the subscription's number in the journal. */
   public int id() {
     return identity.id();
   }
 
-  @Override
+  /** Returns the topic or pattern. */
   public String pattern() {
     return identity.pattern();
   }
 
-  @Override
+  /** Returns the group's name, or {@code #} and a number. */
   public String name() {
     return identity.group().orElse("#" + id());
   }
 
-  @Override
+  /** Returns whether the subscription is a group. */
   public boolean named() {
     return named;
+  }
+
+  /** Returns the key that orders a message; only groups order by key. */
+  @Nullable String laneKey(Message message) {
+    return named ? message.keyOrNull() : null;
   }
 
   /** Returns whether this subscription's settlements are written to the journal. */
@@ -142,17 +134,10 @@ public final class Subscription implements SubscriptionContext {
     return journal.recorder != null;
   }
 
-  @Override
-  public DeferringLock lock() {
-    return lock;
-  }
-
-  @Override
   public EngineServices services() {
     return services;
   }
 
-  @Override
   public SubscriptionSettings settings() {
     return settings;
   }
@@ -186,7 +171,7 @@ public final class Subscription implements SubscriptionContext {
     return journal.attempts;
   }
 
-  @Override
+  /** Returns whether running jobs stay with their workers across a restart. */
   public boolean keepsLeases() {
     return keepsLeases;
   }
@@ -204,10 +189,6 @@ public final class Subscription implements SubscriptionContext {
 
   public boolean hasEnded() {
     return ended != null;
-  }
-
-  public LeaseRestorer keptLeases() {
-    return keptLeases;
   }
 
   boolean hasOwnDeadline() {
@@ -411,8 +392,7 @@ public final class Subscription implements SubscriptionContext {
   /** Returns the lag, and how long this subscription has been stalled or without consumers. */
   public Progress progress() {
     return lock.call(() ->
-        stalls.progress(
-            cursors.lag(), consumers.all().stream().map(ConsumerState::inFlight).toList()));
+        stalls.progress(cursors.lag(), consumers.all().stream().map(one -> one.inFlight).toList()));
   }
 
   /** Returns why no consumer gets a message now; empty if a message is ready for one. */
@@ -480,21 +460,5 @@ public final class Subscription implements SubscriptionContext {
   public interface DeadLetterPublisher {
     /** Publishes a dead letter, creating the topic if needed. The listener gets the result. */
     void send(String topic, Message letter, PublishListener listener);
-  }
-
-  /** Returns deliveries to the workers that held them before a restart. */
-  public interface LeaseRestorer {
-    /** Notes that the journal has been replayed. The lock is held. */
-    void started();
-
-    /** Returns the time left of a lease that has not been restored yet; zero if it has expired. */
-    Duration left(Holder holder);
-
-    /** Leases a message to its former holder; false if it has none any more. The lock is held. */
-    boolean restore(UnackedMessage unacked);
-
-    /** See {@link ConsumerState#resume}. Any thread. */
-    CompletableFuture<List<Integer>> resume(
-        ConsumerState consumer, List<ConsumerState.Running> running);
   }
 }

@@ -87,7 +87,7 @@ public final class SubscriptionJournal {
           attempts.recovering();
         } else if (attempts != null) {
           cursors.loadAttempts(attempts);
-          subscription.keptLeases().started();
+          subscription.keptLeases.started();
           subscription.admission.restarted();
         }
         if (!reading) {

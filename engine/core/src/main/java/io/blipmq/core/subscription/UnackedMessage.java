@@ -4,18 +4,81 @@ import io.blipmq.api.Message;
 import io.blipmq.core.attempt.AttemptTable;
 import io.blipmq.core.attempt.AttemptTimes;
 import io.blipmq.core.attempt.Attempts;
+import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.attempt.Holder;
-import io.blipmq.core.flight.MessageEntry;
+import io.blipmq.core.timer.Timeout;
+import java.util.Comparator;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry of a message, with its cursor and its consumer; fires when its retry backoff is over.
- * Guarded by the subscription's lock.
+ * The entry of a message that a subscription has read and not settled; fires when its backoff is
+ * over. Guarded by the subscription's lock.
  */
-public final class UnackedMessage extends MessageEntry {
+public final class UnackedMessage extends Timeout {
+  /** The state of an entry; see the diagram in the package's documentation. */
+  public enum State {
+    /** A consumer holds the message. */
+    IN_FLIGHT,
+    /** The message waits for its backoff to end or, as a suspect, for an idle worker. */
+    WAITING,
+    /** The message goes to the next consumer that may take it. */
+    PENDING,
+    /** The message's dead letter is being stored. */
+    DEAD,
+    /** The entry is no longer used: the message waits as a position. */
+    DEFERRED,
+    SETTLED
+  }
+
+  public static final Comparator<UnackedMessage> BY_OFFSET =
+      (a, b) -> Long.compare(a.offset, b.offset);
 
   public final Cursor cursor;
+  public final long offset;
+
+  public final Message message;
+
+  /** When the TTL ends, on the monotonic clock; 0 if there is none. */
+  public final long deadlineNanos;
+
+  public State state = State.PENDING;
+
+  /** Whether the message's memory has been charged to the budget. */
+  public boolean charged;
+
+  /** How many times the message has been delivered. */
+  public int attempt;
+
+  /** Whether the message was ever delivered, and so is among its cursor's unsettled messages. */
+  public boolean delivered;
+
+  /** Whether the consumer returned it unstarted, so that its next delivery is not counted. */
+  public boolean released;
+
+  /** Whether the consumer is working on the message; false while it is only prefetched. */
+  public boolean started;
+
+  /** When the message was delivered, or when its consumer started on it. */
+  public long sinceNanos;
+
+  /** Null until the message comes back from a consumer. */
+  public @Nullable Attempts history;
+
+  /** The last error, on a broker without a journal. */
+  public @Nullable Failure failure;
+
+  /** The end of the extension that a consumer asked for, on the monotonic clock; null if none. */
+  public @Nullable Long extendedToNanos;
+
+  /** Whether it is a suspect that has waited for an idle worker since {@link #sinceNanos}. */
+  public boolean setAside;
+
+  /** The queue of unsettled messages with the same key; null if the message has none. */
+  public KeyLanes.@Nullable Lane lane;
+
+  /** When the ack deadline is checked next, or when the backoff ends. */
+  public long ackDeadlineNanos;
 
   /** Whether the journal says that an embedded consumer is running the message. */
   boolean running;
@@ -26,18 +89,67 @@ public final class UnackedMessage extends MessageEntry {
   /** The consumer that holds the message, or held it last. */
   public @Nullable ConsumerState consumer;
 
-  /** The state that the holder's {@link ConsumerRole} keeps for this delivery, such as a lease. */
-  public @Nullable Object attachment;
+  /** Null unless a lease owner has the message in flight. */
+  @Nullable Lease lease;
+
+  @Nullable UnackedMessage older;
+
+  @Nullable UnackedMessage younger;
 
   UnackedMessage(Cursor cursor, long offset, Message message, long deadlineNanos) {
-    super(offset, message, deadlineNanos);
     this.cursor = cursor;
+    this.offset = offset;
+    this.message = message;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  public Attempts attempts() {
+    if (history == null) {
+      history = new Attempts(offset);
+    }
+    return history;
+  }
+
+  /** Returns the entry with the lower offset; null if both are null. */
+  public static @Nullable UnackedMessage lower(
+      @Nullable UnackedMessage a, @Nullable UnackedMessage b) {
+    return a == null || (b != null && b.offset < a.offset) ? b : a;
+  }
+
+  /** Continues a history from before a restart, or from the message's time as a position. */
+  public void resume(Attempts row) {
+    history = row;
+    attempt = row.deliveries();
+    released = row.released();
+  }
+
+  public int failures() {
+    return history == null ? 0 : history.failures();
+  }
+
+  /** Whether the message waits for a consumer or for its backoff. */
+  public boolean isWaiting() {
+    return state == State.PENDING || state == State.WAITING;
+  }
+
+  /** Whether the message was canceled while a worker held it. */
+  public boolean isCanceled() {
+    return history != null && history.canceled();
+  }
+
+  public boolean isSuspect() {
+    return history != null && history.isSuspect();
+  }
+
+  /** Whether the TTL ends at or before a time on the monotonic clock. */
+  public boolean expiresBy(long nanos) {
+    return deadlineNanos != 0 && nanos >= deadlineNanos;
   }
 
   /** Stores that nobody holds the message, and how long it waits, if its group stores attempts. */
   void storeWait(long waitNanos) {
     if (cursor.subscription.attempts() != null) {
-      attempts().deliveries = attempt;
+      attempts().delivered(attempt);
       cursor.requireAttempts().store(attempts(), waitNanos);
     }
   }
@@ -45,7 +157,7 @@ public final class UnackedMessage extends MessageEntry {
   /** Records this delivery; see {@link AttemptTable#delivered}. */
   boolean storeDelivery(@Nullable Holder holder) {
     Attempts counts = history == null ? new Attempts(offset) : history;
-    counts.deliveries = attempt;
+    counts.delivered(attempt);
     return cursor.requireAttempts().delivered(counts, holder);
   }
 
@@ -62,11 +174,6 @@ public final class UnackedMessage extends MessageEntry {
     if (times != null && times.ended(sinceNanos, 1)) {
       times.measure(message, sinceNanos, attempt == 1, 1);
     }
-  }
-
-  @Override
-  protected @Nullable Object holder() {
-    return consumer;
   }
 
   @Override

@@ -3,10 +3,6 @@ package io.blipmq.core.subscription;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Attempts;
-import io.blipmq.core.flight.KeyLanes;
-import io.blipmq.core.flight.MessageEntry;
-import io.blipmq.core.flight.OffsetMap;
-import io.blipmq.core.flight.UnackedMemory;
 import io.blipmq.core.port.Outcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * <p>A message that waits long becomes a position in {@link DeferredMessages}, so the number of
  * entries does not grow with the number of waiting messages.
  */
-public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
+public final class UnackedMessages {
 
   private final Cursor cursor;
   private final Subscription subscription;
-  final OffsetMap<UnackedMessage> unsettled = new OffsetMap<>();
-  private final OffsetMap<UnackedMessage> undelivered = new OffsetMap<>();
-  final KeyLanes<UnackedMessage, ConsumerState> lanes;
+  final OffsetMap unsettled = new OffsetMap();
+  private final OffsetMap undelivered = new OffsetMap();
+  final KeyLanes lanes;
   final UnackedMemory memory;
 
   /** Null until a message becomes a position. */
@@ -48,7 +44,7 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
   UnackedMessages(Cursor cursor, Subscription subscription) {
     this.cursor = cursor;
     this.subscription = subscription;
-    this.lanes = new KeyLanes<>(this);
+    this.lanes = new KeyLanes(cursor);
     this.memory = new UnackedMemory(subscription);
   }
 
@@ -89,7 +85,7 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
   }
 
   /** Returns the delivered entries, after creating one for each message in {@link InFlightRuns}. */
-  private OffsetMap<UnackedMessage> expanded() {
+  private OffsetMap expanded() {
     if (inRuns > 0) {
       subscription.consumers.expandRuns();
     }
@@ -126,7 +122,7 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
       return unacked.attempt;
     }
     Attempts row = deferred == null ? null : deferred.history(offset);
-    return row == null ? -1 : row.deliveries;
+    return row == null ? -1 : row.deliveries();
   }
 
   public KeyLanes.@Nullable Lane lane(Message message) {
@@ -145,24 +141,6 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
 
   public long heldBytes() {
     return memory.heldBytes();
-  }
-
-  // ---- called by the lanes
-
-  /** Under a limit, a message that waited for its key at a consumer would waste a slot. */
-  @Override
-  public boolean pipelines() {
-    return !subscription.admission.isLimited();
-  }
-
-  @Override
-  public void needsPosition() {
-    readDeferred();
-  }
-
-  @Override
-  public void owes(ConsumerState consumer) {
-    subscription.dispatcher.owes(consumer, cursor);
   }
 
   // ---- positions
@@ -210,15 +188,15 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
 
   public void markInFlight(UnackedMessage unacked, ConsumerState consumer) {
     assert subscription.lock.isHeld() && consumer.ended == null;
-    assert unacked.state == MessageEntry.State.PENDING
-            || unacked.state == MessageEntry.State.WAITING
+    assert unacked.state == UnackedMessage.State.PENDING
+            || unacked.state == UnackedMessage.State.WAITING
         : unacked.state;
     unacked.attempt++;
     unacked.setAside = false;
     if (!unacked.delivered) {
       enter(unacked);
     }
-    unacked.state = MessageEntry.State.IN_FLIGHT;
+    unacked.state = UnackedMessage.State.IN_FLIGHT;
     unacked.consumer = consumer;
     String key = subscription.laneKey(unacked.message);
     if (key != null) {
@@ -257,7 +235,7 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
     consumer.runs.expand();
     UnackedMessage unacked = unsettled.get(offset);
     return unacked != null
-        && unacked.state == MessageEntry.State.IN_FLIGHT
+        && unacked.state == UnackedMessage.State.IN_FLIGHT
         && unacked.consumer == consumer
         && unacked.attempt == attempt;
   }
@@ -286,8 +264,8 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
   }
 
   /** Removes an entry that is in no queue, and releases its memory. */
-  void forget(UnackedMessage unacked, MessageEntry.State state) {
-    OffsetMap<UnackedMessage> entries = unacked.delivered ? unsettled : undelivered;
+  void forget(UnackedMessage unacked, UnackedMessage.State state) {
+    OffsetMap entries = unacked.delivered ? unsettled : undelivered;
     assert entries.get(unacked.offset) == unacked : "entry removed twice: " + unacked.offset;
     entries.remove(unacked.offset);
     memory.release(unacked);
@@ -297,7 +275,7 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
   void settle(UnackedMessage unacked, Outcome reported) {
     // A handler that has heard of a cancellation may return without having done its work.
     Outcome outcome = unacked.isCanceled() ? Outcome.CANCELED : reported;
-    forget(unacked, MessageEntry.State.SETTLED);
+    forget(unacked, UnackedMessage.State.SETTLED);
     if (cursor.outOfTurn.leaveAhead(unacked)) {
       cursor.settleAhead(unacked.offset, unacked.offset + 1, outcome);
     } else {
@@ -328,8 +306,8 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
    */
   void settleBefore(long offset, boolean inFlight, Outcome outcome) {
     for (UnackedMessage unacked : expanded().between(Long.MIN_VALUE, offset - 1)) {
-      boolean delivered = unacked.state == MessageEntry.State.IN_FLIGHT;
-      if (unacked.state != MessageEntry.State.DEAD && (inFlight || !delivered)) {
+      boolean delivered = unacked.state == UnackedMessage.State.IN_FLIGHT;
+      if (unacked.state != UnackedMessage.State.DEAD && (inFlight || !delivered)) {
         withdraw(unacked, false);
         settle(unacked, outcome);
       }
@@ -355,7 +333,8 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
     }
     found.addAll(cursor.outOfTurn.between(from, to));
     for (UnackedMessage unacked : found) {
-      if (unacked.state != MessageEntry.State.SETTLED && unacked.state != MessageEntry.State.DEAD) {
+      if (unacked.state != UnackedMessage.State.SETTLED
+          && unacked.state != UnackedMessage.State.DEAD) {
         if (!cursor.pending.removeHeld(unacked)) {
           withdraw(unacked, false);
         }
@@ -380,14 +359,14 @@ public final class UnackedMessages implements KeyLanes.Listener<ConsumerState> {
   /** Forgets all entries, and releases their memory. */
   void clear() {
     for (UnackedMessage unacked : delivered()) {
-      if (unacked.state == MessageEntry.State.IN_FLIGHT) {
+      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
         Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, false);
       } else {
         cursor.redeliveries.stopWaiting(unacked);
       }
-      forget(unacked, MessageEntry.State.SETTLED);
+      forget(unacked, UnackedMessage.State.SETTLED);
     }
-    all().toList().forEach(unacked -> forget(unacked, MessageEntry.State.SETTLED));
+    all().toList().forEach(unacked -> forget(unacked, UnackedMessage.State.SETTLED));
     if (deferred != null) {
       deferred.close();
       deferred = null;

@@ -1,6 +1,5 @@
 package io.blipmq.core.subscription;
 
-import io.blipmq.core.worker.Isolation;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -8,24 +8,14 @@
  *     ├─ ConsumerRole       connection or lease owner   ├─ Backlog            unread
  *     ├─ Poller             the client to signal        ├─ PendingMessages    ready for a consumer
  *     ├─ InFlightRuns       deliveries without entries  ├─ UnackedMessages    all entries
- *     └─ ConsumerDeadlines  overdue deliveries          ├─ Dispositions       answers, extensions
+ *     └─ AckDeadlines       overdue deliveries          ├─ Dispositions       answers, extensions
  *                                                       ├─ Redeliveries       retries, dead letters
  *   Subscription                                        ├─ DeferredMessages   long waits
  *     ├─ Positions ─▶ CursorSeek, RangeSettlement       └─ CursorRecovery     after a restart
  *     └─ SubscriptionJournal
  * </pre>
  *
- * <p>These packages do not depend on this one:
- *
- * <ul>
- *   <li>{@code context}: the name, settings and lock that all parts share
- *   <li>{@code backlog}: reading unread messages, from memory or the journal
- *   <li>{@code flight}: entries and their states, key order, ack deadlines and memory
- *   <li>{@code waiting} and {@code attempt}: long waits as positions, and their counts and errors
- *   <li>{@code outcome}: settled offsets, and their records in the journal
- *   <li>{@code worker}: the rules for suspects and slow consumers
- *   <li>{@code progress}, {@code deadletter} and {@code filter}
- * </ul>
+ * <p>The packages {@code attempt} and {@code outcome} hide what is stored.
  *
  * <p>A message enters flight only through {@code DeliveryAdmission.admit}, and is settled only
  * through its cursor, with an outcome. {@code DropRules} says whether one has ended undelivered.

@@ -190,7 +190,7 @@ public final class Partition {
     return appender;
   }
 
-  EngineServices services() {
+  public EngineServices services() {
     return services;
   }
 

@@ -10,7 +10,7 @@ import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
 import io.blipmq.core.access.Verdict;
-import io.blipmq.core.lease.Lease;
+import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;

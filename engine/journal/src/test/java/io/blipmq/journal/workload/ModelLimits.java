@@ -1,7 +1,7 @@
 package io.blipmq.journal.workload;
 
 import io.blipmq.api.GroupSettings;
-import io.blipmq.core.waiting.DeliveryRate;
+import io.blipmq.core.subscription.DeliveryRate;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,0 +1,85 @@
+package io.blipmq.core.subscription;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.topic.Partition;
+
+/** Counts a cursor's deliveries and losses since the start. Guarded by the subscription's lock. */
+public final class CursorCounters {
+  private static final Logger LOG = Logger.of(CursorCounters.class);
+
+  private final Subscription subscription;
+  private final StallTracker stalls;
+  private final BrokerTopic topic;
+  private final int partition;
+  public long delivered;
+  public long acknowledged;
+  public long redelivered;
+  public long expired;
+  public long dropped;
+  public long lost;
+  public long deadLettered;
+
+  public CursorCounters(Subscription subscription, StallTracker stalls, Partition partition) {
+    this.subscription = subscription;
+    this.stalls = stalls;
+    this.topic = partition.topic();
+    this.partition = partition.index();
+  }
+
+  public void countDelivered(int messages) {
+    if (messages > 0) {
+      delivered += messages;
+      topic.tally().delivered(messages);
+    }
+  }
+
+  public void countAcknowledged(long messages) {
+    stalls.end();
+    stalls.succeeded(messages);
+    acknowledged += messages;
+  }
+
+  public void countExpired() {
+    expired++;
+    tell(DropReason.EXPIRED, 1);
+  }
+
+  public void countDropped(DropReason reason, long messages) {
+    dropped += messages;
+    tell(reason, messages);
+  }
+
+  private void tell(DropReason reason, long messages) {
+    subscription.services().tally().dropped(reason, messages);
+    topic.tally().dropped(reason, messages);
+  }
+
+  public void lost(long from, long to, long messages) {
+    lost += messages;
+
+    countDropped(DropReason.DAMAGE, messages);
+    LOG.error(
+        "event=messages_lost topic={} partition={} subscription={} from={} to={}"
+            + " messages={} reason=\"they could no longer be read from the journal\"",
+        topic.name(),
+        partition,
+        subscription.name(),
+        from,
+        to - 1,
+        messages);
+  }
+
+  public void logUnreadable(long offset, BlipException reason) {
+    LOG.error(
+        "event=backlog_unreadable topic={} partition={} subscription={} offset={}"
+            + " reason=\"{}\" retrying every second",
+        topic.name(),
+        partition,
+        subscription.name(),
+        offset,
+        reason.getMessage());
+  }
+}
