@@ -97,6 +97,7 @@ final class ClusterSimulation implements SimulationWorld {
     nodes.forEach(SimulatedNode::start);
     for (int i = 0; i < steps; i++) {
       step(random.nextInt(1_000));
+      nodes.forEach(node -> node.broker().ifPresent(Broker::checkInvariants));
     }
     if (!topics.isEmpty() && random.nextInt(3) == 0) {
       overlap();

@@ -625,6 +625,11 @@ public final class Broker implements AutoCloseable {
     }
   }
 
+  /** Runs {@link Subscription#checkInvariants} for all subscriptions. Call it between two steps. */
+  public void checkInvariants() {
+    subscriptions.all().forEach(Subscription::checkInvariants);
+  }
+
   // ---- for this package
 
   TopicRegistry topics() {

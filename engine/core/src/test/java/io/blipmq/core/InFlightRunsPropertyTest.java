@@ -95,6 +95,7 @@ final class InFlightRunsPropertyTest {
         proceed(member);
       }
       engine.settle();
+      engine.broker.checkInvariants();
       Subscription subscription = member.consumer.subscription();
       seen.add(
           List.of(

@@ -196,6 +196,7 @@ final class Simulation implements SimulationWorld {
       if (!disk.ended()) {
         noteTrouble();
         clients.afterStep();
+        broker.checkInvariants();
       }
       if (plan.calm()) {
         clock.step(this::recordJump);

@@ -125,6 +125,11 @@ public final class AckDeadlines extends Timeout {
   /** Returns a copy of the messages, in the order of their checks. */
   public List<UnackedMessage> all() {
     consumer.runs.expand();
+    return entries();
+  }
+
+  /** Like {@link #all}, without the messages in runs. */
+  List<UnackedMessage> entries() {
     List<UnackedMessage> all = new ArrayList<>(size);
     for (UnackedMessage unacked = oldest; unacked != null; unacked = unacked.younger) {
       all.add(unacked);

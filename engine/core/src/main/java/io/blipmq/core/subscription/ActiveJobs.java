@@ -94,7 +94,7 @@ public record ActiveJobs(Subscription group) {
     cursor
         .taken
         .deliveredInAnyOrder()
-        .filter(one -> (one.state == UnackedMessage.State.IN_FLIGHT) == (state == State.RUNNING))
+        .filter(one -> (one.state == EntryState.IN_FLIGHT) == (state == State.RUNNING))
         .forEach(one -> offsets.add(one.offset));
     if (rows != null) {
       offsets.addAll(rows.holders().keySet());

@@ -120,15 +120,21 @@ public final class Backlog extends BacklogPosition {
     if (walker.offset < dropBelow && walker.offset >= dropFrom && partition.droppable(message)) {
       return Outcome.CAPACITY;
     }
-    return cursor.wants(walker.offset, message) ? null : Outcome.FILTERED;
+    return cursor.whyUnwanted(walker.offset, message);
   }
 
   /** Returns the outcome of the expired message at the walker's offset. */
   private Outcome whyEnded(Message message) {
-    return cursor.wants(walker.offset, message)
-        ? Objects.requireNonNull(
-            DropRules.of(cursor, walker.offset, message, walker.deadlineNanos()))
-        : Outcome.FILTERED;
+    Outcome unwanted = cursor.whyUnwanted(walker.offset, message);
+    return Objects.requireNonNull(
+        unwanted == null
+            ? DropRules.of(cursor, walker.offset, message, walker.deadlineNanos())
+            : unwanted);
+  }
+
+  /** Returns why the walker's message ends whatever the limits are; null if it does not. */
+  private @Nullable Outcome whyGone(@Nullable Message message) {
+    return message == null ? Outcome.MEMORY : cursor.whyUnwanted(walker.offset, message);
   }
 
   /** Applies the retention and the overflow policy. */
@@ -148,7 +154,7 @@ public final class Backlog extends BacklogPosition {
     }
     int capacity = settings.capacity();
     long visible = partition.visible();
-    if (visible - position() + cursor.pending.heldCount() <= capacity
+    if (visible - position() + cursor.taken.held.size() <= capacity
         || partition.droppable() - memory.droppableBefore() <= capacity) {
       return;
     }
@@ -176,7 +182,7 @@ public final class Backlog extends BacklogPosition {
   private void dropBefore(long floor) {
     while (standsBefore(floor)) {
       Message message = walker.message();
-      if (message != null && cursor.wants(walker.offset, message)) {
+      if (whyGone(message) == null) {
         cursor.counters.countDropped(DropReason.MEMORY, 1);
       }
       cursor.passOver(walker.offset++, Outcome.MEMORY);
@@ -204,12 +210,8 @@ public final class Backlog extends BacklogPosition {
   /** Skips the messages that the retention no longer keeps. */
   private void retire(long floor) {
     while (standsBefore(floor)) {
-      Message message = walker.message();
-      if (message == null || !cursor.wants(walker.offset, message)) {
-        cursor.passOver(walker.offset++, message == null ? Outcome.MEMORY : Outcome.FILTERED);
-      } else {
-        cursor.passOver(walker.offset++, Outcome.RETENTION);
-      }
+      Outcome outcome = Objects.requireNonNullElse(whyGone(walker.message()), Outcome.RETENTION);
+      cursor.passOver(walker.offset++, outcome);
     }
     if (walker.offset < floor) {
       long from = walker.offset;
@@ -240,15 +242,17 @@ public final class Backlog extends BacklogPosition {
   private void holdOrDrop(long target, int mostHeld) {
     while (standsBefore(target)) {
       Message message = walker.message();
+      Outcome gone = whyGone(message);
       if (cursor.outOfTurn.isAhead(walker.offset)) {
         walker.offset++;
-      } else if (message == null || !cursor.wants(walker.offset, message)) {
-        cursor.passOver(walker.offset++, message == null ? Outcome.MEMORY : Outcome.FILTERED);
-      } else if (!partition.droppable(message)) {
+      } else if (gone != null) {
+        cursor.passOver(walker.offset++, gone);
+      } else if (!partition.droppable(Objects.requireNonNull(message))) {
         break;
-      } else if (cursor.pending.heldCount() < mostHeld) {
-        cursor.pending.hold(
-            new UnackedMessage(cursor, walker.offset, message, walker.deadlineNanos()));
+      } else if (cursor.taken.held.size() < mostHeld) {
+        cursor.taken.move(
+            cursor.taken.enter(walker.offset, message, walker.deadlineNanos(), null),
+            EntryState.HELD);
         walker.offset++;
       } else {
         cursor.passOver(walker.offset++, Outcome.CAPACITY);

@@ -226,9 +226,7 @@ final class ConnectedConsumer implements ConsumerRole {
 
   private void tellCanceled(UnackedMessage unacked) {
     ConsumerState.CancelListener listener = cancelListener;
-    if (listener != null
-        && unacked.state == UnackedMessage.State.IN_FLIGHT
-        && unacked.consumer == consumer) {
+    if (listener != null && unacked.state == EntryState.IN_FLIGHT && unacked.consumer == consumer) {
       int attempt = unacked.attempt;
       subscription.lock.later(() -> listener.canceled(unacked.cursor, unacked.offset, attempt));
     }
@@ -267,10 +265,7 @@ final class ConnectedConsumer implements ConsumerRole {
   private void giveBackBuffer(boolean untouched) {
     List<UnackedMessage> buffer = inFlight.all();
     buffer.removeIf(unacked -> unacked.started);
-    for (UnackedMessage unacked : buffer) {
-      unacked.attempt -= untouched ? 1 : 0;
-      unacked.released = untouched;
-    }
+    buffer.forEach(unacked -> unacked.release(untouched));
     buffer.forEach(unacked -> unacked.cursor.redeliveries.giveBackIfInFlight(unacked));
   }
 

@@ -546,6 +546,7 @@ public final class ConsumerState implements AutoCloseable {
       isolation.added(unacked);
     }
     role.added(unacked);
+    subscription.deliveries.delivered(unacked);
   }
 
   public void throwIfEnded() {

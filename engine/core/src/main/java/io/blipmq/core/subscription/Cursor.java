@@ -180,10 +180,14 @@ public final class Cursor extends PartitionReader {
     partition.limitChanged(subscription.settings().holdsPublishersBack());
   }
 
-  /** Whether an unread offset is unsettled, and passes the filter as in {@link DropRules}. */
-  boolean wants(long offset, Message message) {
-    return (offset >= recoveredEnd || !settled().contains(offset))
-        && (subscription.wants(this, message) || storedAttempts(offset) != null);
+  /**
+   * Returns why an unread message is skipped, apart from its TTL; null if it is wanted. An offset
+   * that is already settled keeps its outcome.
+   */
+  @Nullable Outcome whyUnwanted(long offset, Message message) {
+    return offset < recoveredEnd && settled().contains(offset)
+        ? Outcome.FILTERED
+        : DropRules.ofMessage(this, message, storedAttempts(offset) != null);
   }
 
   /** See {@link AttemptTable#generation}. */
@@ -249,7 +253,7 @@ public final class Cursor extends PartitionReader {
       }
       subscription.journal().changed(this);
     } else if (to > backlog.position() && from < recoveredEnd) {
-      // Without a journal, only these ranges tell wants() to skip the offsets.
+      // Without a journal, only these ranges tell whyUnwanted() to skip the offsets.
       settled().add(0, backlog.position());
       ledger.add(from, to);
     }
@@ -281,12 +285,7 @@ public final class Cursor extends PartitionReader {
       // It has been delivered, so it ends like any other delivery.
       return;
     }
-    switch (outcome) {
-      case EXPIRED -> counters.countExpired();
-      case CAPACITY -> counters.countDropped(DropReason.CAPACITY, 1);
-      case RETENTION -> counters.countDropped(DropReason.RETENTION, 1);
-      default -> {}
-    }
+    counters.countPassedOver(outcome);
     end(offset, offset + 1, outcome);
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.Partition;
@@ -42,9 +43,17 @@ public final class CursorCounters {
     acknowledged += messages;
   }
 
-  public void countExpired() {
-    expired++;
-    tell(DropReason.EXPIRED, 1);
+  /** Counts a message that ends undelivered, if its outcome has a counter. */
+  void countPassedOver(Outcome outcome) {
+    switch (outcome) {
+      case EXPIRED -> {
+        expired++;
+        tell(DropReason.EXPIRED, 1);
+      }
+      case CAPACITY -> countDropped(DropReason.CAPACITY, 1);
+      case RETENTION -> countDropped(DropReason.RETENTION, 1);
+      default -> {}
+    }
   }
 
   public void countDropped(DropReason reason, long messages) {

@@ -102,28 +102,24 @@ public final class DeferredMessages extends Timeout {
   /** Replaces an entry that is pending in its lane with a position. */
   void park(UnackedMessage unacked) {
     String key = Objects.requireNonNull(unacked.lane).key;
-    lanes.leave(unacked, false);
-    replace(unacked);
+    cursor.taken.move(unacked, EntryState.DEFERRED);
     park(key, unacked.offset);
   }
 
-  /**
-   * Replaces a waiting entry with a position, and the entries behind its key too.
-   *
-   * @param expires whether the wait ends with the message's TTL instead of a retry
-   */
-  void schedule(UnackedMessage unacked, long dueNanos, boolean expires) {
+  /** Replaces an entry that begins its backoff with a position, and those behind its key too. */
+  void schedule(UnackedMessage unacked) {
+    long dueNanos = unacked.waitEndNanos();
     KeyLanes.Lane lane = unacked.lane;
     Attempts retry = unacked.attempts();
-    replace(unacked);
+    cursor.taken.move(unacked, EntryState.DEFERRED);
 
     positions.add(retry.offset);
-    retries.add(retry, dueNanos, expires);
+    retries.add(retry, dueNanos, unacked.expiresBy(unacked.ackDeadlineNanos));
     if (lane != null) {
       retry.key(lane.key);
       lanes.countDeferredWait(lane, 1);
       for (UnackedMessage behind : lanes.pending(lane).reversed()) {
-        if (cursor.taken.mayDefer(behind.message) && !cursor.isSettled(behind.offset)) {
+        if (cursor.taken.mayDefer(behind)) {
           park(behind);
         }
       }
@@ -134,7 +130,8 @@ public final class DeferredMessages extends Timeout {
     charge();
   }
 
-  private void replace(UnackedMessage unacked) {
+  /** Keeps what a position must know of the entry that it replaces. */
+  void keepHistory(UnackedMessage unacked) {
     assert !cursor.isSettled(unacked.offset) : "the journal may delete offset " + unacked.offset;
     if (unacked.delivered) {
       Attempts row = unacked.attempts();
@@ -144,7 +141,6 @@ public final class DeferredMessages extends Timeout {
       }
       rows.keep(row);
     }
-    cursor.taken.forget(unacked, UnackedMessage.State.DEFERRED);
   }
 
   // ---- ceasing to be one
@@ -255,7 +251,7 @@ public final class DeferredMessages extends Timeout {
   void advance(long nanos) {
     long now = subscription.services().nanos();
     for (Attempts row = retries.expired(now); row != null; row = retries.expired(now)) {
-      cursor.counters.countExpired();
+      cursor.counters.countPassedOver(Outcome.EXPIRED);
       end(row.offset, row.offset + 1, Outcome.EXPIRED);
     }
     retries.advance(nanos);
@@ -343,7 +339,8 @@ public final class DeferredMessages extends Timeout {
       if (lane != null) {
         lanes.trim(lane, this::isParked);
       }
-      cursor.pending.readBack(new UnackedMessage(cursor, offset, message, deadlineNanos), row);
+      cursor.taken.move(
+          cursor.taken.enter(offset, message, deadlineNanos, row), EntryState.PENDING);
     }
   }
 

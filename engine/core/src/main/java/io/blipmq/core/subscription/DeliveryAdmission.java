@@ -166,7 +166,7 @@ public final class DeliveryAdmission {
 
   /** Checks whether a cursor may hold another message. */
   @Nullable Refusal ofReading(Cursor cursor) {
-    if (cursor.taken.isBeyondShare()) {
+    if (cursor.taken.memory.isBeyondShare()) {
       return Refusal.MEMORY;
     }
     return cursor.pending.isAtKeyLimit() ? Refusal.KEY_LIMIT : null;
@@ -226,7 +226,7 @@ public final class DeliveryAdmission {
     if (cursor.pending.behindKeys() > 0) {
       return Refusal.KEY_BUSY;
     }
-    return cursor.redeliveries.hasRetries() ? Refusal.BACKOFF : Refusal.EMPTY;
+    return cursor.taken.hasRetries() ? Refusal.BACKOFF : Refusal.EMPTY;
   }
 
   /** Returns why none of these consumers gets a message; null too if there is only no consumer. */

@@ -113,8 +113,7 @@ final class DeliveryGate implements RecordedListener {
   void cancel() {
     List<UnackedMessage> all = List.copyOf(unsent);
     for (UnackedMessage unacked : all) {
-      unacked.attempt--;
-      unacked.released = true;
+      unacked.release(true);
       subscription.deliveries.neverSent(unacked);
     }
     cancelling = true;

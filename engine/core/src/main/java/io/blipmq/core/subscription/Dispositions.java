@@ -40,7 +40,7 @@ public final class Dispositions {
         unacked.consumer == null
             ? unacked.history != null && consumer.heldLast(unacked.history)
             : unacked.consumer == consumer;
-    if (!own || unacked.state != UnackedMessage.State.IN_FLIGHT) {
+    if (!own || unacked.state != EntryState.IN_FLIGHT) {
       return disposition instanceof Disposition.Accept accept
           && (own || !accept.through())
           && acceptLate(unacked, own);
@@ -63,15 +63,14 @@ public final class Dispositions {
               unacked,
               TimeUnit.MILLISECONDS.toNanos(Math.min(later.delayMillis(), MAX_WAIT_MILLIS)));
       case Disposition.GiveBack back -> {
-        unacked.attempt -= back.untouched() ? 1 : 0;
-        unacked.released = back.untouched();
+        unacked.release(back.untouched());
         cursor.redeliveries.giveBackIfInFlight(unacked);
       }
       case Disposition.Reject reject -> {
         subscription.answered();
         subscription.stalls.failed();
         unacked.attemptEnded();
-        taken.leaveFlight(unacked, true, true);
+        taken.move(unacked, EntryState.RETURNED, true);
         cursor.redeliveries.bury(unacked, DeadLetters.Cause.REJECTED, reject.reason(), consumer);
       }
       case Disposition.Start start -> {
@@ -117,8 +116,7 @@ public final class Dispositions {
 
   private void accept(UnackedMessage unacked) {
     cursor.counters.countAcknowledged(1);
-    taken.withdraw(unacked, true);
-    taken.settle(unacked, Outcome.ACKNOWLEDGED);
+    taken.settle(unacked, Outcome.ACKNOWLEDGED, true);
   }
 
   /** Acknowledges a message whose deadline has passed, if no consumer has it; false otherwise. */
@@ -131,10 +129,7 @@ public final class Dispositions {
 
   private boolean acceptLate(UnackedMessage unacked, boolean byLastConsumer) {
     boolean overdue = unacked.history != null && unacked.history.overdue();
-    boolean free =
-        unacked.state == UnackedMessage.State.WAITING
-            || unacked.state == UnackedMessage.State.PENDING;
-    if (!free || !(overdue || byLastConsumer)) {
+    if (!unacked.state.isWaiting() || !(overdue || byLastConsumer)) {
       return false;
     }
     if (overdue) {

@@ -26,7 +26,8 @@ public final class DropRules {
         cursor,
         entry.offset,
         entry.isCanceled(),
-        entry.delivered ? null : entry.message,
+        entry.message,
+        entry.delivered,
         entry.deadlineNanos);
   }
 
@@ -44,15 +45,15 @@ public final class DropRules {
   static @Nullable Outcome of(
       Cursor cursor, long offset, @Nullable Message message, long deadlineNanos) {
     Attempts row = cursor.storedAttempts(offset);
-    return of(
-        cursor, offset, row != null && row.canceled(), row == null ? message : null, deadlineNanos);
+    return of(cursor, offset, row != null && row.canceled(), message, row != null, deadlineNanos);
   }
 
   private static @Nullable Outcome of(
       Cursor cursor,
       long offset,
       boolean canceled,
-      @Nullable Message undelivered,
+      @Nullable Message message,
+      boolean delivered,
       long deadlineNanos) {
     if (canceled) {
       return Outcome.CANCELED;
@@ -60,11 +61,21 @@ public final class DropRules {
     if (offset < cursor.partition().purged()) {
       return Outcome.PURGED;
     }
-    if (undelivered != null && !cursor.subscription.wants(cursor, undelivered)) {
-      return Outcome.FILTERED;
+    Outcome unwanted = message == null ? null : ofMessage(cursor, message, delivered);
+    if (unwanted != null) {
+      return unwanted;
     }
     boolean expired = deadlineNanos != 0 && cursor.subscription.services().nanos() >= deadlineNanos;
     return expired ? Outcome.EXPIRED : null;
+  }
+
+  /**
+   * Applies the rules that depend on the message itself. The backlog asks only this for each unread
+   * message whose TTL has not ended, because a cancellation and a purge settle unread messages at
+   * once. So it must be fast.
+   */
+  static @Nullable Outcome ofMessage(Cursor cursor, Message message, boolean delivered) {
+    return delivered || cursor.subscription.wants(cursor, message) ? null : Outcome.FILTERED;
   }
 
   /** Returns whether a client has withdrawn an entry, so that its failure makes no dead letter. */

@@ -205,15 +205,11 @@ final class InFlightRuns {
     size = 0;
     for (; run != null; run = run.next) {
       while (run.from < run.end) {
-        var unacked = new UnackedMessage(run.cursor, run.from, run.removeFirst(), 0);
-        unacked.attempt = 1;
-        unacked.state = UnackedMessage.State.IN_FLIGHT;
-        unacked.consumer = consumer;
+        var unacked = new UnackedMessage(run.cursor, run.from, run.removeFirst(), consumer);
         unacked.started = run.started;
         unacked.sinceNanos = run.sinceNanos;
         unacked.ackDeadlineNanos = run.checkNanos;
-        run.cursor.taken.enterFromRun(unacked);
-        consumer.inFlight.add(unacked);
+        run.cursor.taken.move(unacked, EntryState.IN_FLIGHT);
       }
     }
   }

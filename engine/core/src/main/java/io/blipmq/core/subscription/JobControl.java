@@ -17,12 +17,12 @@ public record JobControl(Cursor cursor, long offset) {
           "a member of the cluster cannot store canceled jobs; upgrade all members first");
     }
     UnackedMessage entry = cursor.taken.findDelivered(offset);
-    if (entry != null && entry.state == UnackedMessage.State.DEAD) {
+    if (entry != null && entry.state == EntryState.DEAD) {
       return Cancellation.ENDED;
     }
     Attempts row = cursor.storedAttempts(offset);
     boolean inFlight = false;
-    if (entry != null && entry.state == UnackedMessage.State.IN_FLIGHT) {
+    if (entry != null && entry.state == EntryState.IN_FLIGHT) {
       row = entry.attempts();
       row.delivered(entry.attempt);
       inFlight = true;
@@ -59,9 +59,9 @@ public record JobControl(Cursor cursor, long offset) {
       return cursor.taken.requireDeferred().retryNow(offset);
     }
     UnackedMessage entry = cursor.taken.findDelivered(offset);
-    if (entry != null && entry.timed) {
+    if (entry != null && entry.state == EntryState.BACKOFF) {
       entry.storeWait(0);
-      cursor.redeliveries.backoffOver(entry);
+      cursor.taken.requeue(entry);
       return true;
     }
     // After a restart, the cursor may not have reached the message yet.

@@ -271,7 +271,7 @@ public final class KeptLeases {
       return !cursor.isSettled(offset);
     }
     ConsumerRole.Owner last = unacked.consumer == null ? null : unacked.consumer.role.owner();
-    return unacked.state != UnackedMessage.State.IN_FLIGHT
+    return unacked.state != EntryState.IN_FLIGHT
         && (last == null || !last.name().equals(claim.owner()));
   }
 

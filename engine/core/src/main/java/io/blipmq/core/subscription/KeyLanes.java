@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -92,14 +93,15 @@ public final class KeyLanes {
         free.isEmpty() ? null : free.first().head, own == null ? null : own.first().head);
   }
 
-  /** Adds a pending entry to the lane of its key. */
-  public void add(UnackedMessage unacked, String key) {
+  /** Adds a pending entry to the lane of its key, and returns that lane. */
+  Lane add(UnackedMessage unacked, String key) {
     Lane lane = detach(key);
     unacked.lane = lane;
-    unacked.state = UnackedMessage.State.PENDING;
+
     lane.addPending(unacked);
     count(unacked, 1);
     attach(lane);
+    return lane;
   }
 
   /** Notes the delivery of an entry that is not pending in its lane. */
@@ -129,25 +131,37 @@ public final class KeyLanes {
     return lane.inFlight.stream().filter(other -> other.offset > unacked.offset).toList();
   }
 
-  /** Removes a pending or in-flight entry from its lane; if it {@code waits}, it blocks the key. */
-  public void leave(UnackedMessage unacked, boolean waits) {
-    Lane lane = detach(Objects.requireNonNull(unacked.lane));
-    if (lane.removePending(unacked)) {
+  /**
+   * Takes an entry out of its lane before it changes its state, and blocks or unblocks its key. A
+   * retry that becomes a position keeps its key blocked.
+   */
+  void leave(UnackedMessage unacked, EntryState to) {
+    Lane lane = unacked.lane;
+    if (unacked.state.blocksKey()) {
+      if (lane != null && !to.blocksKey() && to != EntryState.DEFERRED) {
+        unacked.lane = null;
+        waitOver(lane, unacked.offset);
+      }
+      return;
+    }
+    String key = to.blocksKey() ? cursor.subscription.laneKey(unacked.message) : null;
+    if (lane == null && key != null) {
+      lane = lanes.computeIfAbsent(key, Lane::new);
+    }
+    if (lane == null) {
+      return;
+    }
+    if (detach(lane).removePending(unacked)) {
       count(unacked, -1);
     } else if (!lane.inFlight.isEmpty()) {
       lane.inFlight.remove(unacked);
     }
-    if (waits) {
+    if (to.blocksKey()) {
       lane.waits = Arrays.copyOf(lane.waits, lane.waits.length + 1);
       lane.waits[lane.waits.length - 1] = unacked.offset;
     }
+    unacked.lane = to.blocksKey() ? lane : null;
     attach(lane);
-  }
-
-  /** Blocks a key for an entry that waits without having been in flight. */
-  public void await(UnackedMessage unacked, String key) {
-    unacked.lane = lanes.computeIfAbsent(key, Lane::new);
-    leave(unacked, true);
   }
 
   /** Ends the wait of an offset, which may unblock its key. */
@@ -192,6 +206,21 @@ public final class KeyLanes {
   public @Nullable Lane nextUnread(long offset) {
     Map.Entry<Long, Lane> next = unread.ceilingEntry(offset);
     return next == null ? null : next.getValue();
+  }
+
+  /** Reports every entry in a lane, for {@link EntryInvariants}. */
+  void forEach(BiConsumer<UnackedMessage, EntryInvariants.Place> visitor) {
+    for (Lane lane : lanes.values()) {
+      pending(lane).forEach(one -> visitor.accept(one, EntryInvariants.Place.LANE_PENDING));
+      lane.inFlight.forEach(one -> visitor.accept(one, EntryInvariants.Place.LANE_IN_FLIGHT));
+      for (long offset : lane.waits) {
+        if (!cursor.taken.isDeferred(offset)) {
+          visitor.accept(
+              Objects.requireNonNull(cursor.taken.unsettled.get(offset), "a key waits for nothing"),
+              EntryInvariants.Place.LANE_WAITS);
+        }
+      }
+    }
   }
 
   public void clear() {

@@ -101,7 +101,7 @@ final class LeaseOwner implements ConsumerRole {
     used = true;
     next =
         new Lease(
-            this, cursor, unacked.offset, unacked.attempt--, QoS.AT_LEAST_ONCE, unacked.message);
+            this, cursor, unacked.offset, unacked.attempt, QoS.AT_LEAST_ONCE, unacked.message);
     cursor.taken.markInFlight(unacked, consumer);
   }
 

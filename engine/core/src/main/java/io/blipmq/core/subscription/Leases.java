@@ -313,8 +313,8 @@ public final class Leases {
         UnackedMessage unacked = lease.unacked;
         boolean latest =
             unacked != null
-                && unacked.state != UnackedMessage.State.SETTLED
-                && (unacked.state == UnackedMessage.State.DEFERRED
+                && unacked.state != EntryState.SETTLED
+                && (unacked.state == EntryState.DEFERRED
                         ? lease.cursor.taken.deliveries(lease.offset())
                         : unacked.attempt)
                     == lease.attempt();

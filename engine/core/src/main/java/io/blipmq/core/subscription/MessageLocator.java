@@ -34,7 +34,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
 
   private MessageStatus find() {
     UnackedMessage unacked = cursor.taken.find(offset);
-    if (unacked != null && unacked.state != UnackedMessage.State.SETTLED) {
+    if (unacked != null && unacked.state != EntryState.SETTLED) {
       return taken(unacked);
     }
     if (cursor.isSettled(offset)) {
@@ -63,20 +63,21 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
   private MessageStatus taken(UnackedMessage unacked) {
     long now = cursor.subscription.services().nanos();
     long due =
-        unacked.state == UnackedMessage.State.IN_FLIGHT
+        unacked.state == EntryState.IN_FLIGHT
             ? Objects.requireNonNull(unacked.consumer).inFlight.dueNanos(unacked)
             : unacked.ackDeadlineNanos;
     Duration left = Duration.ofNanos(Math.max(0, due - now));
     return switch (unacked.state) {
-      case IN_FLIGHT ->
+      case IN_RUN, IN_FLIGHT ->
           new MessageStatus.InFlight(
               peer(unacked.consumer),
               unacked.attempt,
               Duration.ofNanos(now - unacked.sinceNanos),
               left);
-      case WAITING -> new MessageStatus.Waiting(unacked.attempt, left);
+      case RETURNED, BACKOFF, SET_ASIDE -> new MessageStatus.Waiting(unacked.attempt, left);
       case DEAD -> new MessageStatus.GivenUp(unacked.attempt);
-      case PENDING -> pending(unacked.lane, unacked.attempt, unacked.history);
+      case UNQUEUED, HELD, AHEAD, PENDING ->
+          pending(unacked.lane, unacked.attempt, unacked.history);
       case DEFERRED -> deferred();
       case SETTLED -> settled();
     };
@@ -101,9 +102,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     if (lane != null && lane.firstOffset() < offset) {
       UnackedMessage first = cursor.taken.findDelivered(lane.firstOffset());
       String holder =
-          first != null && first.state == UnackedMessage.State.IN_FLIGHT
-              ? peer(first.consumer)
-              : "";
+          first != null && first.state == EntryState.IN_FLIGHT ? peer(first.consumer) : "";
       return new MessageStatus.BehindKey(
           lane.key, lane.firstOffset(), holder, deliveries, hasFailed(history));
     }

@@ -46,41 +46,34 @@ public final class OutOfTurnMessages {
                 || (unread
                     && offset < cursor.partition().visible()
                     && !cursor.settled().contains(offset))
-            : unacked.isWaiting();
+            : unacked.state.isWaiting();
     if (!available) {
       return false;
     }
     if (unacked == null && unread && cursor.recovery.awaitsHolder(offset)) {
       // Neither its TTL nor a new filter ends a running job.
       unacked = enterAhead(offset, message);
-      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
+      if (unacked.state == EntryState.IN_FLIGHT) {
         return false;
       }
     }
     Outcome ended = unacked == null ? DropRules.of(cursor, offset, message) : DropRules.of(unacked);
     if (ended != null) {
-      if (ended == Outcome.EXPIRED) {
-        cursor.counters.countExpired();
-      }
+      cursor.counters.countPassedOver(ended);
       new RangeSettlement(cursor).discard(offset, offset + 1, ended);
       return false;
     }
     if (position) {
-      unacked = newEntry(offset, message);
       cursor.takenAhead(offset);
       Attempts row = taken.requireDeferred().history(offset);
       taken.requireDeferred().remove(offset);
-      taken.enter(unacked, row);
+      unacked = taken.enter(offset, message, DropRules.deadlineNanos(cursor, offset, message), row);
     }
     if (unacked == null) {
       unacked = enterAhead(offset, message);
-    } else if (unacked.state == UnackedMessage.State.WAITING) {
-      taken.withdraw(unacked, false);
-      unacked.lane = null;
     }
     boolean sent =
-        unacked.state != UnackedMessage.State.IN_FLIGHT
-            && cursor.pending.offer(unacked, consumer, sink);
+        unacked.state != EntryState.IN_FLIGHT && cursor.pending.offer(unacked, consumer, sink);
     assert sent || !position : "a position was removed but not delivered: " + offset;
     return sent;
   }
@@ -92,22 +85,15 @@ public final class OutOfTurnMessages {
     }
   }
 
-  private UnackedMessage newEntry(long offset, Message message) {
-    return new UnackedMessage(
-        cursor, offset, message, DropRules.deadlineNanos(cursor, offset, message));
-  }
-
   private UnackedMessage enterAhead(long offset, Message message) {
-    UnackedMessage unacked = newEntry(offset, message);
     Attempts row = cursor.storedAttempts(offset);
-    if (row != null) {
-      unacked.resume(row);
-    }
+    UnackedMessage unacked =
+        taken.enter(offset, message, DropRules.deadlineNanos(cursor, offset, message), row);
     if (ahead == null) {
       ahead = new TreeMap<>();
     }
     ahead.put(offset, unacked);
-    taken.enter(unacked);
+    taken.move(unacked, EntryState.AHEAD);
     cursor.takenAhead(offset);
     if (row != null) {
       subscription.keptLeases.restore(unacked);
@@ -132,7 +118,7 @@ public final class OutOfTurnMessages {
   public long firstHeldAhead(long from, long to) {
     if (ahead != null) {
       for (UnackedMessage unacked : ahead.subMap(from, to).values()) {
-        if (!unacked.isWaiting()) {
+        if (!unacked.state.isWaiting()) {
           return unacked.offset;
         }
       }
@@ -145,8 +131,8 @@ public final class OutOfTurnMessages {
     while (ahead != null && ahead.firstKey() < position) {
       UnackedMessage unacked = ahead.firstEntry().getValue();
       leaveAhead(unacked);
-      if (unacked.state == UnackedMessage.State.PENDING) {
-        cursor.pending.queue(unacked);
+      if (unacked.state == EntryState.AHEAD) {
+        taken.move(unacked, EntryState.PENDING);
       }
     }
   }

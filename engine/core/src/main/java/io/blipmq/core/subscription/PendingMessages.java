@@ -2,20 +2,13 @@ package io.blipmq.core.subscription;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.port.Outcome;
-import java.util.ArrayDeque;
 import java.util.Objects;
-import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of a cursor that wait for a consumer, and their delivery, lowest offset first.
- * Guarded by the subscription's lock.
- *
- * <p>An entry is in {@code held} if the overflow policy kept it, in {@link KeyLanes} if it has a
- * key, and otherwise in {@code returned}. An entry that is acknowledged while it is in {@code
- * returned} stays there as settled, and is skipped.
+ * Delivers the entries of a cursor that wait for a consumer, lowest offset first: those that are
+ * {@link EntryState#HELD} or {@link EntryState#PENDING}. Guarded by the subscription's lock.
  */
 final class PendingMessages {
   /** How many entries wait behind busy keys. Further messages become positions, or stay unread. */
@@ -25,10 +18,6 @@ final class PendingMessages {
   private final Subscription subscription;
   private final UnackedMessages taken;
   private final KeyLanes lanes;
-  private final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
-
-  private final PriorityQueue<UnackedMessage> returned =
-      new PriorityQueue<>(1, UnackedMessage.BY_OFFSET);
 
   PendingMessages(Cursor cursor) {
     this.cursor = cursor;
@@ -44,7 +33,7 @@ final class PendingMessages {
 
   /** Returns how many entries any consumer may take, counting one for each key. */
   int ready() {
-    return returned.size() + held.size() + lanes.free();
+    return taken.returned.size() + taken.held.size() + lanes.free();
   }
 
   boolean hasOwned(ConsumerState consumer) {
@@ -91,63 +80,14 @@ final class PendingMessages {
     if (taken.mayDefer(message) && (far || taken.memory.isCrowded())) {
       taken.requireDeferred().park(key, offset);
     } else {
-      var unacked = new UnackedMessage(cursor, offset, message, deadlineNanos);
-      taken.enterUndelivered(unacked);
-      lanes.add(unacked, key);
+      taken.move(taken.enter(offset, message, deadlineNanos, null), EntryState.PENDING);
     }
-  }
-
-  /** Queues a new message that the overflow policy keeps. */
-  void hold(UnackedMessage unacked) {
-    taken.enterUndelivered(unacked);
-    held.add(unacked);
-  }
-
-  int heldCount() {
-    return held.size();
-  }
-
-  /** Makes a message pending that was a position. */
-  void readBack(UnackedMessage unacked, @Nullable Attempts row) {
-    taken.enter(unacked, row);
-    queue(unacked);
   }
 
   /** Applies the retention to a long run of positions behind keys, as to the unread backlog. */
   void retire(long floor) {
     if (taken.deferred != null && taken.deferred.parked() + lanes.pending() > MAX_PARKED) {
       taken.deferred.retire(floor);
-    }
-  }
-
-  void makePending(UnackedMessage unacked) {
-    // A purged or canceled job may run on through a shutdown, and must then keep its lease.
-    Outcome ended = subscription.hasEnded() ? null : DropRules.of(unacked);
-    if (ended != null) {
-      drop(unacked, ended);
-      return;
-    }
-    unacked.state = UnackedMessage.State.PENDING;
-    if (cursor.outOfTurn.isAhead(unacked.offset)) {
-      unacked.lane = null;
-    } else {
-      queue(unacked);
-    }
-    subscription.look(cursor);
-  }
-
-  /** Queues a pending entry; behind a key that waits long, it becomes a position. */
-  void queue(UnackedMessage unacked) {
-    String key = subscription.laneKey(unacked.message);
-    if (key == null) {
-      returned.add(unacked);
-      return;
-    }
-    lanes.add(unacked, key);
-    if (Objects.requireNonNull(unacked.lane).waitsLong()
-        && taken.mayDefer(unacked.message)
-        && !cursor.isSettled(unacked.offset)) {
-      taken.requireDeferred().park(unacked);
     }
   }
 
@@ -187,26 +127,21 @@ final class PendingMessages {
 
   /** Moves a pending suspect out of the way of other keys. */
   private void setAside(UnackedMessage suspect) {
-    if (suspect.lane == null) {
-      remove(suspect);
-    } else {
-      lanes.leave(suspect, true);
-    }
-    suspect.state = UnackedMessage.State.WAITING;
+
     suspect.ackDeadlineNanos = subscription.services().nanos();
     suspect.sinceNanos = suspect.setAside ? suspect.sinceNanos : suspect.ackDeadlineNanos;
     suspect.setAside = true;
-    subscription.suspects.add(suspect);
+    taken.move(suspect, EntryState.SET_ASIDE);
   }
 
   private @Nullable UnackedMessage next(ConsumerState consumer) {
     while (true) {
-      UnackedMessage best = UnackedMessage.lower(returned.peek(), lanes.peek(consumer));
-      UnackedMessage kept = held.peekFirst();
+      UnackedMessage best = UnackedMessage.lower(taken.returned.peek(), lanes.peek(consumer));
+      UnackedMessage kept = taken.held.peekFirst();
       if (kept != null && (best == null || kept.offset < best.offset)) {
         String key = subscription.laneKey(kept.message);
         if (key != null && !lanes.passes(key, consumer)) {
-          lanes.add(held.removeFirst(), key);
+          taken.move(kept, EntryState.PENDING);
           continue;
         }
         best = kept;
@@ -214,23 +149,12 @@ final class PendingMessages {
       if (best == null) {
         return null;
       }
-      boolean settled = best.state == UnackedMessage.State.SETTLED;
-      Outcome ended = settled ? null : DropRules.of(best);
-      if (!settled && ended == null) {
+      if (best.state == EntryState.SETTLED) {
+        taken.returned.poll();
+      } else if (!taken.dropIfEnded(best)) {
         return best;
       }
-      remove(best);
-      if (ended != null) {
-        drop(best, ended);
-      }
     }
-  }
-
-  private void drop(UnackedMessage unacked, Outcome why) {
-    if (why == Outcome.EXPIRED) {
-      cursor.counters.countExpired();
-    }
-    taken.settle(unacked, why);
   }
 
   /** Delivers an admitted entry; returns false if the sink refuses it. */
@@ -241,7 +165,7 @@ final class PendingMessages {
       consumer.cancelReservation();
       return false;
     }
-    remove(unacked);
+    taken.move(unacked, EntryState.UNQUEUED);
     consumer.role.took(unacked.message.size(), qos);
     if (unacked.isSuspect()) {
       subscription.consumers.suspectLeftQueue();
@@ -254,41 +178,12 @@ final class PendingMessages {
     if (unacked.attempt > 0 && !unacked.released) {
       cursor.counters.redelivered++;
     }
-    unacked.released = false;
+    unacked.countDelivery();
     if (qos == QoS.AT_MOST_ONCE) {
-      taken.settle(unacked, Outcome.ACKNOWLEDGED);
+      taken.settle(unacked, Outcome.ACKNOWLEDGED, false);
     } else {
       taken.markInFlight(unacked, consumer);
     }
     return true;
-  }
-
-  /** Removes a pending entry from its queue, where it is usually the first. */
-  private void remove(UnackedMessage unacked) {
-    if (held.peekFirst() == unacked) {
-      held.removeFirst();
-    } else if (returned.peek() == unacked) {
-      returned.poll();
-    } else if (unacked.lane != null) {
-      lanes.leave(unacked, false);
-    } else if (!cursor.outOfTurn.isAhead(unacked.offset) && !returned.remove(unacked)) {
-      held.remove(unacked);
-    }
-  }
-
-  /** Settles the entries before an offset that the overflow policy has kept. */
-  void settleHeldBefore(long offset, Outcome outcome) {
-    while (!held.isEmpty() && held.getFirst().offset < offset) {
-      taken.settle(held.removeFirst(), outcome);
-    }
-  }
-
-  boolean removeHeld(UnackedMessage unacked) {
-    return held.remove(unacked);
-  }
-
-  void clear() {
-    returned.clear();
-    held.clear();
   }
 }

@@ -26,9 +26,6 @@ final class Redeliveries {
   private final UnackedMessages taken;
   private final KeyLanes lanes;
 
-  /** How many entries have a timer for their backoff. */
-  private int retrying;
-
   Redeliveries(Cursor cursor) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
@@ -36,30 +33,19 @@ final class Redeliveries {
     this.lanes = taken.lanes;
   }
 
-  /** Returns whether any message waits for a retry. */
-  boolean hasRetries() {
-    return retrying > 0 || (taken.deferred != null && taken.deferred.retries().size() > 0);
-  }
-
   /** Takes an entry back at once if it is still in flight, without counting a failed attempt. */
   void giveBackIfInFlight(UnackedMessage unacked) {
-    if (unacked.state != UnackedMessage.State.IN_FLIGHT) {
+    if (unacked.state != EntryState.IN_FLIGHT) {
       return;
     }
     rewind(unacked);
-    giveBack(unacked);
-  }
-
-  private void giveBack(UnackedMessage unacked) {
-    taken.leaveFlight(unacked, false, false);
-    subscription.deliveries.returned(unacked);
-    cursor.pending.makePending(unacked);
+    taken.requeue(unacked);
   }
 
   /** Takes back the later messages of this entry's key that are in flight. */
   private void rewind(UnackedMessage unacked) {
     if (unacked.lane != null) {
-      lanes.rewind(unacked).forEach(this::giveBack);
+      lanes.rewind(unacked).forEach(taken::requeue);
     }
   }
 
@@ -69,11 +55,8 @@ final class Redeliveries {
    */
   void takeBack() {
     for (UnackedMessage unacked : taken.delivered()) {
-      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
-        giveBack(unacked);
-      } else if (unacked.state == UnackedMessage.State.WAITING) {
-        taken.withdraw(unacked, false);
-        cursor.pending.makePending(unacked);
+      if (unacked.state == EntryState.IN_FLIGHT || unacked.state.awaitsRetry()) {
+        taken.requeue(unacked);
       }
     }
     if (taken.deferred != null) {
@@ -95,17 +78,16 @@ final class Redeliveries {
    */
   void fail(UnackedMessage unacked, DeadLetters.Cause cause, String detail, long delayNanos) {
     ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
-    assert unacked.state == UnackedMessage.State.IN_FLIGHT : unacked.state;
+    assert unacked.state == EntryState.IN_FLIGHT : unacked.state;
     boolean alone =
         consumer.isolation != null
             && consumer.isolation.failed(unacked, cause == DeadLetters.Cause.DEADLINE);
     subscription.stalls.failed();
     unacked.attemptEnded();
     rewind(unacked);
-    taken.leaveFlight(unacked, true, cause == DeadLetters.Cause.FAILED);
-    unacked.state = UnackedMessage.State.WAITING;
+    taken.move(unacked, EntryState.RETURNED, cause == DeadLetters.Cause.FAILED);
     if (DropRules.isWithdrawn(unacked)) {
-      backoffOver(unacked);
+      taken.requeue(unacked);
       return;
     }
     Attempts attempts = unacked.attempts();
@@ -130,29 +112,19 @@ final class Redeliveries {
     unacked.leaseEnded(cause != DeadLetters.Cause.FAILED);
     keepFailure(unacked, cause, detail);
     unacked.storeWait(delay);
-    if (delay > 0) {
-      waitFor(unacked, delay);
-    } else {
-      backoffOver(unacked);
-    }
+    waitFor(unacked, delay);
   }
 
   /** Takes an entry in flight back for a time, without counting a failed attempt. */
   void postpone(UnackedMessage unacked, long delayNanos) {
     subscription.answered();
     rewind(unacked);
-    taken.leaveFlight(unacked, true, true);
-    unacked.state = UnackedMessage.State.WAITING;
-    boolean ends = DropRules.isWithdrawn(unacked);
-    if (!ends) {
+    taken.move(unacked, EntryState.RETURNED, true);
+    if (!DropRules.isWithdrawn(unacked)) {
       unacked.leaseEnded(false);
       unacked.storeWait(delayNanos);
     }
-    if (ends || delayNanos == 0) {
-      backoffOver(unacked);
-    } else {
-      waitFor(unacked, delayNanos);
-    }
+    waitFor(unacked, delayNanos);
   }
 
   private void keepFailure(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
@@ -183,72 +155,33 @@ final class Redeliveries {
     if (row == null) {
       return false;
     }
-    var unacked = new UnackedMessage(cursor, offset, message, deadlineNanos);
-    taken.enter(unacked, row);
+    UnackedMessage unacked = taken.enter(offset, message, deadlineNanos, row);
     if (subscription.keptLeases.restore(unacked)) {
       return true;
     }
-    String key = subscription.laneKey(message);
-    if (key != null) {
-      lanes.await(unacked, key);
-    }
+    taken.move(unacked, EntryState.RETURNED);
     long waitMillis = row.waitMillis(subscription.services().clock());
-    unacked.state = UnackedMessage.State.WAITING;
     if (hasKilledTooMany(unacked)) {
       bury(unacked, DeadLetters.Cause.WORKER_LOST, "", null);
-    } else if (waitMillis > 0) {
-      waitFor(unacked, TimeUnit.MILLISECONDS.toNanos(waitMillis));
     } else {
-      backoffOver(unacked);
+      waitFor(unacked, TimeUnit.MILLISECONDS.toNanos(waitMillis));
     }
     return true;
   }
 
   /** Lets an entry wait for its backoff, but not beyond its TTL, because it blocks its key. */
   private void waitFor(UnackedMessage unacked, long delayNanos) {
-    unacked.state = UnackedMessage.State.WAITING;
-    if (DropRules.of(unacked) != null) {
-      backoffOver(unacked);
+    if (delayNanos <= 0 || DropRules.of(unacked) != null) {
+      taken.requeue(unacked);
       return;
     }
     unacked.ackDeadlineNanos = subscription.services().nanos() + delayNanos;
-    boolean expires = unacked.expiresBy(unacked.ackDeadlineNanos);
-    long endNanos = expires ? unacked.deadlineNanos : unacked.ackDeadlineNanos;
-    boolean readable =
-        taken.mayDefer(unacked.message)
-            && !cursor.outOfTurn.isAhead(unacked.offset)
-            && !cursor.isSettled(unacked.offset);
+    boolean readable = taken.mayDefer(unacked) && !cursor.outOfTurn.isAhead(unacked.offset);
     if (readable && (delayNanos >= LONG_WAIT_NANOS || taken.memory.isCrowded())) {
-      taken.requireDeferred().schedule(unacked, endNanos, expires);
+      taken.requireDeferred().schedule(unacked);
       taken.resumeIfFull();
     } else {
-      subscription.services().timers().schedule(unacked, endNanos);
-      unacked.timed = true;
-      retrying++;
-    }
-  }
-
-  /** Makes an entry pending after its backoff, unless it has been settled meanwhile. */
-  void backoffOver(UnackedMessage unacked) {
-    if (unacked.state == UnackedMessage.State.WAITING) {
-      waitOver(unacked);
-      cursor.pending.makePending(unacked);
-    }
-  }
-
-  void waitOver(UnackedMessage unacked) {
-    stopWaiting(unacked);
-    if (unacked.lane != null) {
-      lanes.waitOver(unacked.lane, unacked.offset);
-    }
-  }
-
-  void stopWaiting(UnackedMessage unacked) {
-    subscription.suspects.remove(unacked);
-    if (unacked.timed) {
-      unacked.timed = false;
-      retrying--;
-      subscription.services().timers().cancel(unacked);
+      taken.move(unacked, EntryState.BACKOFF);
     }
   }
 
@@ -264,12 +197,11 @@ final class Redeliveries {
       String detail,
       @Nullable ConsumerState asker) {
     if (unacked.isCanceled()) {
-      unacked.state = UnackedMessage.State.WAITING;
-      backoffOver(unacked);
+      taken.requeue(unacked);
       return;
     }
     cursor.counters.deadLettered++;
-    unacked.state = UnackedMessage.State.DEAD;
+    taken.move(unacked, EntryState.DEAD);
     String why = describe(unacked, cause, detail);
     subscription.failureLog().deadLetter(cursor.topic(), unacked, cause, why);
     if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
@@ -283,24 +215,20 @@ final class Redeliveries {
   }
 
   void deadLetterStored(UnackedMessage unacked) {
-    if (unacked.state == UnackedMessage.State.DEAD) {
-      waitOver(unacked);
-      settleDead(unacked);
+    if (unacked.state == EntryState.DEAD) {
+      boolean often =
+          unacked.failures() > subscription.settings().maxRetries()
+              || (unacked.isSuspect() && hasKilledTooMany(unacked));
+      taken.settle(unacked, often ? Outcome.RETRIES : Outcome.REJECTED, false);
     }
-  }
-
-  private void settleDead(UnackedMessage unacked) {
-    boolean often =
-        unacked.failures() > subscription.settings().maxRetries()
-            || (unacked.isSuspect() && hasKilledTooMany(unacked));
-    taken.settle(unacked, often ? Outcome.RETRIES : Outcome.REJECTED);
   }
 
   /** Keeps an entry for another attempt, because the dead-letter topic has refused it. */
   void deadLetterRefused(UnackedMessage unacked) {
-    if (unacked.state == UnackedMessage.State.DEAD) {
+    if (unacked.state == EntryState.DEAD) {
       cursor.counters.deadLettered--;
-      waitFor(unacked, subscription.settings().retryBackoffMax().toNanos());
+      // Always wait, so that a refusal cannot repeat within the same call.
+      waitFor(unacked, Math.max(1, subscription.settings().retryBackoffMax().toNanos()));
     }
   }
 

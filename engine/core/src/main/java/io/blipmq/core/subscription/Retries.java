@@ -25,7 +25,7 @@ public record Retries(long messages, int maxFailures, Duration next) {
         nextNanos = Math.min(nextNanos, Math.max(0, schedule.nextNanos() - nowNanos));
       }
       for (UnackedMessage unacked : cursor.taken.delivered()) {
-        if (unacked.state == UnackedMessage.State.WAITING && unacked.failures() > 0) {
+        if (unacked.state.awaitsRetry() && unacked.failures() > 0) {
           messages++;
           maxFailures = Math.max(maxFailures, unacked.failures());
           nextNanos = Math.min(nextNanos, Math.max(0, unacked.ackDeadlineNanos - nowNanos));

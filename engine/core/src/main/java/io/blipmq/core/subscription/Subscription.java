@@ -434,6 +434,14 @@ public final class Subscription {
     return lock.call(cursors::lag);
   }
 
+  /**
+   * Throws {@link AssertionError} if an entry is not where its state says. For simulations: it does
+   * not take the lock, whose release would write to the journal, so no other thread may run.
+   */
+  public void checkInvariants() {
+    new EntryInvariants().check(this);
+  }
+
   private void flush() {
     journal.flush();
     admission.signalIfLifted();

@@ -16,20 +16,6 @@ import org.jspecify.annotations.Nullable;
  * over. Guarded by the subscription's lock.
  */
 public final class UnackedMessage extends Timeout {
-  /** The state of an entry; see the diagram in the package's documentation. */
-  public enum State {
-    /** A consumer holds the message. */
-    IN_FLIGHT,
-    /** The message waits for its backoff to end or, as a suspect, for an idle worker. */
-    WAITING,
-    /** The message goes to the next consumer that may take it. */
-    PENDING,
-    /** The message's dead letter is being stored. */
-    DEAD,
-    /** The entry is no longer used: the message waits as a position. */
-    DEFERRED,
-    SETTLED
-  }
 
   public static final Comparator<UnackedMessage> BY_OFFSET =
       (a, b) -> Long.compare(a.offset, b.offset);
@@ -42,7 +28,8 @@ public final class UnackedMessage extends Timeout {
   /** When the TTL ends, on the monotonic clock; 0 if there is none. */
   public final long deadlineNanos;
 
-  public State state = State.PENDING;
+  /** Written only by {@link UnackedMessages#move}. */
+  EntryState state;
 
   /** Whether the message's memory has been charged to the budget. */
   public boolean charged;
@@ -83,9 +70,6 @@ public final class UnackedMessage extends Timeout {
   /** Whether the journal says that an embedded consumer is running the message. */
   boolean running;
 
-  /** Whether the timer for its backoff is set. */
-  boolean timed;
-
   /** The consumer that holds the message, or held it last. */
   public @Nullable ConsumerState consumer;
 
@@ -101,6 +85,27 @@ public final class UnackedMessage extends Timeout {
     this.offset = offset;
     this.message = message;
     this.deadlineNanos = deadlineNanos;
+    this.state = EntryState.UNQUEUED;
+  }
+
+  /** Creates the entry of a message in a run, which was delivered once and is charged already. */
+  UnackedMessage(Cursor cursor, long offset, Message message, ConsumerState consumer) {
+    this(cursor, offset, message, 0);
+    this.state = EntryState.IN_RUN;
+    this.consumer = consumer;
+    this.attempt = 1;
+    this.charged = true;
+  }
+
+  void countDelivery() {
+    attempt++;
+    released = false;
+  }
+
+  /** Prepares a return without a failure. If {@code untouched}, the delivery does not count. */
+  void release(boolean untouched) {
+    attempt -= untouched ? 1 : 0;
+    released = untouched;
   }
 
   public Attempts attempts() {
@@ -127,11 +132,6 @@ public final class UnackedMessage extends Timeout {
     return history == null ? 0 : history.failures();
   }
 
-  /** Whether the message waits for a consumer or for its backoff. */
-  public boolean isWaiting() {
-    return state == State.PENDING || state == State.WAITING;
-  }
-
   /** Whether the message was canceled while a worker held it. */
   public boolean isCanceled() {
     return history != null && history.canceled();
@@ -139,6 +139,11 @@ public final class UnackedMessage extends Timeout {
 
   public boolean isSuspect() {
     return history != null && history.isSuspect();
+  }
+
+  /** Returns when the backoff ends, or the TTL if that ends first. */
+  long waitEndNanos() {
+    return expiresBy(ackDeadlineNanos) ? deadlineNanos : ackDeadlineNanos;
   }
 
   /** Whether the TTL ends at or before a time on the monotonic clock. */
@@ -178,6 +183,10 @@ public final class UnackedMessage extends Timeout {
 
   @Override
   protected void fire() {
-    cursor.subscription.lock.run(() -> cursor.redeliveries.backoffOver(this));
+    cursor.subscription.lock.run(() -> {
+      if (state == EntryState.BACKOFF) {
+        cursor.taken.requeue(this);
+      }
+    });
   }
 }

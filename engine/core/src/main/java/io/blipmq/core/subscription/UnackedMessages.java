@@ -4,10 +4,12 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.port.Outcome;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
@@ -17,10 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The messages that a cursor has read and not settled. Guarded by the subscription's lock.
  *
- * <p>An entry is pending, in flight, waiting for its backoff, or on its way to the dead letters.
- * {@link PendingMessages}, {@link Dispositions} and {@link Redeliveries} move it between these
- * states. {@code unsettled} has every entry that was ever delivered, and {@code undelivered} the
- * others. Messages in {@link InFlightRuns} have no entry yet, so a lookup that may concern them
+ * <p>{@link #move} is the only method that changes the state of an entry, and the collections that
+ * depend on it. {@code unsettled} has every entry that was ever delivered, and {@code undelivered}
+ * the others. Messages in {@link InFlightRuns} have no entry yet, so a lookup that may concern them
  * goes through {@link #expanded}.
  *
  * <p>A message that waits long becomes a position in {@link DeferredMessages}, so the number of
@@ -31,7 +32,9 @@ public final class UnackedMessages {
   private final Cursor cursor;
   private final Subscription subscription;
   final OffsetMap unsettled = new OffsetMap();
-  private final OffsetMap undelivered = new OffsetMap();
+  final OffsetMap undelivered = new OffsetMap();
+  final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
+  final PriorityQueue<UnackedMessage> returned = new PriorityQueue<>(1, UnackedMessage.BY_OFFSET);
   final KeyLanes lanes;
   final UnackedMemory memory;
 
@@ -41,11 +44,173 @@ public final class UnackedMessages {
   /** How many messages are in the consumers' {@link InFlightRuns}. */
   private int inRuns;
 
+  /** How many entries are in {@link EntryState#BACKOFF}. */
+  private int retrying;
+
   UnackedMessages(Cursor cursor, Subscription subscription) {
     this.cursor = cursor;
     this.subscription = subscription;
     this.lanes = new KeyLanes(cursor);
     this.memory = new UnackedMemory(subscription);
+  }
+
+  // ---- changes of state
+
+  void move(UnackedMessage entry, EntryState to) {
+    move(entry, to, false);
+  }
+
+  /**
+   * Takes an entry out of the collections of its state, and puts it into those of another.
+   *
+   * @param byConsumer whether the entry's consumer has answered, and so needs no revocation
+   */
+  void move(UnackedMessage entry, EntryState to, boolean byConsumer) {
+    EntryState from = entry.state;
+    assert subscription.lock.isHeld();
+    switch (from) {
+      case UNQUEUED, AHEAD, RETURNED, DEAD -> {}
+      case IN_RUN -> inRuns--;
+      case HELD -> held.remove(entry);
+      case PENDING -> {
+        // A search for each entry would make a purge quadratic.
+        if (entry.lane == null && to != EntryState.SETTLED) {
+          returned.remove(entry);
+        }
+      }
+      case IN_FLIGHT -> Objects.requireNonNull(entry.consumer).removeInFlight(entry, byConsumer);
+      case BACKOFF -> {
+        retrying--;
+        subscription.services().timers().cancel(entry);
+      }
+      case SET_ASIDE -> subscription.suspects.remove(entry);
+      case DEFERRED, SETTLED -> throw new IllegalStateException(from + " offset " + entry.offset);
+    }
+    lanes.leave(entry, to);
+    entry.state = to;
+    switch (to) {
+      case UNQUEUED, AHEAD, RETURNED, DEAD -> {}
+      case IN_RUN -> throw new IllegalArgumentException("no entry returns to a run");
+      case HELD -> held.add(entry);
+      case PENDING -> queue(entry);
+      case IN_FLIGHT -> enterFlight(entry, from == EntryState.IN_RUN);
+      case BACKOFF -> {
+        retrying++;
+        subscription.services().timers().schedule(entry, entry.waitEndNanos());
+      }
+      case SET_ASIDE -> subscription.suspects.add(entry);
+      case DEFERRED -> {
+        requireDeferred().keepHistory(entry);
+        forget(entry);
+      }
+      case SETTLED -> forget(entry);
+    }
+  }
+
+  /** Behind a key that waits long, the entry becomes a position at once. */
+  private void queue(UnackedMessage entry) {
+    String key = subscription.laneKey(entry.message);
+    if (key == null) {
+      returned.add(entry);
+    } else if (lanes.add(entry, key).waitsLong() && mayDefer(entry)) {
+      requireDeferred().park(entry);
+    }
+  }
+
+  private void enterFlight(UnackedMessage entry, boolean fromRun) {
+    ConsumerState consumer = Objects.requireNonNull(entry.consumer);
+    if (!entry.delivered) {
+      undelivered.remove(entry.offset);
+      add(entry, true);
+    }
+    if (fromRun) {
+      consumer.inFlight.add(entry);
+      return;
+    }
+    String key = subscription.laneKey(entry.message);
+    if (key != null) {
+      lanes.deliver(entry, key, consumer);
+    }
+    consumer.addInFlight(entry);
+  }
+
+  private void add(UnackedMessage entry, boolean delivered) {
+    assert unsettled.get(entry.offset) == null && !isDeferred(entry.offset)
+        : "offset entered twice: " + entry.offset;
+    entry.delivered = delivered;
+    (delivered ? unsettled : undelivered).add(entry);
+    memory.charge(entry);
+  }
+
+  private void forget(UnackedMessage entry) {
+    (entry.delivered ? unsettled : undelivered).remove(entry.offset);
+    memory.release(entry);
+  }
+
+  /**
+   * Adds an entry, which the caller must move on.
+   *
+   * @param row the message's history; null if it has never been delivered
+   */
+  UnackedMessage enter(long offset, Message message, long deadlineNanos, @Nullable Attempts row) {
+    var entry = new UnackedMessage(cursor, offset, message, deadlineNanos);
+    if (row != null) {
+      entry.resume(row);
+    }
+    add(entry, row != null);
+    return entry;
+  }
+
+  /** Gives an entry that is in no queue to a consumer. */
+  void markInFlight(UnackedMessage entry, ConsumerState consumer) {
+    assert consumer.ended == null && entry.state.isWaiting() : entry.state;
+    entry.setAside = false;
+    entry.consumer = consumer;
+    move(entry, EntryState.IN_FLIGHT);
+  }
+
+  /**
+   * Makes an entry pending after a delivery or a wait, and wakes the cursor; drops the entry
+   * instead if it has ended.
+   */
+  void requeue(UnackedMessage entry) {
+    boolean wasInFlight = entry.state == EntryState.IN_FLIGHT;
+    move(entry, EntryState.UNQUEUED);
+    if (wasInFlight) {
+      subscription.deliveries.returned(entry);
+    }
+    // A purged or canceled job may run on through a shutdown, and must then keep its lease.
+    if (subscription.hasEnded() || !dropIfEnded(entry)) {
+      move(entry, cursor.outOfTurn.isAhead(entry.offset) ? EntryState.AHEAD : EntryState.PENDING);
+      subscription.look(cursor);
+    }
+  }
+
+  /** Settles a waiting entry if {@link DropRules} has ended it; returns whether it has. */
+  boolean dropIfEnded(UnackedMessage entry) {
+    Outcome ended = DropRules.of(entry);
+    if (ended != null) {
+      move(entry, EntryState.UNQUEUED);
+      cursor.counters.countPassedOver(ended);
+      settle(entry, ended, false);
+    }
+    return ended != null;
+  }
+
+  /** Ends an entry in any state, and records its outcome. */
+  void settle(UnackedMessage entry, Outcome reported, boolean byConsumer) {
+    // A handler that has heard of a cancellation may return without having done its work.
+    Outcome outcome = entry.isCanceled() ? Outcome.CANCELED : reported;
+    move(entry, EntryState.SETTLED, byConsumer);
+    if (cursor.outOfTurn.leaveAhead(entry)) {
+      cursor.settleAhead(entry.offset, entry.offset + 1, outcome);
+    } else {
+      cursor.end(entry.offset, entry.offset + 1, outcome);
+    }
+    if (entry.isSuspect()) {
+      subscription.consumers.suspectLeftQueue();
+    }
+    resumeIfFull();
   }
 
   // ---- first deliveries
@@ -60,7 +225,9 @@ public final class UnackedMessages {
       consumer.runs.add(cursor, offset, message, samePoll);
       inRuns++;
     } else {
-      markInFlight(new UnackedMessage(cursor, offset, message, deadlineNanos), consumer);
+      var entry = new UnackedMessage(cursor, offset, message, deadlineNanos);
+      entry.countDelivery();
+      markInFlight(entry, consumer);
     }
   }
 
@@ -77,29 +244,12 @@ public final class UnackedMessages {
     resumeIfFull();
   }
 
-  /** Adds the entry for a message of a run, whose memory is already counted. */
-  void enterFromRun(UnackedMessage unacked) {
-    inRuns--;
-    unacked.charged = true;
-    enter(unacked);
-  }
-
   /** Returns the delivered entries, after creating one for each message in {@link InFlightRuns}. */
   private OffsetMap expanded() {
     if (inRuns > 0) {
       subscription.consumers.expandRuns();
     }
     return unsettled;
-  }
-
-  /** Returns whether the messages fill the cursor's share of memory. */
-  boolean isBeyondShare() {
-    return memory.isBeyondShare();
-  }
-
-  void enterUndelivered(UnackedMessage unacked) {
-    undelivered.add(unacked);
-    memory.charge(unacked);
   }
 
   /** Returns the entry of an offset; null if it is settled, unread or a position. */
@@ -166,6 +316,16 @@ public final class UnackedMessages {
     return message.qos() == QoS.AT_LEAST_ONCE && hasPositions();
   }
 
+  /** An entry whose offset counts as settled must stay, because the journal may delete it. */
+  boolean mayDefer(UnackedMessage entry) {
+    return mayDefer(entry.message) && !cursor.isSettled(entry.offset);
+  }
+
+  /** Returns whether any message waits for a retry. */
+  boolean hasRetries() {
+    return retrying > 0 || (deferred != null && deferred.retries().size() > 0);
+  }
+
   public boolean isDeferred(long offset) {
     return deferred != null && deferred.positions().contains(offset);
   }
@@ -177,35 +337,6 @@ public final class UnackedMessages {
     }
   }
 
-  void enter(UnackedMessage unacked, @Nullable Attempts row) {
-    if (row == null) {
-      enterUndelivered(unacked);
-    } else {
-      unacked.resume(row);
-      enter(unacked);
-    }
-  }
-
-  public void markInFlight(UnackedMessage unacked, ConsumerState consumer) {
-    assert subscription.lock.isHeld() && consumer.ended == null;
-    assert unacked.state == UnackedMessage.State.PENDING
-            || unacked.state == UnackedMessage.State.WAITING
-        : unacked.state;
-    unacked.attempt++;
-    unacked.setAside = false;
-    if (!unacked.delivered) {
-      enter(unacked);
-    }
-    unacked.state = UnackedMessage.State.IN_FLIGHT;
-    unacked.consumer = consumer;
-    String key = subscription.laneKey(unacked.message);
-    if (key != null) {
-      lanes.deliver(unacked, key, consumer);
-    }
-    consumer.addInFlight(unacked);
-    subscription.deliveries.delivered(unacked);
-  }
-
   /** Moves an in-flight entry to another consumer, without counting a new attempt. */
   public void transfer(UnackedMessage unacked, ConsumerState consumer) {
     Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, true);
@@ -214,18 +345,6 @@ public final class UnackedMessages {
       lanes.transferred(unacked);
     }
     consumer.addInFlight(unacked);
-    subscription.deliveries.delivered(unacked);
-  }
-
-  void enter(UnackedMessage unacked) {
-    assert unsettled.get(unacked.offset) == null && !isDeferred(unacked.offset)
-        : "offset entered twice: " + unacked.offset;
-    if (undelivered.size() > 0) {
-      undelivered.remove(unacked.offset);
-    }
-    unacked.delivered = true;
-    unsettled.add(unacked);
-    memory.charge(unacked);
   }
 
   // ---- settling
@@ -235,56 +354,9 @@ public final class UnackedMessages {
     consumer.runs.expand();
     UnackedMessage unacked = unsettled.get(offset);
     return unacked != null
-        && unacked.state == UnackedMessage.State.IN_FLIGHT
+        && unacked.state == EntryState.IN_FLIGHT
         && unacked.consumer == consumer
         && unacked.attempt == attempt;
-  }
-
-  /** Removes an entry from its consumer, from its backoff, or from its key's queue. */
-  void withdraw(UnackedMessage unacked, boolean byConsumer) {
-    switch (unacked.state) {
-      case IN_FLIGHT -> leaveFlight(unacked, false, byConsumer);
-      case WAITING -> {
-        cursor.redeliveries.waitOver(unacked);
-      }
-      case PENDING -> {
-        if (unacked.lane != null) {
-          lanes.leave(unacked, false);
-        }
-      }
-      case DEAD, DEFERRED, SETTLED -> {}
-    }
-  }
-
-  void leaveFlight(UnackedMessage unacked, boolean waits, boolean byConsumer) {
-    Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, byConsumer);
-    if (unacked.lane != null) {
-      lanes.leave(unacked, waits);
-    }
-  }
-
-  /** Removes an entry that is in no queue, and releases its memory. */
-  void forget(UnackedMessage unacked, UnackedMessage.State state) {
-    OffsetMap entries = unacked.delivered ? unsettled : undelivered;
-    assert entries.get(unacked.offset) == unacked : "entry removed twice: " + unacked.offset;
-    entries.remove(unacked.offset);
-    memory.release(unacked);
-    unacked.state = state;
-  }
-
-  void settle(UnackedMessage unacked, Outcome reported) {
-    // A handler that has heard of a cancellation may return without having done its work.
-    Outcome outcome = unacked.isCanceled() ? Outcome.CANCELED : reported;
-    forget(unacked, UnackedMessage.State.SETTLED);
-    if (cursor.outOfTurn.leaveAhead(unacked)) {
-      cursor.settleAhead(unacked.offset, unacked.offset + 1, outcome);
-    } else {
-      cursor.end(unacked.offset, unacked.offset + 1, outcome);
-    }
-    if (unacked.isSuspect()) {
-      subscription.consumers.suspectLeftQueue();
-    }
-    resumeIfFull();
   }
 
   /**
@@ -306,16 +378,13 @@ public final class UnackedMessages {
    */
   void settleBefore(long offset, boolean inFlight, Outcome outcome) {
     for (UnackedMessage unacked : expanded().between(Long.MIN_VALUE, offset - 1)) {
-      boolean delivered = unacked.state == UnackedMessage.State.IN_FLIGHT;
-      if (unacked.state != UnackedMessage.State.DEAD && (inFlight || !delivered)) {
-        withdraw(unacked, false);
-        settle(unacked, outcome);
+      boolean delivered = unacked.state == EntryState.IN_FLIGHT;
+      if (unacked.state != EntryState.DEAD && (inFlight || !delivered)) {
+        settle(unacked, outcome, false);
       }
     }
-    cursor.pending.settleHeldBefore(offset, outcome);
     for (UnackedMessage unacked : undelivered.between(Long.MIN_VALUE, offset - 1)) {
-      lanes.leave(unacked, false);
-      settle(unacked, outcome);
+      settle(unacked, outcome, false);
     }
     if (deferred != null) {
       deferred.end(0, offset, outcome);
@@ -333,12 +402,8 @@ public final class UnackedMessages {
     }
     found.addAll(cursor.outOfTurn.between(from, to));
     for (UnackedMessage unacked : found) {
-      if (unacked.state != UnackedMessage.State.SETTLED
-          && unacked.state != UnackedMessage.State.DEAD) {
-        if (!cursor.pending.removeHeld(unacked)) {
-          withdraw(unacked, false);
-        }
-        settle(unacked, outcome);
+      if (unacked.state != EntryState.SETTLED && unacked.state != EntryState.DEAD) {
+        settle(unacked, outcome, false);
         count++;
       }
     }
@@ -358,21 +423,21 @@ public final class UnackedMessages {
 
   /** Forgets all entries, and releases their memory. */
   void clear() {
-    for (UnackedMessage unacked : delivered()) {
-      if (unacked.state == UnackedMessage.State.IN_FLIGHT) {
-        Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, false);
-      } else {
-        cursor.redeliveries.stopWaiting(unacked);
-      }
-      forget(unacked, UnackedMessage.State.SETTLED);
+    List<UnackedMessage> entries = delivered();
+    undelivered.stream().forEach(entries::add);
+    // Empty the queues first, so that no lane offers its next message to a consumer.
+    lanes.clear();
+    held.clear();
+    returned.clear();
+    for (UnackedMessage entry : entries) {
+      entry.lane = null;
+      move(entry, EntryState.SETTLED);
     }
-    all().toList().forEach(unacked -> forget(unacked, UnackedMessage.State.SETTLED));
     if (deferred != null) {
       deferred.close();
       deferred = null;
     }
-    lanes.clear();
-    cursor.pending.clear();
+
     cursor.outOfTurn.clear();
     subscription.journal().forgetAttempts(cursor);
     subscription.consumers.suspectLeftQueue();
@@ -385,7 +450,7 @@ public final class UnackedMessages {
       return offsets;
     }
     for (UnackedMessage unacked : unsettled.between(from, to - 1)) {
-      if (unacked.isWaiting()) {
+      if (unacked.state.isWaiting()) {
         offsets.add(unacked.offset);
       }
     }
@@ -396,7 +461,7 @@ public final class UnackedMessages {
   /** Returns whether each message is a waiting entry that {@link DropRules} has ended. */
   boolean haveAllEnded() {
     return count() == undelivered.size() + unsettled.size()
-        && all().allMatch(one -> one.isWaiting() && DropRules.of(one) != null);
+        && all().allMatch(one -> one.state.isWaiting() && DropRules.of(one) != null);
   }
 
   /** Returns the number of messages. */

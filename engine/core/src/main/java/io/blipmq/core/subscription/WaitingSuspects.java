@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitingSuspects {
   private final Subscription subscription;
-  private final Set<UnackedMessage> waiting = new LinkedHashSet<>();
+  final Set<UnackedMessage> waiting = new LinkedHashSet<>();
   private @Nullable Isolation volunteer;
   private long sinceNanos;
   private long turnNanos;
@@ -64,7 +64,7 @@ final class WaitingSuspects {
       }
       Cursor cursor = next.cursor;
       if (DropRules.of(next) != null) {
-        cursor.redeliveries.backoffOver(next);
+        cursor.taken.requeue(next);
         continue;
       }
       Refusal refusal =
@@ -76,7 +76,7 @@ final class WaitingSuspects {
       }
       // Go through the queue, which also applies the key order.
       consumer.cancelReservation();
-      cursor.redeliveries.backoffOver(next);
+      cursor.taken.requeue(next);
       cursor.refused = false;
       taken += cursor.pending.deliver(consumer, sink, 1);
       if (cursor.refused || waiting.contains(next)) {

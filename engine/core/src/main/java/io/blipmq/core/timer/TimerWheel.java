@@ -73,6 +73,15 @@ public final class TimerWheel {
     }
   }
 
+  public boolean isScheduled(Timeout timeout) {
+    lock.lock();
+    try {
+      return timeout.scheduled;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Cancels a timeout; returns false if it was not scheduled, for example because it is firing. */
   public boolean cancel(Timeout timeout) {
     lock.lock();
