@@ -15,6 +15,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -138,7 +139,8 @@ class AbandonTest {
     Set<String> texts = new HashSet<>();
     for (var got = reader.poll(); !got.isEmpty(); got = reader.poll()) {
       got.forEach(one -> texts.add(one.text()));
-      reader.consumer.accept(got.getFirst().cursor(), 0, got.getLast().offset());
+      reader.consumer.settle(
+          got.getFirst().cursor(), 0, got.getLast().offset(), Disposition.ACCEPT);
       reader.consumer.addCredit(got.size(), 0);
     }
     return texts;

@@ -12,6 +12,7 @@ import io.blipmq.api.WhenFull;
 import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -202,7 +203,10 @@ final class BrokerFindingsTest {
     var reader = engine.reader("a/orders", BILLING);
     engine.publish("a/orders", "a");
     engine.publish("a/orders", "b");
-    reader.poll().forEach(got -> reader.consumer.reject(1, got.offset(), got.offset()));
+    reader
+        .poll()
+        .forEach(got ->
+            reader.consumer.settle(1, got.offset(), got.offset(), new Disposition.Reject("")));
     engine.settle();
     Finding letters = only(engine);
     assertThat(letters.code()).isEqualTo("dead-letters");
@@ -222,7 +226,7 @@ final class BrokerFindingsTest {
     var reader = engine.reader("orders", BILLING.withMaxRetries(0));
     List.of("a", "b", "c").forEach(text -> engine.publish("orders", text));
     assertThat(reader.poll()).hasSize(3);
-    reader.consumer.retry(1, 0, 0, 0, "card 4111 is invalid");
+    reader.consumer.settle(1, 0, 0, Disposition.retry(0, "card 4111 is invalid"));
     engine.advance(Duration.ofMinutes(1));
     engine.broker.checkpoint().begin(true);
     while (engine.broker.checkpoint().isUnderWay()) {

@@ -8,6 +8,7 @@ import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +30,11 @@ class DeadLetterAnswerTest {
     log.automatic(false);
     ConsumerState consumer = reader.consumer;
     int cursor = jobs.getFirst().cursor();
-    assertThat(reject ? consumer.reject(cursor, 0, 1) : consumer.retry(cursor, 0, 1, 0)).isZero();
+    assertThat(
+            reject
+                ? consumer.settle(cursor, 0, 1, new Disposition.Reject(""))
+                : consumer.settle(cursor, 0, 1, Disposition.retry(0, "")))
+        .isZero();
     var answer = new RecordedFuture();
     consumer.afterRecorded(answer);
     return answer;

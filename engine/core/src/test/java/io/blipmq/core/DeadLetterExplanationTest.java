@@ -8,6 +8,7 @@ import io.blipmq.core.explain.Action;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import io.blipmq.core.registry.PendingDeadLetters;
+import io.blipmq.core.subscription.Disposition;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,7 +25,11 @@ class DeadLetterExplanationTest {
     for (int i = 0; i < messages; i++) {
       engine.publish(topic, "m");
     }
-    reader.poll().forEach(got -> reader.consumer.reject(got.cursor(), got.offset(), got.offset()));
+    reader
+        .poll()
+        .forEach(got ->
+            reader.consumer.settle(
+                got.cursor(), got.offset(), got.offset(), new Disposition.Reject("")));
     engine.settle();
     reader.close();
   }

@@ -13,6 +13,7 @@ import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.topic.Publication;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ class DeadLetterTest {
   private static void rejectAll(ConsumerState consumerState) {
     List<Long> got = new ArrayList<>();
     consumerState.poll((_, offset, _, _, _) -> got.add(offset), 1_000);
-    got.forEach(offset -> consumerState.reject(1, offset, offset));
+    got.forEach(offset -> consumerState.settle(1, offset, offset, new Disposition.Reject("")));
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.blipmq.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.topic.Partition;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +21,7 @@ class DiscardTest {
     Engine.Reader reader = engine.reader("t", GROUP);
     List.of("flying", "waiting", "kept").forEach(text -> engine.publish("t", text));
     int cursor = reader.poll().getFirst().cursor();
-    reader.consumer.retry(cursor, 1, 2, 1_000);
+    reader.consumer.settle(cursor, 1, 2, Disposition.retry(1_000, ""));
     List.of("first", "unread", "last").forEach(text -> engine.publish("t", text));
     var group = reader.consumer.subscription();
     Partition partition = group.positions().partitions().getFirst();

@@ -8,6 +8,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
@@ -229,7 +230,7 @@ final class Engine {
     }
 
     int ack(Got got) {
-      int missed = consumer.accept(got.cursor(), got.offset(), got.offset());
+      int missed = consumer.settle(got.cursor(), got.offset(), got.offset(), Disposition.ACCEPT);
       engine.settle();
       return missed;
     }
@@ -239,7 +240,9 @@ final class Engine {
     }
 
     int nack(Got got, long delayMillis) {
-      int missed = consumer.retry(got.cursor(), got.offset(), got.offset(), delayMillis);
+      int missed =
+          consumer.settle(
+              got.cursor(), got.offset(), got.offset(), Disposition.retry(delayMillis, ""));
       engine.settle();
       return missed;
     }

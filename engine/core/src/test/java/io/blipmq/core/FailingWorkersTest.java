@@ -11,9 +11,9 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
-import io.blipmq.core.access.Verdict;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.explain.GroupAttempts;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,9 +27,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Workers of a job queue that send requests, and that fail, die, hang or repeat themselves. */
 final class FailingWorkersTest {
   private static final SubscribeOptions JOBS = SubscribeOptions.group("g").forJobs();
-  private static final Verdict ACK = new Verdict.Acknowledge();
-  private static final Verdict FAIL = new Verdict.Retry(600_000, "boom");
-  private static final Verdict KEEP = new Verdict.Extend(Optional.of(Duration.ofDays(1)));
+  private static final Disposition ACK = Disposition.ACCEPT;
+  private static final Disposition FAIL = new Disposition.Retry(600_000, "boom");
+  private static final Disposition KEEP = new Disposition.Extend(Optional.of(Duration.ofDays(1)));
 
   private Engine engine = Engine.journaled();
   private Receipts receipts = new Receipts(1_000);
@@ -65,7 +65,7 @@ final class FailingWorkersTest {
   }
 
   /** Returns to how many of the jobs the verdict was applied. */
-  private int send(Verdict verdict, List<Job> jobs) {
+  private int send(Disposition verdict, List<Job> jobs) {
     var outcome =
         engine
             .broker
@@ -113,8 +113,8 @@ final class FailingWorkersTest {
     publish("released");
     List<Job> released = receive("a", 1);
     engine.publish("t", Engine.keyed("k", "first"), Engine.keyed("k", "second"));
-    send(new Verdict.Retry(0, ""), receive("a", 2).subList(0, 1));
-    send(new Verdict.Release(), released);
+    send(new Disposition.Retry(0, ""), receive("a", 2).subList(0, 1));
+    send(Disposition.RELEASE, released);
     kill();
     assertThat(receive("b", 9))
         .extracting(job -> job.text() + job.attempt())
@@ -131,7 +131,7 @@ final class FailingWorkersTest {
         .alterGroup("t", "g", GroupSettings.unchanged().withKeepLeases(keepsLeases));
     publish("job");
     List<Job> first = receive("a", 1);
-    send(new Verdict.Retry(0, ""), first);
+    send(new Disposition.Retry(0, ""), first);
     List<Job> second = receive("a", 1);
     send(FAIL, second);
     kill();
@@ -170,7 +170,7 @@ final class FailingWorkersTest {
     publish("job");
     loseWorkers(1);
     List<Job> first = receive("a", 1);
-    send(new Verdict.Retry(0, ""), first);
+    send(new Disposition.Retry(0, ""), first);
     send(FAIL, receive("a", 1));
     kill();
     assertThat(send(FAIL, first)).isZero();

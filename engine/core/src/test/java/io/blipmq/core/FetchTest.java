@@ -9,9 +9,9 @@ import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
-import io.blipmq.core.access.Verdict;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.attempt.AttemptStore;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 /** Workers that send single requests, as over HTTP, to a broker whose backlog is on disk. */
 final class FetchTest extends BacklogFixture {
   private static final int BACKLOG = 2_500;
-  private static final Verdict ACK = new Verdict.Acknowledge();
-  private static final Verdict EXTEND = new Verdict.Extend(Optional.empty());
+  private static final Disposition ACK = Disposition.ACCEPT;
+  private static final Disposition EXTEND = new Disposition.Extend(Optional.empty());
 
   private Receipts receipts = new Receipts(1_000);
   private SubscribeOptions options = SubscribeOptions.group("g");
@@ -62,8 +62,8 @@ final class FetchTest extends BacklogFixture {
   }
 
   /** Returns whether the verdict was applied. */
-  private boolean send(Verdict verdict, Job job) {
-    CompletableFuture<Verdict.Outcome> outcome =
+  private boolean send(Disposition verdict, Job job) {
+    CompletableFuture<Receipts.Result> outcome =
         access().settle(receipts, "t/+", List.of(job.receipt()), verdict);
     engine.settle();
     return outcome.resultNow().unknown().isEmpty();
@@ -101,7 +101,7 @@ final class FetchTest extends BacklogFixture {
     createGroup(GroupSettings.unchanged());
     publish("t/urgent", 0, BACKLOG);
     options = options.withPriority("t/urgent");
-    assertThat(send(new Verdict.Retry(60_000, ""), receive(1).getFirst())).isTrue();
+    assertThat(send(new Disposition.Retry(60_000, ""), receive(1).getFirst())).isTrue();
     work(BACKLOG - 1);
     publish("t/normal", 0, 1);
     engine.time.advance(Duration.ofMinutes(1));
@@ -177,7 +177,7 @@ final class FetchTest extends BacklogFixture {
     assertThat(send(ACK, jobs.get(1))).isTrue();
     assertThat(send(ACK, jobs.get(1))).isFalse();
     assertThat(send(EXTEND, jobs.get(2))).isTrue();
-    assertThat(send(new Verdict.Reject("bad"), jobs.get(3))).isTrue();
+    assertThat(send(new Disposition.Reject("bad"), jobs.get(3))).isTrue();
     assertThat(receive(3)).extracting(Job::number).containsExactly(0, 4, 5);
     assertThat(send(ACK, jobs.get(0))).as("another worker has it").isFalse();
     assertThat(send(ACK, jobs.get(2))).isTrue();
@@ -214,7 +214,7 @@ final class FetchTest extends BacklogFixture {
     Job finished = receive(1).getFirst();
     Job silent = receive(1).getFirst();
     Job slow = receive(1).getFirst();
-    send(new Verdict.Extend(Optional.of(Duration.ofHours(1))), slow);
+    send(new Disposition.Extend(Optional.of(Duration.ofHours(1))), slow);
     engine.advance(Duration.ofSeconds(20));
     restart();
     restart();

@@ -9,6 +9,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.subscription.SubscriptionReport;
 import io.blipmq.core.subscription.Worker;
@@ -54,7 +55,7 @@ final class InFlightRunsPropertyTest {
     int cursor = reader.poll().getFirst().cursor();
     long each = 112L + message.memoryBytes();
     assertThat(engine.broker.budget().usedBytes() - before).isEqualTo(3 * each);
-    assertThat(reader.consumer.accept(cursor, 0, 1)).isZero();
+    assertThat(reader.consumer.settle(cursor, 0, 1, Disposition.ACCEPT)).isZero();
     assertThat(engine.broker.budget().usedBytes() - before).isEqualTo(each);
   }
 
@@ -112,8 +113,8 @@ final class InFlightRunsPropertyTest {
       switch (random.nextInt(6)) {
         case 0 -> publish();
         case 1, 2 -> member.poll();
-        case 3 -> member.apply(0, false, ConsumerState::started);
-        case 4 -> member.apply(0, true, ConsumerState::accept);
+        case 3 -> member.apply(0, false, Disposition.START);
+        case 4 -> member.apply(0, true, Disposition.ACCEPT);
         default -> engine.advance(Duration.ofMillis(random.nextInt(150)));
       }
     }
@@ -122,16 +123,12 @@ final class InFlightRunsPropertyTest {
       int at = random.nextInt(member.held.size() + 1);
       Subscription subscription = member.consumer.subscription();
       switch (random.nextInt(13)) {
-        case 0 -> member.apply(at, true, ConsumerState::accept);
-        case 1 -> member.apply(at, true, (it, cursor, from, to) -> it.acceptThrough(cursor, to));
-        case 2 -> member.apply(at, true, (it, cursor, from, to) -> it.retry(cursor, from, to, 50));
-        case 3 -> member.apply(at, true, ConsumerState::reject);
-        case 4 -> member.apply(at, false, ConsumerState::restart);
-        case 5 ->
-            member.apply(
-                at,
-                false,
-                (it, cursor, from, to) -> it.extend(cursor, from, to, Duration.ofSeconds(3)));
+        case 0 -> member.apply(at, true, Disposition.ACCEPT);
+        case 1 -> member.apply(at, true, Disposition.ACCEPT_THROUGH);
+        case 2 -> member.apply(at, true, Disposition.retry(50, ""));
+        case 3 -> member.apply(at, true, new Disposition.Reject(""));
+        case 4 -> member.apply(at, false, Disposition.RESTART);
+        case 5 -> member.apply(at, false, Disposition.extend(Duration.ofSeconds(3)));
         case 6 -> engine.advance(Duration.ofMillis(random.nextInt(2_500)));
         case 7 -> member.consumer.release();
         case 8 -> {
@@ -173,10 +170,6 @@ final class InFlightRunsPropertyTest {
       seen.add(String.valueOf(engine.publish(random.nextBoolean() ? "t/a" : "t/b", batch).refusal));
     }
 
-    private interface Action {
-      int apply(ConsumerState consumer, int cursor, long from, long to);
-    }
-
     /** A consumer of a random kind, and the deliveries that it has not answered. */
     private final class Member implements DeliverySink {
       final Worker worker = Worker.remote();
@@ -203,12 +196,13 @@ final class InFlightRunsPropertyTest {
       }
 
       /** Applies an action to a range that begins at one of its deliveries. */
-      void apply(int index, boolean settles, Action action) {
+      void apply(int index, boolean settles, Disposition how) {
         int more = random.nextInt(8);
         if (index < held.size()) {
           Held first = held.get(index);
           long last = first.offset() + more;
-          seen.add(action.apply(consumer, first.cursor(), first.offset(), last));
+          long from = Disposition.ACCEPT_THROUGH.equals(how) ? 0 : first.offset();
+          seen.add(consumer.settle(first.cursor(), from, last, how));
           held.removeIf(one ->
               settles
                   && one.cursor() == first.cursor()

@@ -11,6 +11,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.TimeHistogram;
 import io.blipmq.core.explain.GroupAttempts;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,8 @@ class JobListingTest {
   private String fail(String text, String error) {
     String id = enqueue(text, 0);
     var got = worker.poll(1).getFirst();
-    worker.consumer.retry(got.cursor(), got.offset(), got.offset(), HOUR_MILLIS, error);
+    worker.consumer.settle(
+        got.cursor(), got.offset(), got.offset(), Disposition.retry(HOUR_MILLIS, error));
     engine.settle();
     return id;
   }
@@ -136,7 +138,7 @@ class JobListingTest {
     engine.advance(Duration.ofSeconds(7));
     var got = worker.poll(1).getFirst();
     engine.advance(Duration.ofSeconds(3));
-    worker.consumer.retry(got.cursor(), got.offset(), got.offset(), 0);
+    worker.consumer.settle(got.cursor(), got.offset(), got.offset(), Disposition.retry(0, ""));
     got = worker.poll(1).getFirst();
     engine.advance(Duration.ofSeconds(1));
     worker.ack(got);

@@ -15,11 +15,11 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
-import io.blipmq.core.access.Verdict;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.JobControl;
 import io.blipmq.core.subscription.RangeSettlement;
 import io.blipmq.core.subscription.Subscription;
@@ -42,8 +42,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which receipts work after a restart, and what a cancellation knows about earlier deliveries. */
 final class JobsAfterRestartTest extends BacklogFixture {
-  private static final Verdict ACK = new Verdict.Acknowledge();
-  private static final Verdict RETRY = new Verdict.Retry(0, "");
+  private static final Disposition ACK = Disposition.ACCEPT;
+  private static final Disposition RETRY = new Disposition.Retry(0, "");
 
   private Receipts receipts = new Receipts(100);
 
@@ -80,7 +80,7 @@ final class JobsAfterRestartTest extends BacklogFixture {
     return got;
   }
 
-  private boolean send(Verdict verdict, Receipt receipt) {
+  private boolean send(Disposition verdict, Receipt receipt) {
     var outcome =
         engine.broker.access(LocalCaller.BROKER).settle(receipts, "t", List.of(receipt), verdict);
     engine.settle();
@@ -175,7 +175,8 @@ final class JobsAfterRestartTest extends BacklogFixture {
   void everyUsedReceiptStaysUsedInAGroupThatKeepsNoLeases() {
     enqueue("job");
     List<Receipt> used = new ArrayList<>();
-    for (Verdict verdict : List.of(RETRY, new Verdict.Postpone(0), RETRY, new Verdict.Release())) {
+    for (Disposition verdict :
+        List.of(RETRY, new Disposition.Postpone(0), RETRY, Disposition.RELEASE)) {
       used.add(receive().getFirst());
       assertThat(send(verdict, used.getLast())).isTrue();
     }
@@ -210,7 +211,7 @@ final class JobsAfterRestartTest extends BacklogFixture {
         engine
             .broker
             .access(LocalCaller.BROKER)
-            .settle(receipts, "t", List.of(receipt), new Verdict.Reject("bad"));
+            .settle(receipts, "t", List.of(receipt), new Disposition.Reject("bad"));
     var control = new JobControl(Objects.requireNonNull(group.cursor("t", 0)), 0);
 
     assertThat(group.lock.call(control::cancel)).isEqualTo(Cancellation.ENDED);
@@ -231,7 +232,7 @@ final class JobsAfterRestartTest extends BacklogFixture {
         engine
             .broker
             .access(LocalCaller.BROKER)
-            .settle(receipts, "t", List.of(receipt), new Verdict.Reject("bad"));
+            .settle(receipts, "t", List.of(receipt), new Disposition.Reject("bad"));
     Cursor cursor = Objects.requireNonNull(group.cursor("t", 0));
 
     long discarded =
@@ -369,7 +370,7 @@ final class JobsAfterRestartTest extends BacklogFixture {
   void aResentJobHasStartedBefore() {
     keepLeases(true);
     enqueue("job");
-    send(new Verdict.Reject("bad"), receive().getFirst());
+    send(new Disposition.Reject("bad"), receive().getFirst());
     await(() -> admin().resendDeadLetters("t", "g"));
 
     assertThat(cancel("0:0")).isEqualTo(Cancellation.MAY_HAVE_STARTED);

@@ -12,6 +12,7 @@ import io.blipmq.api.Requester;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine.Got;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +65,7 @@ abstract class JobsFixture {
   }
 
   void reject(Got got) {
-    worker.consumer.reject(got.cursor(), got.offset(), got.offset());
+    worker.consumer.settle(got.cursor(), got.offset(), got.offset(), new Disposition.Reject(""));
     engine.settle();
   }
 

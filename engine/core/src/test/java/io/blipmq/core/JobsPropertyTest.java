@@ -10,6 +10,7 @@ import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -170,7 +171,7 @@ final class JobsPropertyTest {
                           && job.got.message().key().equals(got.message().key()))) {
             buffer.remove(got);
             running.add(new Job(got, kinds.get((int) got.offset())));
-            reader.consumer.started(got.cursor(), got.offset(), got.offset());
+            reader.consumer.settle(got.cursor(), got.offset(), got.offset(), Disposition.START);
           }
         }
         for (Job job : List.copyOf(running)) {

@@ -15,6 +15,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,7 +81,7 @@ final class JobsTest {
     reader.nack(reader.poll().getFirst(), 0);
     Engine.Got last = reader.poll().getFirst();
     MemoryLog log = Objects.requireNonNull(engine.log);
-    reader.consumer.retry(last.cursor(), last.offset(), last.offset(), 0);
+    reader.consumer.settle(last.cursor(), last.offset(), last.offset(), Disposition.retry(0, ""));
     int kills = 0;
     do {
       Engine killed = Engine.on(log.crash(0));
@@ -139,7 +140,9 @@ final class JobsTest {
     Engine.Reader reader = engine.reader("t", GROUP.withMaxRetries(0));
     engine.publish("t", Message.of("extended"), Message.of("forgotten"));
     Engine.Got got = reader.poll().getFirst();
-    assertThat(reader.consumer.extend(got.cursor(), 0, 0, Duration.ofSeconds(100))).isZero();
+    assertThat(
+            reader.consumer.settle(got.cursor(), 0, 0, Disposition.extend(Duration.ofSeconds(100))))
+        .isZero();
     engine.advance(Duration.ofSeconds(99));
     assertThat(reader.consumer.unsettled()).isOne();
     engine.advance(Duration.ofSeconds(1));
@@ -158,7 +161,7 @@ final class JobsTest {
     engine.publish("t", "hangs");
     Engine.Got got = reader.poll().getFirst();
     engine.advance(Duration.ofMillis(20));
-    assertThat(reader.consumer.started(got.cursor(), 0, 0)).isZero();
+    assertThat(reader.consumer.settle(got.cursor(), 0, 0, Disposition.START)).isZero();
     engine.advance(Duration.ofMillis(6));
     assertThat(deadLetters("t")).hasSize(1);
   }

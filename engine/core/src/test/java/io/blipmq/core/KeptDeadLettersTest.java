@@ -10,6 +10,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.port.LogNeeds.Need;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +30,8 @@ class KeptDeadLettersTest extends BacklogFixture {
     for (int i = 0; i < many; i += 50) {
       publish("t", i, i + 50);
       for (Got got : reader.poll(50)) {
-        reader.consumer.reject(got.cursor(), got.offset(), got.offset());
+        reader.consumer.settle(
+            got.cursor(), got.offset(), got.offset(), new Disposition.Reject(""));
       }
       engine.settle();
       reader.consumer.addCredit(50, 0);

@@ -7,6 +7,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.subscription.ConsumerState.Running;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,7 +75,7 @@ final class KeptLeasesTest {
     assertThat(back.consumer.resume(claimed).resultNow()).containsExactly(1, 0, 0);
 
     assertThat(texts(other)).containsExactly("buffered");
-    assertThat(back.consumer.accept(1, 0, 0)).isZero();
+    assertThat(back.consumer.settle(1, 0, 0, Disposition.ACCEPT)).isZero();
   }
 
   @Test
@@ -115,7 +116,8 @@ final class KeptLeasesTest {
     Engine.Reader before = engine.reader("t", JOBS);
     engine.publish("t", "job");
     assertThat(texts(before)).hasSize(1);
-    assertThat(before.consumer.extend(1, 0, 0, WorkTracker.UNTIL_STARTED)).isZero();
+    assertThat(before.consumer.settle(1, 0, 0, Disposition.extend(WorkTracker.UNTIL_STARTED)))
+        .isZero();
     engine.settle();
     kill();
 

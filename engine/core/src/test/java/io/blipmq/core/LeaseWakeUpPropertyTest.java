@@ -11,6 +11,7 @@ import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipts;
 import io.blipmq.core.admin.LocalCaller;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.subscription.LeaseWaiter;
 import io.blipmq.core.subscription.Leases;
@@ -153,7 +154,7 @@ final class LeaseWakeUpPropertyTest {
       if (!held.isEmpty()) {
         Lease lease = held.remove(random.nextInt(held.size()));
         switch (random.nextInt(8)) {
-          case 0 -> leases.retry(lease, random.nextInt(3), "");
+          case 0 -> leases.settle(lease, new Disposition.Retry(random.nextInt(3), ""));
           case 1 -> leases.giveBack(List.of(lease));
           default -> leases.acknowledge(List.of(lease));
         }

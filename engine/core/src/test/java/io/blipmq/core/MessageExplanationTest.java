@@ -13,6 +13,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.explain.Finding;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -135,7 +136,7 @@ final class MessageExplanationTest {
               var reader = engine.reader("t", GROUP);
               engine.publish("t", "m");
               reader.poll();
-              reader.consumer.reject(1, 0, 0);
+              reader.consumer.settle(1, 0, 0, new Disposition.Reject(""));
               engine.settle();
             },
             "message-dead-letter",

@@ -18,6 +18,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -130,7 +131,7 @@ class OperationsTest extends BacklogFixture {
     Reader reader = engine.reader("t", GROUP);
     publish("t", from, to);
     for (Got got : reader.poll(50)) {
-      reader.consumer.reject(got.cursor(), got.offset(), got.offset());
+      reader.consumer.settle(got.cursor(), got.offset(), got.offset(), new Disposition.Reject(""));
     }
     engine.settle();
     return reader;
@@ -174,7 +175,8 @@ class OperationsTest extends BacklogFixture {
     }
     for (int i = 0; i < 3; i++) {
       for (Got got : reader.poll(50)) {
-        reader.consumer.reject(got.cursor(), got.offset(), got.offset());
+        reader.consumer.settle(
+            got.cursor(), got.offset(), got.offset(), new Disposition.Reject(""));
       }
       engine.settle();
     }

@@ -8,6 +8,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.subscription.Disposition;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -148,7 +149,7 @@ class RedeliveryTest {
     engine.publish("t", "b");
     other.ackAll(other.poll());
     Got a = reader.poll().get(0);
-    reader.consumer.reject(a.cursor(), a.offset(), a.offset());
+    reader.consumer.settle(a.cursor(), a.offset(), a.offset(), new Disposition.Reject(""));
     assertThat(letters()).hasSize(1);
     assertThat(engine.broker.admin().resendDeadLetters("t", "g")).isEqualTo(1);
     assertThat(engine.broker.admin().resendDeadLetters("t", "g")).isZero();
@@ -190,9 +191,12 @@ class RedeliveryTest {
     assertThat(other.ack(a)).isEqualTo(1);
     assertThat(reader.ack(a)).isZero();
     assertThat(reader.ack(a)).isEqualTo(1);
-    assertThat(reader.consumer.accept(99, 0, 0)).isEqualTo(1);
-    assertThat(reader.consumer.accept(a.cursor(), 0, Long.MAX_VALUE)).isPositive();
-    assertThat(reader.consumer.accept(a.cursor(), Long.MIN_VALUE, Long.MAX_VALUE)).isPositive();
+    assertThat(reader.consumer.settle(99, 0, 0, Disposition.ACCEPT)).isEqualTo(1);
+    assertThat(reader.consumer.settle(a.cursor(), 0, Long.MAX_VALUE, Disposition.ACCEPT))
+        .isPositive();
+    assertThat(
+            reader.consumer.settle(a.cursor(), Long.MIN_VALUE, Long.MAX_VALUE, Disposition.ACCEPT))
+        .isPositive();
   }
 
   @Test
@@ -213,7 +217,7 @@ class RedeliveryTest {
       engine.publish("t", "m" + i);
     }
     List<Got> all = reader.poll();
-    reader.consumer.acceptThrough(all.get(2).cursor(), 2);
+    reader.consumer.settle(all.get(2).cursor(), 0, 2, Disposition.ACCEPT_THROUGH);
     assertThat(reader.consumer.unsettled()).isEqualTo(2);
     reader.close();
     assertThat(engine.reader("t", GROUP).texts()).containsExactly("m3", "m4");

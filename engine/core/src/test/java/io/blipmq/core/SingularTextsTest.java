@@ -7,6 +7,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.explain.Finding;
+import io.blipmq.core.subscription.Disposition;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,7 @@ class SingularTextsTest {
     Engine.Reader worker = engine.reader("t", SubscribeOptions.group("g"));
     engine.publish("t", "a");
     Engine.Got got = worker.poll().getFirst();
-    worker.consumer.reject(got.cursor(), got.offset(), got.offset());
+    worker.consumer.settle(got.cursor(), got.offset(), got.offset(), new Disposition.Reject(""));
 
     assertThat(Message.of("a")).asString().startsWith("Message[1 byte, ");
     assertThat(Message.of("ab")).asString().startsWith("Message[2 bytes, ");

@@ -10,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.attempt.Failure;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.MessageStatus;
 import io.blipmq.core.subscription.Retries;
 import io.blipmq.core.subscription.Subscription;
@@ -83,12 +84,11 @@ final class WaitingPositionsTest {
   }
 
   private void failForAnHour(Engine.Got got) {
-    worker.consumer.retry(
+    worker.consumer.settle(
         got.cursor(),
         got.offset(),
         got.offset(),
-        HOUR_MILLIS,
-        "error " + got.offset() + "." + got.attempt());
+        Disposition.retry(HOUR_MILLIS, "error " + got.offset() + "." + got.attempt()));
     engine.settle();
   }
 
@@ -180,8 +180,8 @@ final class WaitingPositionsTest {
     List<Engine.Got> failed = work(this::failForAnHour);
     assertThat(attach().ack(failed.get(9))).isOne();
     assertThat(worker.ack(failed.get(9))).isZero();
-    worker.consumer.acceptThrough(1, 3);
-    worker.consumer.acceptThrough(1, 7);
+    worker.consumer.settle(1, 0, 3, Disposition.ACCEPT_THROUGH);
+    worker.consumer.settle(1, 0, 7, Disposition.ACCEPT_THROUGH);
     engine.advance(Duration.ofHours(1));
     assertThat(offsets(work(worker::ack))).containsExactly(8L);
   }

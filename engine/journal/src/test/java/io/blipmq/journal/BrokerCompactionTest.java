@@ -9,6 +9,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.journal.BrokerOnDisk.Got;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,7 +155,7 @@ final class BrokerCompactionTest {
     for (long i = 0; i < 2 * LIMIT / TEXT.length(); i++) {
       assertThat(at.publish("jobs", i + TEXT)).isNull();
       Got job = at.poll(worker).getFirst();
-      worker.reject(job.cursor(), job.offset(), job.offset());
+      worker.settle(job.cursor(), job.offset(), job.offset(), new Disposition.Reject(""));
       at.advance(Duration.ofMillis(100));
       if (i % 100 == 99) {
         var letters = DeadLetterSelection.of(LongStream.rangeClosed(i - 98, i).boxed().toList());

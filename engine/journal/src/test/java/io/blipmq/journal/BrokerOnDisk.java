@@ -9,6 +9,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.journal.recovery.JournalHealth;
@@ -174,7 +175,7 @@ final class BrokerOnDisk {
   /** A delivery that can be acknowledged. */
   record Got(ConsumerState consumer, int cursor, long offset, String text) {
     void accept() {
-      consumer.accept(cursor, offset, offset);
+      consumer.settle(cursor, offset, offset, Disposition.ACCEPT);
     }
   }
 

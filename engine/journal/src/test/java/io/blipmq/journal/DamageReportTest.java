@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.journal.BrokerOnDisk.Got;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
@@ -113,7 +114,8 @@ final class DamageReportTest {
     ConsumerState worker = at.subscribe("mail", GROUP);
     at.publish("mail", "job");
     Got job = at.poll(worker).getFirst();
-    worker.retry(job.cursor(), job.offset(), job.offset(), 60_000, "no route to host");
+    worker.settle(
+        job.cursor(), job.offset(), job.offset(), Disposition.retry(60_000, "no route to host"));
     at.seconds(1);
     at.publish("mail", Message.builder("reminder").delayMillis(86_400_000));
     fillSegment();

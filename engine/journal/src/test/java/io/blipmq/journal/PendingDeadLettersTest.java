@@ -12,6 +12,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.journal.BrokerOnDisk.Got;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ final class PendingDeadLettersTest {
       if (accept) {
         got.accept();
       } else {
-        consumer.reject(got.cursor(), got.offset(), got.offset());
+        consumer.settle(got.cursor(), got.offset(), got.offset(), new Disposition.Reject(""));
       }
       at.pump();
     }

@@ -7,6 +7,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.testkit.Got;
 import io.blipmq.testkit.GroupPromises;
 import io.blipmq.testkit.Receiver;
@@ -237,21 +238,28 @@ public final class SimulationGroup {
 
   private void retry(Member member, Held held) {
     long delay = random.nextInt(3) * 1_000L - 1;
-    if (member.consumer().retry(held.cursor(), held.offset(), held.offset(), delay) == 0) {
+    if (member
+            .consumer()
+            .settle(held.cursor(), held.offset(), held.offset(), Disposition.retry(delay, ""))
+        == 0) {
       SimulationTrace.say("%s/%s: retry %d", pattern, name, held.number());
       member.receiver().returned(held.number());
     }
   }
 
   private void reject(Member member, Held held) {
-    if (member.consumer().reject(held.cursor(), held.offset(), held.offset()) == 0) {
+    if (member
+            .consumer()
+            .settle(held.cursor(), held.offset(), held.offset(), new Disposition.Reject(""))
+        == 0) {
       SimulationTrace.say("%s/%s: reject %d", pattern, name, held.number());
       member.receiver().rejected(held.number());
     }
   }
 
   private void accept(Member member, Held held) {
-    if (member.consumer().accept(held.cursor(), held.offset(), held.offset()) != 0) {
+    if (member.consumer().settle(held.cursor(), held.offset(), held.offset(), Disposition.ACCEPT)
+        != 0) {
       return;
     }
     if (undertaker) {

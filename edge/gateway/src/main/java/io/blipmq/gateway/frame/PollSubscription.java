@@ -5,6 +5,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.wire.PollFrameCodec;
 
@@ -59,6 +60,6 @@ final class PollSubscription implements DeliverySink {
     return offset >= 0
         && partition < cursorOfPartition.length
         && cursorOfPartition[partition] != 0
-        && consumer.accept(cursorOfPartition[partition], offset, offset) == 0;
+        && consumer.settle(cursorOfPartition[partition], offset, offset, Disposition.ACCEPT) == 0;
   }
 }

@@ -3,6 +3,7 @@ package io.blipmq.gateway.frame;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Worker;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.FeedScheduler;
@@ -16,6 +17,7 @@ import io.blipmq.wire.FrameDescriptor;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.netty.buffer.ByteBuf;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -79,7 +81,7 @@ final class PushSession implements FrameSession {
       }
       case ClientFrame.Commit f -> {
         PushSubscription subscription = require(f.subscription());
-        subscription.consumer().settle(f.what());
+        subscription.consumer().settle(f.what(), "");
         subscription.tellOfRevoked();
         recorded(correlationId, subscription, 0);
       }
@@ -216,29 +218,27 @@ final class PushSession implements FrameSession {
     for (ClientFrame.Range range : frame.ranges()) {
       missing +=
           frame.through()
-              ? consumer.acceptThrough(range.cursor(), range.to())
-              : consumer.accept(range.cursor(), checkedFrom(range), range.to());
+              ? consumer.settle(range.cursor(), 0, range.to(), Disposition.ACCEPT_THROUGH)
+              : consumer.settle(range.cursor(), checkedFrom(range), range.to(), Disposition.ACCEPT);
     }
     return missing;
   }
 
   private long giveBack(ClientFrame.Return frame) {
-    ConsumerState consumer = require(frame.subscription()).consumer();
+    Disposition how =
+        switch (frame.action()) {
+          case ClientFrame.Action.GiveUp giveUp -> new Disposition.Reject(frame.reason());
+          case ClientFrame.Action.Retry retry ->
+              Disposition.retry(retry.delay().map(Duration::toMillis).orElse(-1L), frame.reason());
+        };
+    return settle(require(frame.subscription()).consumer(), frame.ranges(), how);
+  }
+
+  /** Returns how many offsets of the ranges were not in flight. */
+  private long settle(ConsumerState consumer, List<ClientFrame.Range> ranges, Disposition how) {
     long missing = 0;
-    for (ClientFrame.Range range : frame.ranges()) {
-      long from = checkedFrom(range);
-      missing +=
-          switch (frame.action()) {
-            case ClientFrame.Action.GiveUp giveUp ->
-                consumer.reject(range.cursor(), from, range.to(), frame.reason());
-            case ClientFrame.Action.Retry retry ->
-                consumer.retry(
-                    range.cursor(),
-                    from,
-                    range.to(),
-                    retry.delay().isPresent() ? retry.delay().get().toMillis() : -1,
-                    frame.reason());
-          };
+    for (ClientFrame.Range range : ranges) {
+      missing += consumer.settle(range.cursor(), checkedFrom(range), range.to(), how);
     }
     return missing;
   }
@@ -250,19 +250,13 @@ final class PushSession implements FrameSession {
     consumer.alive();
     long missing = 0;
     switch (frame.kind()) {
-      case STARTED -> {
-        for (ClientFrame.Range range : frame.ranges()) {
-          missing += consumer.started(range.cursor(), checkedFrom(range), range.to());
-        }
-      }
-      case RESTART -> {
-        for (ClientFrame.Range range : frame.ranges()) {
-          missing += consumer.restart(range.cursor(), checkedFrom(range), range.to());
-        }
-      }
+      case STARTED -> missing = settle(consumer, frame.ranges(), Disposition.START);
+      case RESTART -> missing = settle(consumer, frame.ranges(), Disposition.RESTART);
       case EXTEND -> {
         for (ClientFrame.Range range : frame.ranges()) {
-          missing += consumer.extend(range.cursor(), checkedFrom(range), range.to(), frame.time());
+          missing +=
+              consumer.settle(
+                  range.cursor(), checkedFrom(range), range.to(), Disposition.extend(frame.time()));
         }
       }
       case EXTEND_UP_TO -> {
@@ -306,11 +300,12 @@ final class PushSession implements FrameSession {
         .execute(() ->
             subscription
                 .consumer()
-                .reject(
+                .settle(
                     cursor,
                     offset,
                     offset,
-                    "its key or a header is too long for the native protocol"));
+                    new Disposition.Reject(
+                        "its key or a header is too long for the native protocol")));
   }
 
   /** Writes CANCELED on the event loop. Any thread. */

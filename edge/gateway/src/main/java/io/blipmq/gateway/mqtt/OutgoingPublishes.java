@@ -1,6 +1,7 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import io.blipmq.gateway.mqtt.packet.PacketEncoder;
@@ -181,7 +182,10 @@ final class OutgoingPublishes {
       String why =
           "MQTT client %s answered with reason code 0x%02X".formatted(session.clientId, reason);
       // A message that the group has taken back is no longer in flight, and cannot be rejected.
-      one.settled = feed.consumer().reject(one.cursor, place.offset(), place.offset(), why) == 0;
+      one.settled =
+          feed.consumer()
+                  .settle(one.cursor, place.offset(), place.offset(), new Disposition.Reject(why))
+              == 0;
     }
   }
 
@@ -202,7 +206,7 @@ final class OutgoingPublishes {
     InFlight.Place place = one.place;
     if (feed != null && place != null && !one.settled) {
       one.settled = true;
-      feed.consumer().accept(one.cursor, place.offset(), place.offset());
+      feed.consumer().settle(one.cursor, place.offset(), place.offset(), Disposition.ACCEPT);
     }
     one.settled |= !one.kept;
   }

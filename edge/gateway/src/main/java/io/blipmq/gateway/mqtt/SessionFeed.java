@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.gateway.connection.Feed;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.netty.buffer.ByteBuf;
@@ -115,7 +116,7 @@ final class SessionFeed extends Feed {
   void settleNow() {
     if (!settled.isEmpty()) {
       for (long[] range : settled) {
-        consumer().accept((int) range[0], range[1], range[2]);
+        consumer().settle((int) range[0], range[1], range[2], Disposition.ACCEPT);
       }
       settled.clear();
     }

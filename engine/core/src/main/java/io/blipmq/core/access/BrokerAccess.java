@@ -13,6 +13,7 @@ import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
@@ -283,14 +284,15 @@ public final class BrokerAccess {
   }
 
   /**
-   * Applies a verdict to deliveries from a topic or pattern. The future completes, on any thread,
-   * when the journal has the changes; it fails with a {@link BlipException} if the journal refuses.
+   * Applies a disposition to deliveries from a topic or pattern. The future completes, on any
+   * thread, when the journal has the changes; it fails with a {@link BlipException} if the journal
+   * refuses.
    */
-  public CompletableFuture<Verdict.Outcome> settle(
-      Receipts receipts, String pattern, List<Receipt> deliveries, Verdict verdict) {
+  public CompletableFuture<Receipts.Result> settle(
+      Receipts receipts, String pattern, List<Receipt> deliveries, Disposition disposition) {
     caller.checkSubscribe(pattern);
     receipts.open(registry);
-    return new ReceiptBatch(registry, receipts, pattern, verdict).run(deliveries);
+    return new ReceiptBatch(registry, receipts, pattern, disposition).run(deliveries);
   }
 
   // ---- removing

@@ -110,7 +110,7 @@ public final class ProtocolState {
         before += each.lag();
         long first = each.end() - kept;
         if (first > each.next()) {
-          consumer.settle(new Settlement.Commit(each.topic(), each.partition(), first));
+          consumer.settle(new Settlement.Commit(each.topic(), each.partition(), first), "");
           dropped += first - each.next();
         }
       }

@@ -3,6 +3,7 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.subscription.Leases;
 import io.blipmq.core.subscription.Subscription;
@@ -21,14 +22,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a verdict to the receipts of one request, in their order, and waits for the journal. One
- * thread at a time.
+ * Applies a disposition to the receipts of one request, in their order, and waits for the journal.
+ * One thread at a time.
  */
 final class ReceiptBatch implements RecordedListener {
   private final Registry registry;
   private final Receipts receipts;
   private final String pattern;
-  private final Verdict verdict;
+  private final Disposition disposition;
   private final List<Receipt> unknown = new ArrayList<>();
   private final List<Receipt> late = new ArrayList<>();
   private final List<Receipt> canceled = new ArrayList<>();
@@ -38,22 +39,22 @@ final class ReceiptBatch implements RecordedListener {
   private final Map<Long, Lease> failed = new LinkedHashMap<>();
 
   private final AtomicInteger unrecorded = new AtomicInteger(1);
-  private final CompletableFuture<Verdict.Outcome> outcome = new CompletableFuture<>();
+  private final CompletableFuture<Receipts.Result> outcome = new CompletableFuture<>();
 
   /** The group and partition that a receipt refers to. */
   private record Place(Subscription group, Leases leases, Partition partition) {}
 
-  ReceiptBatch(Registry registry, Receipts receipts, String pattern, Verdict verdict) {
+  ReceiptBatch(Registry registry, Receipts receipts, String pattern, Disposition disposition) {
     this.registry = registry;
     this.receipts = receipts;
     this.pattern = pattern;
-    this.verdict = verdict;
+    this.disposition = disposition;
   }
 
-  CompletableFuture<Verdict.Outcome> run(List<Receipt> all) {
+  CompletableFuture<Receipts.Result> run(List<Receipt> all) {
     // Release in reverse order. Releasing an earlier message of a key first would take the later
     // ones back, and count an attempt against them.
-    proceed((verdict instanceof Verdict.Release ? all.reversed() : all).iterator());
+    proceed((disposition instanceof Disposition.GiveBack ? all.reversed() : all).iterator());
     return outcome;
   }
 
@@ -95,7 +96,7 @@ final class ReceiptBatch implements RecordedListener {
     if (!receipts.isOfEarlierRun(receipt)) {
       return null;
     }
-    return place.leases().resume(place.partition(), Receipts.claim(receipt, verdict));
+    return place.leases().resume(place.partition(), Receipts.claim(receipt, disposition));
   }
 
   private void applyOrNote(Receipt receipt, @Nullable Place place) {
@@ -106,7 +107,7 @@ final class ReceiptBatch implements RecordedListener {
 
   private boolean mayAcknowledgeLate(Receipt receipt, Place place) {
     return !receipts.isOfEarlierRun(receipt)
-        || place.leases().holds(place.partition(), Receipts.claim(receipt, verdict));
+        || place.leases().holds(place.partition(), Receipts.claim(receipt, disposition));
   }
 
   private void awaitJournal() {
@@ -142,14 +143,14 @@ final class ReceiptBatch implements RecordedListener {
     if (!done && receipts.hasReturned(receipt)) {
       late.add(receipt);
     }
-    if (!done && verdict instanceof Verdict.Acknowledge && mayAcknowledgeLate(receipt, place)) {
+    if (!done && disposition instanceof Disposition.Accept && mayAcknowledgeLate(receipt, place)) {
       done =
           place
               .leases()
               .acknowledgeLate(
                   place.partition(), receipt.offset(), owner, receipts.hasReturned(receipt));
     }
-    if (done && (!(verdict instanceof Verdict.Extend) || place.leases().areKept())) {
+    if (done && (!(disposition instanceof Disposition.Extend) || place.leases().areKept())) {
       changed.add(place.group());
     }
     return done;
@@ -157,29 +158,21 @@ final class ReceiptBatch implements RecordedListener {
 
   private boolean apply(Lease lease, Receipt receipt, Place place) {
     Leases leases = place.leases();
-    if (verdict instanceof Verdict.Retry || verdict instanceof Verdict.Reject) {
+    if (disposition instanceof Disposition.Retry || disposition instanceof Disposition.Reject) {
       failed.put(receipt.owner(), lease);
     }
-    if (verdict instanceof Verdict.Extend && leases.isCanceled(lease)) {
+    if (disposition instanceof Disposition.Extend && leases.isCanceled(lease)) {
       canceled.add(receipt);
     }
-    return switch (verdict) {
-      case Verdict.Postpone later -> leases.postpone(lease, later.delayMillis());
-      case Verdict.Acknowledge ignored -> leases.acknowledge(List.of(lease)) > 0;
-      case Verdict.Retry retry -> leases.retry(lease, retry.delayMillis(), retry.reason());
-      case Verdict.Release ignored -> leases.release(lease);
-      case Verdict.Reject reject -> leases.reject(lease, reject.reason());
-      case Verdict.Extend extend ->
-          leases.extend(
-              lease,
-              extend.time().or(() -> place.group().settingsInForce().ackDeadline()).orElseThrow());
-    };
+    return disposition instanceof Disposition.Accept
+        ? leases.acknowledge(List.of(lease)) > 0
+        : leases.settle(lease, disposition);
   }
 
   @Override
   public void recorded() {
     if (unrecorded.decrementAndGet() == 0) {
-      outcome.complete(new Verdict.Outcome(unknown, late, canceled));
+      outcome.complete(new Receipts.Result(unknown, late, canceled));
     }
   }
 

@@ -3,6 +3,7 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.subscription.LeaseClaim;
 import io.blipmq.core.subscription.Leases;
@@ -14,6 +15,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,6 +40,15 @@ public final class Receipts {
 
   /** Marks the owners whose receipts have a digest. Release 1.0.0 counted requests from 1. */
   private static final long DIGESTED = 1L << 31;
+
+  /**
+   * The receipts of a request that need the worker's attention.
+   *
+   * @param unknown the receipts for which nothing was done
+   * @param late the receipts whose messages had returned to their group
+   * @param canceled the receipts that were extended, but whose workers should stop
+   */
+  public record Result(List<Receipt> unknown, List<Receipt> late, List<Receipt> canceled) {}
 
   private record Delivery(long owner, int topic, int partition, long offset) {}
 
@@ -130,13 +141,13 @@ public final class Receipts {
     return (int) (receipt.owner() >>> Integer.SIZE) != run;
   }
 
-  static LeaseClaim claim(Receipt receipt, Verdict verdict) {
+  static LeaseClaim claim(Receipt receipt, Disposition disposition) {
     return new LeaseClaim(
         name(receipt.owner()),
         receipt.offset(),
         receipt.tag(),
         (receipt.owner() & DIGESTED) != 0,
-        verdict instanceof Verdict.Acknowledge);
+        disposition instanceof Disposition.Accept);
   }
 
   // ---- signatures

@@ -4,7 +4,7 @@
  * <pre>
  *   a protocol ──▶ BrokerAccess ──▶ GroupAccess ──▶ subscription.Leases
  *                   ├─▶ Fetch          one request for messages; Receipts signs a Receipt for each
- *                   └─▶ ReceiptBatch   applies a worker's Verdict to its receipts
+ *                   └─▶ ReceiptBatch   applies a worker's Disposition to its receipts
  *   a protocol ──▶ PublishBatcher      batches publishes whose permission has been checked
  *              └─▶ ConsumerProgress    shows how far a consumer's subscription has read
  * </pre>

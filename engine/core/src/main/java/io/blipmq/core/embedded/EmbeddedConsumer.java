@@ -17,6 +17,7 @@ import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.Cursor;
 import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Worker;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -529,7 +530,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
 
   @Override
   public void ack(Collection<Delivery> deliveries) {
-    consumer.settle(new Settlement.Accept(List.copyOf(deliveries)));
+    consumer.settle(List.copyOf(deliveries), Disposition.ACCEPT);
   }
 
   @Override
@@ -549,7 +550,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   @Override
   public CompletableFuture<Void> extend(Delivery delivery, Duration time) {
     try {
-      int missing = consumer.extend(delivery, time);
+      int missing = consumer.settle(List.of(delivery), Disposition.extend(time));
       RecordedFuture answer = new RecordedFuture(needsSettling(delivery) ? missing : 0);
       answer.recorded();
       return answer;
@@ -565,7 +566,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
 
   @Override
   public void restart(List<Delivery> deliveries) {
-    consumer.restart(deliveries);
+    consumer.settle(deliveries, Disposition.RESTART);
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.LeaseHolders;
 import io.blipmq.core.keyspace.Consumers.Consumer;
 import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.subscription.LeaseWaiter;
 import io.blipmq.core.subscription.Leases;
@@ -209,7 +210,8 @@ public final class Group {
   /** Returns whether clients may see a delivery; settles it otherwise. */
   private boolean admit(Lease lease) {
     if (lease.message().referenceOrNull() != null) {
-      leases.reject(lease, "it holds an object, and Redis clients need bytes");
+      leases.settle(
+          lease, new Disposition.Reject("it holds an object, and Redis clients need bytes"));
       return false;
     }
     if (reader.deleted.around(lease.offset()) != null) {

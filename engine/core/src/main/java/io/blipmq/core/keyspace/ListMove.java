@@ -2,6 +2,7 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Completion;
+import io.blipmq.core.subscription.Disposition;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -87,7 +88,8 @@ public final class ListMove {
         && element.lease.needsSettling()
         && element.queue.topic.name().equals(target)) {
       lists.keys.expirations.clearIfEmpty(target);
-      element.queue.leases.retry(element.lease, 0, "moved back to its list");
+      element.queue.leases.settle(
+          element.lease, new Disposition.Retry(0, "moved back to its list"));
       finish(null);
     } else {
       pushOrShow(element);

@@ -162,9 +162,7 @@ public final class ConsumerState implements AutoCloseable {
     subscription.lock.run(() -> connection.pace = new Pace(this, strict));
   }
 
-  /**
-   * Makes the ack deadline of a message begin only when the consumer reports it {@link #started}.
-   */
+  /** Makes the ack deadline of a message begin only when the consumer reports its start. */
   public void expectReports() {
     subscription.lock.run(() -> inFlight.reported = true);
   }
@@ -197,35 +195,6 @@ public final class ConsumerState implements AutoCloseable {
   public void extendUpTo(Duration limit) {
     long nanos = limit.toDays() > 36_500 ? Duration.ofDays(36_500).toNanos() : limit.toNanos();
     subscription.lock.run(() -> inFlight.extendUpToNanos = nanos);
-  }
-
-  /** Starts the ack deadline of an inclusive range; returns how many offsets were not in flight. */
-  public int started(int cursor, long from, long to) {
-    return subscription.consumers.settle(this, cursor, from, to, Disposition.START);
-  }
-
-  /** Like {@link #started}, and also cancels any deadline extensions of these messages. */
-  public int restart(int cursor, long from, long to) {
-    return subscription.consumers.settle(this, cursor, from, to, Disposition.RESTART);
-  }
-
-  /** Starts the ack deadline of these deliveries again, and ends their extensions. */
-  public void restart(List<Delivery> deliveries) {
-    subscription.consumers.settle(this, deliveries, Disposition.RESTART);
-  }
-
-  /**
-   * Extends the deadline of an inclusive range; returns how many offsets were not in flight.
-   *
-   * @throws BlipException.InvalidRequest if the time is not above zero
-   */
-  public int extend(int cursor, long from, long to, Duration time) {
-    return subscription.consumers.settle(this, cursor, from, to, Disposition.Extend.by(time));
-  }
-
-  /** Like {@link #extend(int, long, long, Duration)}, for one delivery. */
-  public int extend(Delivery delivery, Duration time) {
-    return subscription.consumers.settle(this, List.of(delivery), Disposition.Extend.by(time));
   }
 
   /** Returns whether this consumer has this attempt of a message in flight. */
@@ -345,55 +314,76 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
-  /** Acknowledges an inclusive range of offsets; returns how many were not in flight. */
-  public int accept(int cursor, long from, long to) {
-    return subscription.consumers.settle(this, cursor, from, to, Disposition.ACCEPT);
+  /** Answers an inclusive range of a cursor's offsets; returns how many were not in flight. */
+  public int settle(int cursorId, long from, long to, Disposition how) {
+    return subscription.lock.call(() -> {
+      int done = dispose(subscription.cursors.byId(cursorId), from, to, how);
+      long span = to - from;
+      long asked = span < 0 || span >= Integer.MAX_VALUE ? Integer.MAX_VALUE : span + 1;
+      return missed(how, (int) (Math.max(asked, done) - done));
+    });
   }
 
-  /** Acknowledges this consumer's deliveries from a cursor, up to and including an offset. */
-  public int acceptThrough(int cursor, long to) {
-    subscription.consumers.settle(this, cursor, 0, to, Disposition.ACCEPT_THROUGH);
-    return 0;
+  /** Answers deliveries of the Java API; returns how many were not in flight. */
+  public int settle(List<Delivery> deliveries, Disposition how) {
+    return subscription.lock.call(() -> {
+      int done = 0;
+      Cursor cursor = null;
+      long from = 0;
+      int count = 0;
+      // Consecutive offsets of one cursor are settled as one range.
+      for (Delivery delivery : deliveries) {
+        boolean same = cursor != null && cursor.reads(delivery.topic(), delivery.partition());
+        if (!same || delivery.offset() != from + count) {
+          done += dispose(cursor, from, from + count - 1, how);
+          cursor = same ? cursor : subscription.cursor(delivery.topic(), delivery.partition());
+          from = delivery.offset();
+          count = 0;
+        }
+        count++;
+      }
+      return missed(how, deliveries.size() - done - dispose(cursor, from, from + count - 1, how));
+    });
   }
 
   /**
-   * Gives offsets back for another attempt.
+   * Translates a settlement of the public API; returns how many deliveries were not in flight.
    *
-   * @param delayMillis how long to wait first; negative for the retry backoff
+   * @param reason the worker's reason for a retry or a rejection; may be empty
    */
-  public int retry(int cursor, long from, long to, long delayMillis) {
-    return retry(cursor, from, to, delayMillis, "");
-  }
-
-  /** Like {@link #retry(int, long, long, long)}, with the worker's reason. */
-  public int retry(int cursor, long from, long to, long delayMillis, String reason) {
-    return subscription.consumers.settle(
-        this, cursor, from, to, Disposition.retry(delayMillis, reason));
-  }
-
-  /** Gives back a message that never reached a worker, without counting a failed attempt. */
-  public void giveBack(int cursor, long offset) {
-    subscription.consumers.settle(this, cursor, offset, offset, new Disposition.GiveBack(false));
-  }
-
-  /** Makes dead letters of an inclusive range of offsets; returns how many were not in flight. */
-  public int reject(int cursor, long from, long to) {
-    return reject(cursor, from, to, "");
-  }
-
-  /** Like {@link #reject(int, long, long)}, with the worker's reason. */
-  public int reject(int cursor, long from, long to, String reason) {
-    return subscription.consumers.settle(this, cursor, from, to, new Disposition.Reject(reason));
-  }
-
-  /** Carries out a settlement; returns how many of its deliveries were not in flight. */
-  public int settle(Settlement settlement) {
-    return settle(settlement, "");
-  }
-
-  /** Like {@link #settle(Settlement)}, with the worker's reason for a retry or a rejection. */
   public int settle(Settlement settlement, String reason) {
-    return subscription.consumers.settle(this, settlement, reason);
+    return switch (settlement) {
+      case Settlement.Accept accept -> settle(accept.deliveries(), Disposition.ACCEPT);
+      case Settlement.Retry retry ->
+          settle(
+              retry.deliveries(),
+              Disposition.retry(retry.delay().map(Duration::toMillis).orElse(-1L), reason));
+      case Settlement.Reject reject -> settle(reject.deliveries(), new Disposition.Reject(reason));
+      case Settlement.AcceptThrough(Delivery last) ->
+          subscription.lock.call(() -> {
+            Cursor cursor = subscription.cursor(last.topic(), last.partition());
+            dispose(cursor, 0, last.offset(), Disposition.ACCEPT_THROUGH);
+            return 0;
+          });
+      case Settlement.Commit commit ->
+          subscription.lock.call(() -> {
+            throwIfEnded();
+            new RangeSettlement(subscription.cursors.of(commit)).commit(commit.offset());
+            return 0;
+          });
+    };
+  }
+
+  private int dispose(@Nullable Cursor cursor, long from, long to, Disposition how) {
+    return cursor == null ? 0 : cursor.dispositions.dispose(this, from, to, how);
+  }
+
+  /** Logs late acknowledgements. A cumulative one names no offsets, and so misses none. */
+  private int missed(Disposition how, int count) {
+    if (count > 0 && wasOverdue && Disposition.ACCEPT.equals(how)) {
+      subscription.failureLog().lateAcknowledgement(false);
+    }
+    return count > 0 && Disposition.ACCEPT_THROUGH.equals(how) ? 0 : count;
   }
 
   /** Returns the subscription's positions in the partitions that this consumer reads. */

@@ -1,9 +1,7 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Delivery;
 import io.blipmq.api.Position;
-import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.attempt.Attempts;
 import io.blipmq.core.lock.DeferringLock;
@@ -11,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The consumers of a subscription, and what they do: attach, poll, settle and leave. Those methods
- * take the subscription's lock, which guards this class.
+ * The consumers of a subscription, and what they do: attach, poll and leave. Those methods take the
+ * subscription's lock, which guards this class.
  */
 public final class Consumers {
   /** {@link ConsumerState#pollAndLinger} takes effect only with at most this many cursors. */
@@ -152,38 +150,6 @@ public final class Consumers {
 
   int nextConsumerNumber() {
     return ++lastConsumerNumber;
-  }
-
-  /**
-   * Settles an inclusive range of offsets; returns how many the consumer did not have in flight.
-   */
-  int settle(ConsumerState consumer, int cursorId, long from, long to, Disposition how) {
-    return lock.call(() -> {
-      Cursor cursor = cursors.byId(cursorId);
-      int done = cursor == null ? 0 : cursor.dispositions.dispose(consumer, from, to, how);
-      long span = to - from;
-      long asked = span < 0 || span >= Integer.MAX_VALUE ? Integer.MAX_VALUE : span + 1;
-      int missed = (int) (Math.max(asked, done) - done);
-      return Disposition.ACCEPT.equals(how) ? missedAcks(consumer, missed) : missed;
-    });
-  }
-
-  int settle(ConsumerState consumer, Settlement settlement, String reason) {
-    return lock.call(() -> {
-      int missed = cursors.settle(consumer, settlement, reason);
-      return settlement instanceof Settlement.Accept ? missedAcks(consumer, missed) : missed;
-    });
-  }
-
-  int settle(ConsumerState consumer, List<Delivery> deliveries, Disposition how) {
-    return lock.call(() -> cursors.settle(consumer, deliveries, how));
-  }
-
-  private int missedAcks(ConsumerState consumer, int missed) {
-    if (missed > 0 && consumer.wasOverdue) {
-      subscription.failureLog().lateAcknowledgement(false);
-    }
-    return missed;
   }
 
   /** Returns the subscription's positions in the partitions that a consumer reads. */

@@ -1,7 +1,6 @@
 package io.blipmq.core.subscription;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Delivery;
 import io.blipmq.api.Position;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
@@ -9,7 +8,6 @@ import io.blipmq.core.attempt.AttemptStore;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -178,56 +176,6 @@ public final class Cursors {
       }
     }
     return null;
-  }
-
-  /** Carries out a settlement; returns how many of its deliveries were not in flight. */
-  int settle(ConsumerState consumer, Settlement settlement, String reason) {
-    return switch (settlement) {
-      case Settlement.Accept accept -> settle(consumer, accept.deliveries(), Disposition.ACCEPT);
-      case Settlement.AcceptThrough(Delivery last) -> {
-        Cursor cursor = of(last.topic(), last.partition());
-        if (cursor != null) {
-          cursor.dispositions.dispose(consumer, 0, last.offset(), Disposition.ACCEPT_THROUGH);
-        }
-        yield 0;
-      }
-      case Settlement.Retry retry -> {
-        long delayMillis = retry.delay().map(Duration::toMillis).orElse(-1L);
-        yield settle(consumer, retry.deliveries(), Disposition.retry(delayMillis, reason));
-      }
-      case Settlement.Reject reject ->
-          settle(consumer, reject.deliveries(), new Disposition.Reject(reason));
-      case Settlement.Commit commit -> {
-        consumer.throwIfEnded();
-        new RangeSettlement(of(commit)).commit(commit.offset());
-        yield 0;
-      }
-    };
-  }
-
-  int settle(ConsumerState consumer, List<Delivery> deliveries, Disposition how) {
-    int missed = 0;
-    Cursor cursor = null;
-    long from = 0;
-    int count = 0;
-    // Consecutive offsets of one cursor are settled as one range.
-    for (Delivery delivery : deliveries) {
-      boolean sameCursor = cursor != null && cursor.reads(delivery.topic(), delivery.partition());
-      if (!sameCursor || delivery.offset() != from + count) {
-        missed += settle(consumer, cursor, from, count, how);
-        cursor = sameCursor ? cursor : of(delivery.topic(), delivery.partition());
-        from = delivery.offset();
-        count = 0;
-      }
-      count++;
-    }
-    return missed + settle(consumer, cursor, from, count, how);
-  }
-
-  private static int settle(
-      ConsumerState consumer, @Nullable Cursor cursor, long from, int count, Disposition how) {
-    return count
-        - (cursor == null ? 0 : cursor.dispositions.dispose(consumer, from, from + count - 1, how));
   }
 
   /** Completes the recovery of attempts, once the cursors are at their positions. */

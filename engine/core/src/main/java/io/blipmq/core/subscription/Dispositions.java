@@ -52,16 +52,11 @@ public final class Dispositions {
       }
       case Disposition.Retry retry -> {
         subscription.answered();
-        long delay =
-            retry.delayMillis() < 0
-                ? -1
-                : TimeUnit.MILLISECONDS.toNanos(Math.min(retry.delayMillis(), MAX_WAIT_MILLIS));
-        cursor.redeliveries.fail(unacked, DeadLetters.Cause.FAILED, retry.reason(), delay);
+        cursor.redeliveries.fail(
+            unacked, DeadLetters.Cause.FAILED, retry.reason(), nanos(retry.delayMillis()));
       }
       case Disposition.Postpone later ->
-          cursor.redeliveries.postpone(
-              unacked,
-              TimeUnit.MILLISECONDS.toNanos(Math.min(later.delayMillis(), MAX_WAIT_MILLIS)));
+          cursor.redeliveries.postpone(unacked, nanos(later.delayMillis()));
       case Disposition.GiveBack back -> {
         unacked.release(back.untouched());
         cursor.redeliveries.giveBackIfInFlight(unacked);
@@ -83,9 +78,8 @@ public final class Dispositions {
         consumer.connection.mayStartMore();
       }
       case Disposition.Extend extend -> {
-        long wanted =
-            subscription.services().nanos()
-                + TimeUnit.MILLISECONDS.toNanos(Math.min(extend.millis(), MAX_WAIT_MILLIS));
+        Duration time = extend.time().orElse(subscription.settings().ackDeadline());
+        long wanted = subscription.services().nanos() + nanos(TimeUnit.MILLISECONDS.convert(time));
         Long before = unacked.extendedToNanos;
         unacked.extendedToNanos = before == null ? wanted : Math.max(before, wanted);
         unacked.started = true;
@@ -93,6 +87,10 @@ public final class Dispositions {
       }
     }
     return true;
+  }
+
+  private static long nanos(long millis) {
+    return TimeUnit.MILLISECONDS.toNanos(Math.min(millis, MAX_WAIT_MILLIS));
   }
 
   private int disposeEntries(ConsumerState consumer, long from, long to, Disposition disposition) {

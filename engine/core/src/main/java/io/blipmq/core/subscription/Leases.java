@@ -359,43 +359,12 @@ public final class Leases {
 
   /** Returns leases that no client has received to the group, without counting a failed attempt. */
   public void giveBack(List<Lease> leases) {
-    subscription.lock.run(
-        () -> leases.forEach(lease -> disposeIfHeld(lease, new Disposition.GiveBack(false))));
-  }
-
-  /** Returns a lease that its worker has not started on, as if it had never been delivered. */
-  public boolean release(Lease lease) {
-    return disposeIfHeld(lease, new Disposition.GiveBack(true));
-  }
-
-  /**
-   * Returns a lease as a failed attempt. Like the following methods, returns false if the lease is
-   * no longer held.
-   *
-   * @param delayMillis how long the message waits; negative for the group's backoff
-   */
-  public boolean retry(Lease lease, long delayMillis, String reason) {
-    return disposeIfHeld(lease, new Disposition.Retry(delayMillis, reason));
-  }
-
-  /** Returns a lease for a time, without counting a failed attempt. */
-  public boolean postpone(Lease lease, long delayMillis) {
-    return disposeIfHeld(lease, new Disposition.Postpone(delayMillis));
+    subscription.lock.run(() -> leases.forEach(lease -> settle(lease, Disposition.GIVE_BACK)));
   }
 
   /** Returns whether the lease's job has been canceled. */
   public boolean isCanceled(Lease lease) {
     return subscription.lock.call(() -> lease.unacked != null && lease.unacked.isCanceled());
-  }
-
-  /** Moves the lease's message to the dead letters. */
-  public boolean reject(Lease lease, String reason) {
-    return disposeIfHeld(lease, new Disposition.Reject(reason));
-  }
-
-  /** Keeps a lease from expiring for this long. It never shortens a deadline. */
-  public boolean extend(Lease lease, Duration time) {
-    return disposeIfHeld(lease, Disposition.Extend.by(time));
   }
 
   /** Restarts the lease's ack deadline. */
@@ -404,7 +373,7 @@ public final class Leases {
       if (lease.held) {
         lease.deliveredNanos = subscription.services().nanos();
       }
-      return disposeIfHeld(lease, Disposition.RESTART);
+      return settle(lease, Disposition.RESTART);
     });
   }
 
@@ -430,12 +399,13 @@ public final class Leases {
       // without counting their attempts.
       held.stream()
           .sorted(Comparator.comparingLong(Lease::offset).reversed())
-          .forEach(lease -> retry(lease, 0, reason));
+          .forEach(lease -> settle(lease, new Disposition.Retry(0, reason)));
       return held.size();
     });
   }
 
-  private boolean disposeIfHeld(Lease lease, Disposition how) {
+  /** Answers a lease; returns false if it is no longer held. */
+  public boolean settle(Lease lease, Disposition how) {
     return subscription.lock.call(() -> lease.held && dispose(lease, how) > 0);
   }
 

@@ -6,7 +6,8 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.subscription.ConsumerState;
 import io.blipmq.core.subscription.ConsumerState.Running;
-import io.blipmq.core.worker.Worker;
+import io.blipmq.core.subscription.Disposition;
+import io.blipmq.core.subscription.Worker;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorkload;
@@ -194,8 +195,8 @@ public final class ConnectedWorkload implements SimulationWorkload {
     boolean holds = worker.holds(one.job);
     int missed =
         succeeds
-            ? worker.consumer.accept(one.cursor, one.offset, one.offset)
-            : worker.consumer.retry(one.cursor, one.offset, one.offset, -1);
+            ? worker.consumer.settle(one.cursor, one.offset, one.offset, Disposition.ACCEPT)
+            : worker.consumer.settle(one.cursor, one.offset, one.offset, Disposition.retry(-1, ""));
     world.check(missed == 0 || !holds, "a worker cannot settle its job at %d", one.offset);
     if (missed == 0) {
       one.job.holder = null;

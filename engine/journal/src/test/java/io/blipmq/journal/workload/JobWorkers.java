@@ -9,7 +9,7 @@ import io.blipmq.api.Requester;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
-import io.blipmq.core.access.Verdict;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.core.subscription.Lease;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.journal.SimulationTrace;
@@ -76,15 +76,17 @@ final class JobWorkers {
     actions.add(12, () -> withAny(held, this::succeed));
     actions.add(6, () -> withAny(held, this::fail));
     actions.add(
-        2, () -> withAny(held, grant -> settle(grant, new Verdict.Reject(grant.copy.job.error()))));
-    actions.add(2, () -> withAny(held, grant -> settle(grant, new Verdict.Release())));
+        2,
+        () ->
+            withAny(held, grant -> settle(grant, new Disposition.Reject(grant.copy.job.error()))));
+    actions.add(2, () -> withAny(held, grant -> settle(grant, Disposition.RELEASE)));
     actions.add(2, () -> withAny(held, this::extend));
     actions.add(
         2,
         () ->
             withAny(
                 held,
-                grant -> settle(grant, new Verdict.Postpone(random.nextInt(MAX_WAIT_MILLIS)))));
+                grant -> settle(grant, new Disposition.Postpone(random.nextInt(MAX_WAIT_MILLIS)))));
     actions.add(
         1, () -> withAny(held, lost -> held.removeIf(grant -> grant.worker.equals(lost.worker))));
     actions.add(2, () -> withAny(former, this::fail));
@@ -122,7 +124,7 @@ final class JobWorkers {
   void drain() {
     do {
       for (Grant grant : List.copyOf(held)) {
-        settle(grant, new Verdict.Acknowledge());
+        settle(grant, Disposition.ACCEPT);
       }
     } while (fetchAsNewWorker(50) > 0);
   }
@@ -144,7 +146,7 @@ final class JobWorkers {
       }
       List<Grant> got = List.copyOf(held.subList(held.size() - count, held.size()));
       turns.fetched(got.stream().map(grant -> grant.copy).toList());
-      got.forEach(grant -> settle(grant, new Verdict.Acknowledge()));
+      got.forEach(grant -> settle(grant, Disposition.ACCEPT));
     }
   }
 
@@ -272,27 +274,28 @@ final class JobWorkers {
       });
       queue.refresh();
     }
-    settle(grant, new Verdict.Acknowledge());
+    settle(grant, Disposition.ACCEPT);
   }
 
   private void fail(Grant grant) {
     long delay = random.nextBoolean() ? -1 : random.nextInt(3) * (MAX_WAIT_MILLIS / 2L);
-    settle(grant, new Verdict.Retry(delay, grant.copy.job.error()));
+    settle(grant, new Disposition.Retry(delay, grant.copy.job.error()));
   }
 
   private void extend(Grant grant) {
     settle(
         grant,
-        new Verdict.Extend(Optional.of(Duration.ofMillis(1 + random.nextInt(MAX_WAIT_MILLIS)))));
+        new Disposition.Extend(
+            Optional.of(Duration.ofMillis(1 + random.nextInt(MAX_WAIT_MILLIS)))));
   }
 
-  private void settle(Grant grant, Verdict verdict) {
+  private void settle(Grant grant, Disposition verdict) {
     JobCopy copy = grant.copy;
     SimulationTrace.say("%s: %s for %s at %d", grant.worker, verdict, copy.job, copy.offset);
-    if (!(verdict instanceof Verdict.Extend) && held.remove(grant)) {
+    if (!(verdict instanceof Disposition.Extend) && held.remove(grant)) {
       former.add(grant);
     }
-    copy.job.acknowledged |= verdict instanceof Verdict.Acknowledge;
+    copy.job.acknowledged |= verdict instanceof Disposition.Accept;
     boolean live = queue.copies.contains(copy);
     boolean valid =
         live
@@ -303,7 +306,7 @@ final class JobWorkers {
             || (copy.may(Phase.HELD) && (copy.holder == null || grant.equals(copy.holder)));
     // A late acknowledgement still settles a job that nobody else holds.
     boolean invalid =
-        !live || !free || (grant.used && (grant.old || !(verdict instanceof Verdict.Acknowledge)));
+        !live || !free || (grant.used && (grant.old || !(verdict instanceof Disposition.Accept)));
     var answer = world.access().settle(receipts, queue.pattern, List.of(grant.receipt), verdict);
     if (valid && random.nextBoolean()) {
       // The request may have to read the job. Its records stay unwritten, so a crash can lose them.
@@ -326,19 +329,19 @@ final class JobWorkers {
     }
   }
 
-  private void confirmed(Grant grant, Verdict verdict) {
+  private void confirmed(Grant grant, Disposition verdict) {
     JobCopy copy = grant.copy;
-    if (verdict instanceof Verdict.Reject) {
+    if (verdict instanceof Disposition.Reject) {
       copy.become(Phase.DEAD);
     }
-    if (verdict instanceof Verdict.Acknowledge
-        || (world.hasRoom() && !(verdict instanceof Verdict.Extend))) {
+    if (verdict instanceof Disposition.Accept
+        || (world.hasRoom() && !(verdict instanceof Disposition.Extend))) {
       copy.confirmation().run();
       grant.used = true;
     }
   }
 
-  private void apply(Grant grant, Verdict verdict, boolean certain) {
+  private void apply(Grant grant, Disposition verdict, boolean certain) {
     // A receipt that regains its lease counts as a delivery.
     if (grant.copy.restored) {
       queue.limits.counted();
@@ -351,16 +354,17 @@ final class JobWorkers {
     copy.resumable = false;
     copy.earliestRetryMillis = 0;
     switch (verdict) {
-      case Verdict.Acknowledge _ -> copy.allow(Phase.DONE);
-      case Verdict.Reject _ -> copy.allow(Phase.DYING);
-      case Verdict.Postpone later -> {
+      case Disposition.Accept _ -> copy.allow(Phase.DONE);
+      case Disposition.Reject _ -> copy.allow(Phase.DYING);
+      case Disposition.Postpone later -> {
         copy.postponed = true;
         queue.mayReturn(copy, later.delayMillis());
         copy.earliestRetryMillis = certain ? world.time().millis() + later.delayMillis() : 0;
       }
-      case Verdict.Release _ -> queue.mayReturn(copy, 0);
-      case Verdict.Retry retry -> failed(copy, retry.delayMillis(), certain);
-      case Verdict.Extend extend -> {
+      case Disposition.GiveBack _ -> queue.mayReturn(copy, 0);
+      case Disposition.Start _ -> throw new AssertionError("a receipt cannot be started");
+      case Disposition.Retry retry -> failed(copy, retry.delayMillis(), certain);
+      case Disposition.Extend extend -> {
         copy.allow(Phase.HELD);
         long millis = extend.time().orElseThrow().toMillis();
         if (!holds) {

@@ -3,7 +3,7 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
-import io.blipmq.core.access.Verdict;
+import io.blipmq.core.subscription.Disposition;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
@@ -40,7 +40,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
     String pattern = exchange.request().path("topic");
     var ignored =
         Api.broker(exchange)
-            .settle(issued, pattern, order.receipts, order.verdict())
+            .settle(issued, pattern, order.receipts, order.disposition())
             .whenComplete(
                 (outcome, failure) -> exchange.post(new Answer(exchange, order, outcome, failure)));
   }
@@ -127,18 +127,20 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
       }
     }
 
-    Verdict verdict() {
+    Disposition disposition() {
       if (postpone) {
-        return new Verdict.Postpone(delayMillis);
+        return new Disposition.Postpone(delayMillis);
       }
       if (release) {
-        return new Verdict.Release();
+        return Disposition.RELEASE;
       }
       return switch (verb) {
-        case ACK -> new Verdict.Acknowledge();
+        case ACK -> Disposition.ACCEPT;
         case NACK ->
-            deadLetter ? new Verdict.Reject(reason) : new Verdict.Retry(delayMillis, reason);
-        case EXTEND -> new Verdict.Extend(Optional.ofNullable(extension));
+            deadLetter
+                ? new Disposition.Reject(reason)
+                : new Disposition.Retry(delayMillis, reason);
+        case EXTEND -> new Disposition.Extend(Optional.ofNullable(extension));
       };
     }
   }
@@ -147,13 +149,13 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
   private static final class Answer extends Mailbox.Letter {
     private final Exchange exchange;
     private final Order order;
-    private final Verdict.@Nullable Outcome outcome;
+    private final Receipts.@Nullable Result outcome;
     private final @Nullable Throwable failure;
 
     Answer(
         Exchange exchange,
         Order order,
-        Verdict.@Nullable Outcome outcome,
+        Receipts.@Nullable Result outcome,
         @Nullable Throwable failure) {
       this.exchange = exchange;
       this.order = order;
@@ -163,7 +165,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
 
     @Override
     protected void read() {
-      Verdict.Outcome done = outcome;
+      Receipts.Result done = outcome;
       if (done != null) {
         exchange.answer(Response.json(json -> write(json, done)));
       } else if (failure instanceof BlipException reason) {
@@ -173,7 +175,7 @@ record SettleEndpoint(Receipts issued, Verb verb) implements Endpoint {
       }
     }
 
-    private void write(JsonWriter json, Verdict.Outcome done) {
+    private void write(JsonWriter json, Receipts.Result done) {
       json.beginObject();
       json.name(order.verb == Verb.EXTEND ? "extended" : "settled")
           .value(order.receipts.size() - done.unknown().size());
