@@ -55,7 +55,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -522,18 +521,20 @@ public final class Administration
 
   @Override
   public boolean cancelDelayed(long id) {
-    beginChange();
-    BooleanSupplier cancel =
-        () -> changeDelayed(id, "delayed.cancelled", registry.delayed()::cancel);
-    if (deferred != null) {
-      return cancel.getAsBoolean();
+    // An event loop cannot wait for the entry that remembers a job.
+    return cancelDelayed(id, job -> deferred == null ? List.of(CanceledDelays.id(job)) : List.of());
+  }
+
+  private boolean cancelDelayed(long id, Function<DelayedMessages.Waiting, List<JobId>> ids) {
+    try (var delays = new CanceledDelays(registry)) {
+      boolean done =
+          changeDelayed(
+              id,
+              "delayed.cancelled",
+              (job, recorded) -> delays.cancel(job, ids.apply(job), recorded));
+      delays.remember(false);
+      return done;
     }
-    return registry
-        .delayed()
-        .find(id)
-        .map(
-            job -> new CanceledDelays(registry).cancel(job.topic(), CanceledDelays.id(job), cancel))
-        .orElse(false);
   }
 
   private boolean changeDelayed(
@@ -559,8 +560,9 @@ public final class Administration
     caller.checkManage();
     LogThread.checkMayWait();
     String name = registry.topics().require(topic).name();
-    long count = new CanceledDelays(registry).cancelAll(name, key);
-    return counted("delayed.cancelled", topic, "key", key, count);
+    try (var delays = new CanceledDelays(registry)) {
+      return counted("delayed.cancelled", topic, "key", key, delays.cancelAll(name, key));
+    }
   }
 
   @Override
@@ -622,7 +624,9 @@ public final class Administration
 
   @Override
   public Cancellation cancelJob(String topic, String id, String group) {
-    return job(topic, id, group).cancel(this::cancelDelayed);
+    JobChange change = job(topic, id, group);
+    return change.cancel(
+        number -> cancelDelayed(number, job -> List.of(CanceledDelays.id(job), change.id())));
   }
 
   @Override

@@ -10,17 +10,24 @@ import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 
 /**
- * Remembers the last jobs that were canceled while they were delayed. They have no offset, so no
- * group can record their outcome. For threads that may wait for the log.
+ * Cancels delayed jobs, and remembers the last ones. They have no offset, so no group can record
+ * their outcome. An instance serves one request, on a thread that may wait for the log.
  *
  * <p>A job's entry is written after its cancellation is stored, but the callers that wait for the
  * job are woken before that. So the job is marked in memory from before its cancellation until it
  * has its entry.
  */
-record CanceledDelays(Registry registry) {
+final class CanceledDelays implements AutoCloseable {
+  private final Registry registry;
+  private final List<String> marked = new ArrayList<>();
+  private final List<String> canceled = new ArrayList<>();
+
+  CanceledDelays(Registry registry) {
+    this.registry = registry;
+  }
+
   /** Returns whether a job that is neither delayed nor in its topic was canceled. */
   boolean contains(String topic, JobId id) {
     String name = name(topic, id);
@@ -28,49 +35,54 @@ record CanceledDelays(Registry registry) {
   }
 
   /**
-   * Runs a job's cancellation, which must wait for the log, and remembers the job if it succeeds.
+   * Cancels a job; returns false if it is gone or just becoming due. Every cancellation of a
+   * delayed message comes here.
+   *
+   * @param ids the ids under which {@link #remember} keeps the job
    */
-  boolean cancel(String topic, JobId id, BooleanSupplier cancellation) {
-    String name = name(topic, id);
-    registry.services().observers().countCanceling(name, 1);
-    try {
-      boolean canceled = cancellation.getAsBoolean();
-      if (canceled && entries().get(name).isEmpty()) {
-        await(entries().put(name, ""));
-      }
-      return canceled;
-    } finally {
-      registry.services().observers().countCanceling(name, -1);
-    }
+  boolean cancel(DelayedMessages.Waiting job, List<JobId> ids, RecordedFuture recorded) {
+    List<String> names = ids.stream().map(id -> name(job.topic(), id)).distinct().toList();
+    names.forEach(name -> registry.services().observers().countCanceling(name, 1));
+    marked.addAll(names);
+    boolean done = registry.delayed().cancel(job, recorded);
+    canceled.addAll(done ? names : List.of());
+    return done;
+  }
+
+  /**
+   * Writes the entries of the canceled jobs. Call it once their cancellations are stored.
+   *
+   * @param renew whether to write an entry again that exists
+   */
+  void remember(boolean renew) {
+    canceled.stream()
+        .filter(name -> renew || entries().get(name).isEmpty())
+        .map(name -> entries().put(name, ""))
+        .toList()
+        .forEach(this::await);
+  }
+
+  @Override
+  public void close() {
+    marked.forEach(name -> registry.services().observers().countCanceling(name, -1));
   }
 
   /** Cancels a topic's delayed messages with a key, and returns how many there were. */
   long cancelAll(String topic, String key) {
-    List<String> marked = new ArrayList<>();
-    List<String> canceled = new ArrayList<>();
     List<RecordedFuture> records = new ArrayList<>();
-    try {
-      registry
-          .delayed()
-          .list(topic, key, -1, -1, Integer.MAX_VALUE)
-          .forEach(waiting -> {
-            boolean remembers = hasId(waiting.message()) && marked.size() < entries().capacity();
-            if (remembers) {
-              marked.add(name(topic, id(waiting)));
-              registry.services().observers().countCanceling(marked.getLast(), 1);
-            }
-            var recorded = new RecordedFuture();
-            if (registry.delayed().cancel(waiting, recorded)) {
-              records.add(recorded);
-              canceled.addAll(remembers ? List.of(marked.getLast()) : List.of());
-            }
-          });
-      records.forEach(recorded -> recorded.await());
-      canceled.stream().map(name -> entries().put(name, "")).toList().forEach(this::await);
-      return records.size();
-    } finally {
-      marked.forEach(name -> registry.services().observers().countCanceling(name, -1));
-    }
+    registry
+        .delayed()
+        .list(topic, key, -1, -1, Integer.MAX_VALUE)
+        .forEach(job -> {
+          boolean remembers = hasId(job.message()) && marked.size() < entries().capacity();
+          var recorded = new RecordedFuture();
+          if (cancel(job, remembers ? List.of(id(job)) : List.of(), recorded)) {
+            records.add(recorded);
+          }
+        });
+    records.forEach(recorded -> recorded.await());
+    remember(true);
+    return records.size();
   }
 
   /** Spares programs that cancel plain timers at a high rate a second record for each. */

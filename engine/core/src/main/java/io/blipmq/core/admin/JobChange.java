@@ -38,12 +38,10 @@ record JobChange(
   private record Place(Partition partition, long offset) {}
 
   Cancellation cancel(LongPredicate cancelDelayed) {
-    LongPredicate remembering =
-        number -> new CanceledDelays(registry).cancel(topic, id, () -> cancelDelayed.test(number));
     Cancellation found =
         change(
             "job.canceled",
-            remembering,
+            cancelDelayed,
             Cancellation.NOT_STARTED,
             JobChange::cancel,
             Cancellation.ENDED);
