@@ -13,10 +13,7 @@ module io.blipmq.core {
   exports io.blipmq.core.admin to
       io.blipmq.gateway,
       io.blipmq.server;
-  exports io.blipmq.core.attempt to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.delay to
+  exports io.blipmq.core.delivery to
       io.blipmq.gateway,
       io.blipmq.server;
   exports io.blipmq.core.embedded to
@@ -27,8 +24,6 @@ module io.blipmq.core {
       io.blipmq.server;
   exports io.blipmq.core.keyspace to
       io.blipmq.gateway;
-  exports io.blipmq.core.lookup to
-      io.blipmq.gateway;
   exports io.blipmq.core.port to
       io.blipmq.cluster,
       io.blipmq.gateway,
@@ -38,24 +33,15 @@ module io.blipmq.core {
   exports io.blipmq.core.registry to
       io.blipmq.gateway,
       io.blipmq.server;
-  exports io.blipmq.core.subscription to
-      io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.table to
-      io.blipmq.gateway,
-      io.blipmq.journal,
-      io.blipmq.server;
-  exports io.blipmq.core.timer to
+  exports io.blipmq.core.runtime to
+      io.blipmq.gateway;
+  exports io.blipmq.core.search to
       io.blipmq.gateway;
   exports io.blipmq.core.topic to
       io.blipmq.gateway;
-
-  // The parts of a subscription, which appear in its signatures.
-  exports io.blipmq.core.lock to
+  exports io.blipmq.core.topic.table to
       io.blipmq.gateway,
-      io.blipmq.server;
-  exports io.blipmq.core.outcome to
-      io.blipmq.gateway,
+      io.blipmq.journal,
       io.blipmq.server;
 
   uses io.blipmq.core.port.MessageLogProvider;

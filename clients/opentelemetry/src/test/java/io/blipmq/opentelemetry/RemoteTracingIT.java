@@ -20,8 +20,9 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.Environment;
-import io.blipmq.core.subscription.Subscription;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.connection.auth.Authenticator;
@@ -104,10 +105,7 @@ final class RemoteTracingIT {
   /** Returns whether the listener has reported that it has started on a job. */
   private boolean hasStartedJob() {
     Subscription group = broker.findGroup("orders", "billing").orElseThrow();
-    return group.lock.call(() ->
-        group.consumers.all().stream()
-            .flatMap(consumer -> consumer.inFlight.all().stream())
-            .anyMatch(job -> job.started));
+    return new SubscriptionReport(group).started() > 0;
   }
 
   private Listening listen(DeliveryListener listener) {

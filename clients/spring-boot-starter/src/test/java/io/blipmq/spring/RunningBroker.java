@@ -4,8 +4,9 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.Environment;
-import io.blipmq.core.subscription.Subscription;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.connection.auth.Authenticator;
@@ -76,10 +77,7 @@ final class RunningBroker implements AutoCloseable {
   /** Returns whether a worker has reported that it has started on a job. */
   boolean hasStartedJob(String topic, String group) {
     Subscription found = broker.findGroup(topic, group).orElseThrow();
-    return found.lock.call(() ->
-        found.consumers.all().stream()
-            .flatMap(consumer -> consumer.inFlight.all().stream())
-            .anyMatch(job -> job.started));
+    return new SubscriptionReport(found).started() > 0;
   }
 
   BlipMQ connect() {

@@ -3,7 +3,7 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import java.util.Objects;
 import org.awaitility.Awaitility;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.DeliverySink;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;

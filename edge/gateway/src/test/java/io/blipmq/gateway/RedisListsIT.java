@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -7,9 +7,10 @@ import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.Broker;
+import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.LogNeeds;
-import io.blipmq.core.subscription.Cursor;
-import io.blipmq.core.subscription.Subscription;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -141,8 +142,9 @@ final class StalledTokensIT {
     server.advance(Duration.ofSeconds(1));
     stalled.lock.run(() -> {
       Cursor cursor = stalled.cursors().getFirst();
-      assertThat(cursor.counters.dropped).isPositive().isEqualTo(broker.stats().dropped());
-      assertThat(cursor.counters.delivered + cursor.counters.dropped + cursor.backlog().count())
+      var stats = new SubscriptionReport(stalled).stats(cursor.brokerTopic());
+      assertThat(stats.dropped()).isPositive().isEqualTo(broker.stats().dropped());
+      assertThat(stats.delivered() + stats.dropped() + cursor.backlog().count())
           .isEqualTo(published);
     });
   }

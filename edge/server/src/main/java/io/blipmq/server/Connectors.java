@@ -15,7 +15,7 @@ import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import io.blipmq.server.config.BridgeEntry;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.server.config.WebhookEntry;

@@ -54,7 +54,7 @@ final class UnrecordedLeaseTest {
 
   @Test
   void warnsAtMostOnceInTenSeconds(@TempDir Path folder) throws IOException {
-    Logger log = (Logger) LoggerFactory.getLogger("io.blipmq.core.subscription.FailureLog");
+    Logger log = (Logger) LoggerFactory.getLogger("io.blipmq.core.delivery.FailureLog");
     log.setLevel(Level.WARN);
     log.addAppender(appender);
     appender.start();

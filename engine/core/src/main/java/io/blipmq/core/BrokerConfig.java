@@ -4,7 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.Retention;
-import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.topic.TopicRules;
 import java.time.Duration;
 

@@ -5,10 +5,10 @@ import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.table.Table;
-import io.blipmq.core.timer.EngineClock;
+import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionRecovery;
+import io.blipmq.core.topic.table.Table;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 

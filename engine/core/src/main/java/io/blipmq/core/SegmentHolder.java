@@ -1,8 +1,8 @@
 package io.blipmq.core;
 
+import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.LogNeeds;
-import io.blipmq.core.recovery.EngineNeeds;
-import io.blipmq.core.subscription.SubscriptionReport;
+import io.blipmq.core.registry.recovery.EngineNeeds;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;

@@ -1,21 +1,21 @@
 /**
  * The engine put together: {@link io.blipmq.core.Broker} is what the protocols and the embedded API
- * call.
+ * call. {@code Maintenance} is its periodic work on retention, memory and the log's space.
  *
  * <pre>
- *   Broker ──▶ registry.Registry: topics and subscriptions by name
- *     ├──────▶ admin.Administration: operations on them
- *     ├──────▶ recovery.Recovery, recovery.Checkpoint: their state in the log
- *     ├──────▶ Maintenance: retention, memory, the log's space
- *     ├──────▶ schedule.Scheduler: recurring jobs
- *     └──────▶ explain.Explainer: why something does not work
- *
- *   imports run: embedded, keyspace ──▶ core ──▶ access ──▶ admin, recovery ──▶ explain
- *                ──▶ registry ──▶ subscription ──▶ topic ──▶ packed, timer, port
+ *   embedded, keyspace   the Java API; Redis's view of topics
+ *   (this package)       assembles the packages below
+ *   access               the checked entrance for protocols
+ *   admin                administration, and the status of jobs
+ *   explain              findings: why something does not work
+ *   registry, search     topics and groups by name; messages by id or key
+ *   delivery             subscriptions, consumers and unsettled messages
+ *   topic                publishing, partitions and history
+ *   runtime              the clock, timers and a lock
+ *   port                 the log and the environment, as the engine needs them
  * </pre>
  *
- * <p>This package assembles the others. Of its subpackages, only {@code embedded} and {@code
- * keyspace} depend on it.
+ * <p>A package uses only the rows below its own, which {@code ArchitectureTest} checks.
  */
 @NullMarked
 package io.blipmq.core;

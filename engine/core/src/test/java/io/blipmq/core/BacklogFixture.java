@@ -12,36 +12,36 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 
 /** A small broker, a log in memory, and readers that go through a backlog. */
-abstract class BacklogFixture {
-  static final SubscribeOptions GROUP = SubscribeOptions.group("g").withPrefetch(50);
-  static final int BYTES = 1_000;
-  static final String PADDING = "x".repeat(BYTES);
+public abstract class BacklogFixture {
+  public static final SubscribeOptions GROUP = SubscribeOptions.group("g").withPrefetch(50);
+  public static final int BYTES = 1_000;
+  public static final String PADDING = "x".repeat(BYTES);
 
-  Engine engine = Engine.on(small(), new MemoryLog());
+  protected Engine engine = Engine.on(small(), new MemoryLog());
 
-  static BrokerConfig small() {
+  public static BrokerConfig small() {
     return BrokerConfig.defaults(2 << 20);
   }
 
-  MemoryLog log() {
+  protected MemoryLog log() {
     return Objects.requireNonNull(engine.log);
   }
 
-  static String text(int i) {
+  public static String text(int i) {
     return i + " " + PADDING;
   }
 
-  static int number(Got got) {
+  public static int number(Got got) {
     return Integer.parseInt(got.text().substring(0, got.text().indexOf(' ')));
   }
 
-  void publish(String topic, int from, int to) {
+  protected void publish(String topic, int from, int to) {
     for (int i = from; i < to; i++) {
       assertThat(engine.publish(topic, text(i)).refusal).isNull();
     }
   }
 
-  List<Integer> drain(Reader reader) {
+  protected List<Integer> drain(Reader reader) {
     List<Integer> numbers = new ArrayList<>();
     while (true) {
       int signals = reader.signals;
@@ -57,7 +57,7 @@ abstract class BacklogFixture {
     }
   }
 
-  static void same(List<Integer> got, List<Integer> expected) {
+  public static void same(List<Integer> got, List<Integer> expected) {
     for (int i = 0; i < Math.max(got.size(), expected.size()); i++) {
       int a = i < got.size() ? got.get(i) : -1;
       int b = i < expected.size() ? expected.get(i) : -1;
@@ -65,11 +65,11 @@ abstract class BacklogFixture {
     }
   }
 
-  static List<Integer> range(int from, int to) {
+  public static List<Integer> range(int from, int to) {
     return IntStream.range(from, to).boxed().toList();
   }
 
-  SubscriptionStats stats(String topic) {
+  protected SubscriptionStats stats(String topic) {
     return engine.broker.admin().describe(topic).subscriptions().getFirst();
   }
 }

@@ -7,8 +7,13 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Disposition;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.Disposition;
+import io.blipmq.core.registry.SubscriptionRegistry;
+import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.registry.recovery.Checkpoint;
+import io.blipmq.core.registry.recovery.EngineNeeds;
+import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import java.time.Duration;
@@ -18,11 +23,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A broker under test, in one thread, with time and log in the test's hands. */
-final class Engine {
-  final ManualTime time;
-  final @Nullable MemoryLog log;
-  final BrokerConfig config;
-  final Broker broker;
+public final class Engine {
+  public final ManualTime time;
+  public final @Nullable MemoryLog log;
+  public final BrokerConfig config;
+  public final Broker broker;
 
   private Engine(BrokerConfig config, @Nullable MemoryLog log) {
     this(config, log, new ManualTime(42));
@@ -35,58 +40,78 @@ final class Engine {
     this.broker = Broker.open(config, Optional.ofNullable(log), time.environment());
   }
 
-  static BrokerConfig defaults() {
+  public static BrokerConfig defaults() {
     return BrokerConfig.defaults(64 << 20);
   }
 
-  static Engine inMemory() {
+  public static Engine inMemory() {
     return new Engine(defaults(), null);
   }
 
-  static Engine inMemory(BrokerConfig config) {
+  public static Engine inMemory(BrokerConfig config) {
     return new Engine(config, null);
   }
 
-  static Engine journaled() {
+  public static Engine journaled() {
     return new Engine(defaults(), new MemoryLog());
   }
 
-  static Engine on(MemoryLog log) {
+  public static Engine on(MemoryLog log) {
     return new Engine(defaults(), log);
   }
 
-  static Engine on(BrokerConfig config, MemoryLog log) {
+  public static Engine on(BrokerConfig config, MemoryLog log) {
     return new Engine(config, log);
   }
 
   /** One whose clocks are another's. */
-  static Engine on(BrokerConfig config, MemoryLog log, ManualTime time) {
+  public static Engine on(BrokerConfig config, MemoryLog log, ManualTime time) {
     return new Engine(config, log, time);
   }
 
   /** Kills the broker and opens another on what the log holds. */
-  Engine restart() {
+  public Engine restart() {
     settle();
     return on(java.util.Objects.requireNonNull(log).crash(0));
   }
 
-  void settle() {
+  public void settle() {
     if (log != null) {
       log.settle();
     }
   }
 
-  void advance(Duration by) {
+  public void advance(Duration by) {
     time.advance(by);
     broker.runTimers();
     settle();
   }
 
+  public TopicRegistry topics() {
+    return broker.topics();
+  }
+
+  public SubscriptionRegistry subscriptions() {
+    return broker.subscriptions();
+  }
+
+  public EngineServices services() {
+    return broker.services();
+  }
+
+  public EngineNeeds needs() {
+    return broker.needs();
+  }
+
+  public Checkpoint checkpoint() {
+    return broker.checkpoint();
+  }
+
   /** How a publish ended. */
-  static final class Answer implements PublishListener {
-    @Nullable Confirmation confirmation;
-    @Nullable ErrorCode refusal;
-    String text = "";
+  public static final class Answer implements PublishListener {
+    public @Nullable Confirmation confirmation;
+    public @Nullable ErrorCode refusal;
+    public String text = "";
 
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
@@ -101,14 +126,14 @@ final class Engine {
       text = message;
     }
 
-    Confirmation confirmed() {
+    public Confirmation confirmed() {
       if (confirmation == null) {
         throw new AssertionError("not confirmed: " + refusal + " " + text);
       }
       return confirmation;
     }
 
-    boolean isOpen() {
+    public boolean isOpen() {
       return confirmation == null && refusal == null;
     }
 
@@ -119,14 +144,14 @@ final class Engine {
     }
   }
 
-  Answer publish(String topic, Message... messages) {
+  public Answer publish(String topic, Message... messages) {
     Answer answer = send(topic, messages);
     settle();
     return answer;
   }
 
   /** Publishes without answering the log. */
-  Answer send(String topic, Message... messages) {
+  public Answer send(String topic, Message... messages) {
     Answer answer = new Answer();
     broker
         .topic(topic)
@@ -135,7 +160,7 @@ final class Engine {
   }
 
   /** Publishes with a producer's number of the publication. */
-  Answer publishAs(long producer, long sequence, String topic, String text) {
+  public Answer publishAs(long producer, long sequence, String topic, String text) {
     Answer answer = new Answer();
     var one =
         new Publication(
@@ -150,26 +175,26 @@ final class Engine {
     return answer;
   }
 
-  Answer publish(String topic, String text) {
+  public Answer publish(String topic, String text) {
     return publish(topic, Message.of(text));
   }
 
-  static Message qos0(String text) {
+  public static Message qos0(String text) {
     return Message.builder(text).qos(QoS.AT_MOST_ONCE).build();
   }
 
-  static Message keyed(String key, String text) {
+  public static Message keyed(String key, String text) {
     return Message.builder(text).key(key).build();
   }
 
-  Reader reader(String pattern, SubscribeOptions options) {
+  public Reader reader(String pattern, SubscribeOptions options) {
     Reader reader = new Reader(this, pattern, options);
     settle();
     return reader;
   }
 
   /** A reader of a set of filters; unnamed if the name is empty. */
-  Reader setReader(String name, String... filters) {
+  public Reader setReader(String name, String... filters) {
     Reader reader = new Reader(this, name.isEmpty() ? Optional.empty() : Optional.of(name));
     for (String filter : filters) {
       broker.addFilter(reader.consumer, filter);
@@ -179,32 +204,33 @@ final class Engine {
   }
 
   /** A message as a reader got it. */
-  record Got(int cursor, String topic, int partition, long offset, int attempt, Message message) {
-    String text() {
+  public record Got(
+      int cursor, String topic, int partition, long offset, int attempt, Message message) {
+    public String text() {
       return message.text();
     }
   }
 
   /** A consumer that a test polls. */
-  static final class Reader {
-    final ConsumerState consumer;
+  public static final class Reader {
+    public final ConsumerState consumer;
     private final Engine engine;
-    int signals;
+    public int signals;
 
-    Reader(Engine engine, String pattern, SubscribeOptions options) {
+    public Reader(Engine engine, String pattern, SubscribeOptions options) {
       this.engine = engine;
       this.consumer = engine.broker.subscribe(pattern, options, () -> signals++);
       consumer.addCredit(options.prefetch(), 0);
     }
 
-    Reader(Engine engine, Optional<String> set) {
+    public Reader(Engine engine, Optional<String> set) {
       this.engine = engine;
       this.consumer =
           engine.broker.subscribeToFilters(set, SubscribeOptions.unnamed(), () -> signals++);
       consumer.addCredit(SubscribeOptions.DEFAULT_PREFETCH, 0);
     }
 
-    List<Got> poll(int max) {
+    public List<Got> poll(int max) {
       List<Got> got = new ArrayList<>();
       consumer.poll(
           (cursor, offset, attempt, qos, message) ->
@@ -221,25 +247,25 @@ final class Engine {
       return got;
     }
 
-    List<Got> poll() {
+    public List<Got> poll() {
       return poll(Integer.MAX_VALUE);
     }
 
-    List<String> texts() {
+    public List<String> texts() {
       return poll().stream().map(Got::text).toList();
     }
 
-    int ack(Got got) {
+    public int ack(Got got) {
       int missed = consumer.settle(got.cursor(), got.offset(), got.offset(), Disposition.ACCEPT);
       engine.settle();
       return missed;
     }
 
-    void ackAll(List<Got> all) {
+    public void ackAll(List<Got> all) {
       all.forEach(this::ack);
     }
 
-    int nack(Got got, long delayMillis) {
+    public int nack(Got got, long delayMillis) {
       int missed =
           consumer.settle(
               got.cursor(), got.offset(), got.offset(), Disposition.retry(delayMillis, ""));
@@ -247,7 +273,7 @@ final class Engine {
       return missed;
     }
 
-    void close() {
+    public void close() {
       engine.broker.unsubscribe(consumer);
       engine.settle();
     }

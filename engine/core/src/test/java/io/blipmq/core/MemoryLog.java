@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * answered survives {@link #crash}; what has not may or may not. Any thread; answers are given by
  * the thread that calls {@link #answer}.
  */
-final class MemoryLog implements MessageLog {
+public final class MemoryLog implements MessageLog {
   private record Waiting(LogRecord record, AppendListener listener) {}
 
   private final List<LogRecord> stored;
@@ -41,52 +41,52 @@ final class MemoryLog implements MessageLog {
   /** What follows the log in a replay. */
   private Consumer<Reader> rest = reader -> {};
 
-  MemoryLog() {
+  public MemoryLog() {
     this(List.of());
   }
 
-  MemoryLog(List<LogRecord> stored) {
+  public MemoryLog(List<LogRecord> stored) {
     this.stored = new ArrayList<>(stored);
   }
 
   /** A log of a follower: its replay goes on with what the source shows, until that returns. */
-  static MemoryLog following(Consumer<Reader> source) {
+  public static MemoryLog following(Consumer<Reader> source) {
     MemoryLog log = new MemoryLog();
     log.rest = source;
     return log;
   }
 
   /** Whether appends are answered by {@link #settle} without a call of {@link #answer}. */
-  void automatic(boolean on) {
+  public void automatic(boolean on) {
     automatic = on;
   }
 
-  void failWith(@Nullable BlipException reason) {
+  public void failWith(@Nullable BlipException reason) {
     failure = reason;
   }
 
   /** What a broker finds that starts after this one was killed, with so many unanswered records. */
-  synchronized MemoryLog crash(int unanswered) {
+  public synchronized MemoryLog crash(int unanswered) {
     List<LogRecord> left = new ArrayList<>(stored);
     waiting.stream().limit(unanswered).forEach(one -> left.add(one.record()));
     return new MemoryLog(left);
   }
 
-  synchronized int unanswered() {
+  public synchronized int unanswered() {
     return waiting.size();
   }
 
-  synchronized List<LogRecord> records() {
+  public synchronized List<LogRecord> records() {
     return List.copyOf(stored);
   }
 
   /** Answers everything that waits, and what that brings. */
-  void settle() {
+  public void settle() {
     while (automatic && answer()) {}
   }
 
   /** Answers the oldest append; false if there is none. */
-  boolean answer() {
+  public boolean answer() {
     Waiting next;
     BlipException refused;
     synchronized (this) {
@@ -198,12 +198,12 @@ final class MemoryLog implements MessageLog {
   }
 
   /** Whether pages can't be read now, and why. */
-  void failReadsWith(@Nullable BlipException reason) {
+  public void failReadsWith(@Nullable BlipException reason) {
     readFailure = reason;
   }
 
   /** How many pages have been read. */
-  int reads() {
+  public int reads() {
     return reads;
   }
 
@@ -218,17 +218,17 @@ final class MemoryLog implements MessageLog {
   }
 
   /** Makes {@link #reclaim} throw, as a bug in it would. */
-  void failReclaimWith(RuntimeException fault) {
+  public void failReclaimWith(RuntimeException fault) {
     reclaimFault = fault;
   }
 
   /** Says that it is time for a checkpoint, or not. */
-  void checkpointDue(boolean due) {
+  public void checkpointDue(boolean due) {
     checkpointDue = due;
   }
 
   /** What a broker finds that starts from the last complete checkpoint. */
-  synchronized MemoryLog crashAfterCheckpoint() {
+  public synchronized MemoryLog crashAfterCheckpoint() {
     int end = -1;
     int begin = 0;
     for (int i = stored.size() - 1; i >= 0 && begin == 0; i--) {
@@ -265,22 +265,22 @@ final class MemoryLog implements MessageLog {
   }
 
   /** Lets a test act, or hold the thread up, before and after a record takes its place. */
-  void aroundAppend(BiConsumer<LogRecord, Runnable> around) {
+  public void aroundAppend(BiConsumer<LogRecord, Runnable> around) {
     aroundAppend = around;
   }
 
   /** Whether delayed messages are refused within the call. */
-  void refuseDelays(boolean on) {
+  public void refuseDelays(boolean on) {
     delaysRefused = on;
   }
 
   /** Whether appends are refused within the call, as a closed log does. */
-  void refuseAtOnce(@Nullable BlipException reason) {
+  public void refuseAtOnce(@Nullable BlipException reason) {
     refusal = reason;
   }
 
   /** Whether the log acts as a cluster with a member of an older release. */
-  void olderMember(boolean present) {
+  public void olderMember(boolean present) {
     olderMember = present;
   }
 

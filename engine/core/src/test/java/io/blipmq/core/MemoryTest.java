@@ -9,7 +9,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine.Got;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

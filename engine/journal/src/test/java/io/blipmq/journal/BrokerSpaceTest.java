@@ -8,7 +8,7 @@ import io.blipmq.api.Requester;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.journal.BrokerOnDisk.Got;
 import java.time.Duration;

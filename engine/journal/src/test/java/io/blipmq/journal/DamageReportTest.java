@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Disposition;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.Disposition;
 import io.blipmq.journal.BrokerOnDisk.Got;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;

@@ -6,7 +6,7 @@ import io.blipmq.api.DropStats;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.BrokerConfig;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.journal.BrokerOnDisk.Got;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.SegmentIndexes;

@@ -7,8 +7,8 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.table.Table;
-import io.blipmq.core.table.Tables;
+import io.blipmq.core.topic.table.Table;
+import io.blipmq.core.topic.table.Tables;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

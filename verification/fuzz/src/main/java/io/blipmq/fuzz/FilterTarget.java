@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
-import io.blipmq.core.subscription.MessageFilter;
+import io.blipmq.core.delivery.MessageFilter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

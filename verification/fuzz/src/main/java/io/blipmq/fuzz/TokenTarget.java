@@ -6,7 +6,7 @@ import io.blipmq.api.JobId;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
-import io.blipmq.core.result.ResultTokens;
+import io.blipmq.core.topic.ResultTokens;
 import io.blipmq.gateway.connection.auth.Token;
 import java.util.Base64;
 import java.util.List;

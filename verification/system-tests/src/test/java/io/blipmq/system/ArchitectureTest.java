@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.nio.file.Path;
@@ -68,6 +69,69 @@ final class ArchitectureTest {
           "topics",
           "unsubscribe");
 
+  /** The packages of the engine, as in docs/how-it-works.md. The empty name is the root. */
+  private static final List<Set<String>> FLOORS =
+      List.of(
+          Set.of("embedded", "keyspace"),
+          Set.of(""),
+          Set.of("access"),
+          Set.of("admin"),
+          Set.of("explain"),
+          Set.of("registry", "search"),
+          Set.of("delivery"),
+          Set.of("topic"),
+          Set.of("runtime"),
+          Set.of("port"));
+
+  @Test
+  void aPackageOfTheEngineUsesOnlyTheFloorsBelowIt() {
+    List<String> upwards =
+        CLASSES.that(resideInAnyPackage("io.blipmq.core..")).stream()
+            .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+            .filter(use -> use.getTargetClass().getPackageName().startsWith("io.blipmq.core"))
+            .filter(use -> !part(use.getOriginClass()).equals(part(use.getTargetClass())))
+            .filter(use -> floor(use.getOriginClass()) >= floor(use.getTargetClass()))
+            .map(Object::toString)
+            .toList();
+    assertThat(upwards).isEmpty();
+  }
+
+  private static String part(JavaClass type) {
+    return type.getPackageName().replaceFirst("io\\.blipmq\\.core\\.?(\\w*).*", "$1");
+  }
+
+  private static int floor(JavaClass type) {
+    return FLOORS.stream()
+        .filter(parts -> parts.contains(part(type)))
+        .map(FLOORS::indexOf)
+        .findFirst()
+        .orElseThrow(() -> new AssertionError(type.getPackageName() + " is on no floor"));
+  }
+
+  @Test
+  void noMutableFieldOfTheEngineIsPublic() {
+    fields()
+        .that()
+        .areDeclaredInClassesThat()
+        .resideInAPackage("io.blipmq.core..")
+        .and()
+        .arePublic()
+        .should()
+        .beFinal()
+        .check(CLASSES);
+  }
+
+  @Test
+  void oneMethodChangesTheStateOfAMessage() {
+    var state = CLASSES.get("io.blipmq.core.delivery.UnackedMessage").getField("state");
+    assertThat(
+            state.getAccessesToSelf().stream()
+                .filter(access -> access.getAccessType() == JavaFieldAccess.AccessType.SET)
+                .map(access ->
+                    access.getOriginOwner().getSimpleName() + "." + access.getOrigin().getName()))
+        .containsOnly("UnackedMessage.<init>", "UnackedMessages.move");
+  }
+
   @Test
   void noTwoPackagesImportEachOther() {
     slices()
@@ -102,7 +166,7 @@ final class ArchitectureTest {
   @Test
   void noProtocolReachesPastTheCheckedEntrance() {
     assertThat(gatewayClassesThatUse("topic.Partition")).isEmpty();
-    assertThat(gatewayClassesThatUse("subscription.Subscription")).isEmpty();
+    assertThat(gatewayClassesThatUse("delivery.Subscription")).isEmpty();
     assertThat(gatewayClassesThatCall("io.blipmq.core.Broker.admin()")).isEmpty();
     assertThat(gatewayClassesThatUse("admin.LocalCaller")).isEmpty();
   }

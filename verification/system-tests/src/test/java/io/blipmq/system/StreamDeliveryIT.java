@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.config.RedisConfig;
 import java.io.IOException;
 import java.nio.file.Path;

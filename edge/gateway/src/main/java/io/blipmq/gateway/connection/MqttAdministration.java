@@ -1,6 +1,6 @@
 package io.blipmq.gateway.connection;
 
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.port.RecordedListener;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.auth.Login;

@@ -3,7 +3,7 @@ package io.blipmq.gateway.flatbuffers;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.delivery.Cursor;
 import io.blipmq.gateway.connection.Feed;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.netty.buffer.ByteBuf;

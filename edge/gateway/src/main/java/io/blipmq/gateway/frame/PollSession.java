@@ -6,7 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.OutboundBuffer;

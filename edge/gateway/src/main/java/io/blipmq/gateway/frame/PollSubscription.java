@@ -2,10 +2,10 @@ package io.blipmq.gateway.frame;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Cursor;
-import io.blipmq.core.subscription.DeliverySink;
-import io.blipmq.core.subscription.Disposition;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.delivery.DeliverySink;
+import io.blipmq.core.delivery.Disposition;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.wire.PollFrameCodec;
 

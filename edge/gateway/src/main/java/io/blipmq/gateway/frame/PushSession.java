@@ -2,9 +2,9 @@ package io.blipmq.gateway.frame;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Disposition;
-import io.blipmq.core.subscription.Worker;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.Disposition;
+import io.blipmq.core.delivery.Worker;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.blipmq.gateway.connection.GatewayServices;

@@ -2,7 +2,7 @@ package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Completion;
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.port.RecordedListener;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;

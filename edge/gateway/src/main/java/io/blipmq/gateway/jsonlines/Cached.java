@@ -4,9 +4,9 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Cursor;
-import io.blipmq.core.subscription.DeliverySink;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.delivery.DeliverySink;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Connection;
 

@@ -5,7 +5,7 @@ import static io.blipmq.gateway.jsonlines.LineWriter.ascii;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.delivery.Cursor;
 import io.blipmq.gateway.connection.Feed;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.blipmq.wire.Wtf8;

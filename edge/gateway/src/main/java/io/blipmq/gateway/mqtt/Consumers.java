@@ -3,7 +3,7 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.BrokerAccess;
-import io.blipmq.core.subscription.ConsumerState;
+import io.blipmq.core.delivery.ConsumerState;
 import java.util.Optional;
 
 /**

@@ -1,7 +1,7 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.Cursor;
+import io.blipmq.core.delivery.Cursor;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.core.timer.EngineClock;
+import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import io.blipmq.gateway.mqtt.packet.MqttPublishEncoder;
 import io.blipmq.gateway.mqtt.packet.Properties;

@@ -1,7 +1,7 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.Disposition;
+import io.blipmq.core.delivery.Disposition;
 import io.blipmq.gateway.mqtt.packet.MalformedPacketException;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import io.blipmq.gateway.mqtt.packet.PacketEncoder;

@@ -2,9 +2,9 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
-import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.Mailbox;
 import java.util.concurrent.TimeUnit;
 

@@ -287,7 +287,9 @@ final class PublishFlow {
       if (refusal != null && incoming != null && peer.five()) {
         session.incoming.remove(packetId);
         forget(incoming);
-        peer.hub().store().removeIncoming(session, packetId, io.blipmq.core.table.Table.NOBODY);
+        peer.hub()
+            .store()
+            .removeIncoming(session, packetId, io.blipmq.core.topic.table.Table.NOBODY);
       }
       int type = qos == 1 ? PacketDescriptor.PUBACK : PacketDescriptor.PUBREC;
       String text = peer.terms().told(text());

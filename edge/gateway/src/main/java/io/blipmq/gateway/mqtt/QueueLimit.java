@@ -5,7 +5,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
-import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.runtime.Timeout;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayStats;

@@ -1,7 +1,7 @@
 package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.runtime.Timeout;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
 import java.util.ArrayDeque;

@@ -1,6 +1,6 @@
 package io.blipmq.gateway.mqtt;
 
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.port.RecordedListener;
 import io.blipmq.gateway.connection.MqttAdministration;
 import java.util.List;
 import java.util.function.Supplier;

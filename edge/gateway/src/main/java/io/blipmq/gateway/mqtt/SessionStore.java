@@ -4,7 +4,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.MqttAdministration.KeptSession;
 import java.time.Instant;
 import java.util.ArrayList;

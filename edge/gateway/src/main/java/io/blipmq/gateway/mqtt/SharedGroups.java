@@ -4,7 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.ProtocolState;
 import io.blipmq.core.explain.Amounts;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.Incidents;
 import java.util.HashMap;

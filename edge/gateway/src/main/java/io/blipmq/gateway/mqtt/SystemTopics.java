@@ -6,7 +6,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.GatewayServices;

@@ -20,7 +20,7 @@ import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.core.BrokerConfig;
-import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.gateway.connection.config.AddressRange;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.recovery.RecoveryPolicy;

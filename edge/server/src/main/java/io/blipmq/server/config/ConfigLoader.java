@@ -4,7 +4,7 @@ import static io.blipmq.server.config.ConfigKeys.*;
 
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.core.BrokerConfig;
-import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
 import io.blipmq.gateway.TlsConfig;

@@ -6,7 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;

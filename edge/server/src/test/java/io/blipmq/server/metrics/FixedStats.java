@@ -12,7 +12,7 @@ import io.blipmq.cluster.LogPosition;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.NodeStats;
 import io.blipmq.cluster.Standing;
-import io.blipmq.core.attempt.TimeHistogram;
+import io.blipmq.core.delivery.TimeHistogram;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.port.LogStats;

@@ -2,8 +2,8 @@ package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
-import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.RecordedListener;
 import org.jspecify.annotations.Nullable;
 
 /**

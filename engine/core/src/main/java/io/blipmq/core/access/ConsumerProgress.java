@@ -1,7 +1,7 @@
 package io.blipmq.core.access;
 
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.Lease;
+import io.blipmq.core.delivery.LeaseWaiter;
+import io.blipmq.core.delivery.Leases;
+import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.Lease;
-import io.blipmq.core.subscription.LeaseWaiter;
-import io.blipmq.core.subscription.Leases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

@@ -2,10 +2,10 @@ package io.blipmq.core.access;
 
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.admin.Caller;
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.table.RetainedStore;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.table.RetainedStore;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,7 +1,7 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.subscription.LeaseClaim;
+import io.blipmq.core.delivery.LeaseClaim;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 

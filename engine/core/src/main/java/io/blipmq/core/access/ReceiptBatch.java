@@ -1,12 +1,12 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.delivery.Disposition;
+import io.blipmq.core.delivery.Lease;
+import io.blipmq.core.delivery.Leases;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.subscription.Disposition;
-import io.blipmq.core.subscription.Lease;
-import io.blipmq.core.subscription.Leases;
-import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.MessageFilter;
-import io.blipmq.core.table.RetainedStore;
-import io.blipmq.core.timer.EngineClock;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.MessageFilter;
+import io.blipmq.core.runtime.EngineClock;
+import io.blipmq.core.topic.table.RetainedStore;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 

@@ -3,8 +3,8 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.admin.Caller;
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.subscription.ConsumerState;
 import java.util.Optional;
 
 /**

@@ -1,9 +1,9 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.AppendWatch;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Chunk;

@@ -2,7 +2,7 @@
  * The engine's checked entrance: what one caller may do with topics and groups.
  *
  * <pre>
- *   a protocol ──▶ BrokerAccess ──▶ GroupAccess ──▶ subscription.Leases
+ *   a protocol ──▶ BrokerAccess ──▶ GroupAccess ──▶ delivery.Leases
  *                   ├─▶ Fetch          one request for messages; Receipts signs a Receipt for each
  *                   └─▶ ReceiptBatch   applies a worker's Disposition to its receipts
  *   a protocol ──▶ PublishBatcher      batches publishes whose permission has been checked

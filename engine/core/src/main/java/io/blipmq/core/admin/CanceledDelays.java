@@ -5,9 +5,9 @@ import io.blipmq.api.Confirmation;
 import io.blipmq.api.JobId;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
-import io.blipmq.core.delay.DelayedMessages;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.topic.delay.DelayedMessages;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,7 +3,7 @@ package io.blipmq.core.admin;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.registry.RecordedFuture;
-import io.blipmq.core.table.RetainedStore;
+import io.blipmq.core.topic.table.RetainedStore;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 import java.util.Comparator;
 import java.util.Optional;
 

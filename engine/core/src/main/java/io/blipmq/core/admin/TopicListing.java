@@ -2,10 +2,10 @@ package io.blipmq.core.admin;
 
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRegistry;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.subscription.SubscriptionReport;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.TopicEntry;

@@ -6,10 +6,10 @@ import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.spi.BrokerProvider;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.MessageLogProvider;
-import io.blipmq.core.subscription.Worker;
 import java.util.Optional;
 import java.util.ServiceLoader;
 

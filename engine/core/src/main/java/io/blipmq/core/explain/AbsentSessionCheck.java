@@ -1,9 +1,9 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.delivery.Progress;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.LogNeeds;
-import io.blipmq.core.subscription.Progress;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.subscription.SubscriptionReport;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,8 +2,8 @@ package io.blipmq.core.explain;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
+import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.registry.PendingDeadLetters;
-import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import java.util.List;

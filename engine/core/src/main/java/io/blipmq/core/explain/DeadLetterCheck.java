@@ -1,9 +1,9 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.internal.Plural;
+import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.explain.DeadLetterCauses.Cause;
 import io.blipmq.core.registry.PendingDeadLetters;
-import io.blipmq.core.subscription.DeadLetters;
 import io.blipmq.core.topic.Partition;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.registry.PendingDeadLetters;
-import io.blipmq.core.subscription.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import java.util.Collection;

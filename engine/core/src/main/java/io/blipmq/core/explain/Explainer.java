@@ -1,8 +1,9 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.lookup.Waiters;
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.search.MessageFinder;
+import io.blipmq.core.search.Waiters;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.ArrayList;
 import java.util.Comparator;

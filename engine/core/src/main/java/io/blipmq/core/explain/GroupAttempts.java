@@ -1,8 +1,8 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.attempt.AttemptTimes;
-import io.blipmq.core.attempt.TimeHistogram;
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.delivery.AttemptTimes;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.TimeHistogram;
 import java.util.Objects;
 
 /**

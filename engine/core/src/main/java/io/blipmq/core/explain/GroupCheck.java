@@ -1,11 +1,11 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.api.internal.Plural;
-import io.blipmq.core.subscription.DeadLetters;
-import io.blipmq.core.subscription.Progress;
-import io.blipmq.core.subscription.Retries;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.subscription.SubscriptionReport;
+import io.blipmq.core.delivery.DeadLetters;
+import io.blipmq.core.delivery.Progress;
+import io.blipmq.core.delivery.Retries;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,12 +1,12 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.DeadLetters;
+import io.blipmq.core.delivery.MessageFilter;
+import io.blipmq.core.delivery.Progress;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.WorkerProcesses;
 import io.blipmq.core.registry.PendingDeadLetters;
-import io.blipmq.core.subscription.ConsumerState;
-import io.blipmq.core.subscription.DeadLetters;
-import io.blipmq.core.subscription.MessageFilter;
-import io.blipmq.core.subscription.Progress;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.subscription.WorkerProcesses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -123,7 +123,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     if (subscription.isPaused()) {
       return GroupCheck.paused(subscription, progress);
     }
-    if (progress.lag() == 0 || subscription.lock.call(subscription.admission::holdsBackOnlyEnded)) {
+    if (progress.lag() == 0 || subscription.holdsBackOnlyEnded()) {
       return upToDate();
     }
     if (!progress.stuck().isZero()) {

@@ -2,8 +2,8 @@ package io.blipmq.core.explain;
 
 import io.blipmq.api.PartitionStats;
 import io.blipmq.api.internal.Plural;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.subscription.SubscriptionReport;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.delivery.Subscription;
 import java.time.Duration;
 
 /** Names subscriptions and consumers in sentences. Stateless. */

@@ -1,7 +1,7 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.core.subscription.Cursor;
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.HeldPublishers;
 import io.blipmq.core.topic.Partition;

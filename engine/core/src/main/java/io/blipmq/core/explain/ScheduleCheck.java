@@ -2,8 +2,8 @@ package io.blipmq.core.explain;
 
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
-import io.blipmq.core.schedule.Scheduler;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.schedule.Scheduler;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Consumer;

@@ -6,7 +6,7 @@
  * <pre>
  *   Explainer ──▶ Check: GroupCheck, PublisherCheck, MissedMessageCheck, … ──▶ Finding ──▶ Action
  *                   │
- *                   └──▶ subscription.Subscription, topic.BrokerTopic, port.MessageLog,
+ *                   └──▶ delivery.Subscription, topic.BrokerTopic, port.MessageLog,
  *                        registry.PendingDeadLetters
  * </pre>
  *

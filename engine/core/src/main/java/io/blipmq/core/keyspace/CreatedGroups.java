@@ -4,7 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 
 /** Records which groups were created for a stream, and not by another protocol. Stateless. */
 final class CreatedGroups {

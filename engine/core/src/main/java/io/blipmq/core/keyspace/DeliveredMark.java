@@ -4,7 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
-import io.blipmq.core.table.Table;
+import io.blipmq.core.topic.table.Table;
 
 /**
  * Records how far a group has delivered to Redis clients. After a restart, XACK settles entries

@@ -1,7 +1,7 @@
 package io.blipmq.core.keyspace;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.delivery.Lease;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.admin.Caller;
-import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
 
 /** A key of any type, for a caller that may publish to it or read it. Any thread. */

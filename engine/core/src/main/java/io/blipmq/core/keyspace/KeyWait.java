@@ -1,7 +1,7 @@
 package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.subscription.LeaseWaiter;
+import io.blipmq.core.delivery.LeaseWaiter;
 import org.jspecify.annotations.Nullable;
 
 /**

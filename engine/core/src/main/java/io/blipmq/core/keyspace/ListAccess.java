@@ -2,7 +2,7 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.admin.Caller;
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.port.RecordedListener;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.function.Function;

@@ -2,7 +2,7 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Completion;
-import io.blipmq.core.subscription.Disposition;
+import io.blipmq.core.delivery.Disposition;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

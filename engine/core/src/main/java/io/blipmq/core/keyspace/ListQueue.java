@@ -2,7 +2,7 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicList;
-import io.blipmq.core.subscription.Leases;
+import io.blipmq.core.delivery.Leases;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.concurrent.atomic.AtomicInteger;
 

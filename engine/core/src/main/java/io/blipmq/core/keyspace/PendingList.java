@@ -2,8 +2,8 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.GroupAccess;
-import io.blipmq.core.subscription.Lease;
-import io.blipmq.core.subscription.Leases;
+import io.blipmq.core.delivery.Lease;
+import io.blipmq.core.delivery.Leases;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.ArrayList;
 import java.util.Comparator;

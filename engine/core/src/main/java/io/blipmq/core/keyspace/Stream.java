@@ -7,7 +7,7 @@ import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.GroupAccess;
 import io.blipmq.core.access.TopicLog;
 import io.blipmq.core.keyspace.DeletedEntries.Range;
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Completion;
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.port.RecordedListener;
 import java.util.List;
 import java.util.function.Supplier;
 

@@ -2,7 +2,7 @@ package io.blipmq.core.keyspace;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.access.ListSlice;
-import io.blipmq.core.outcome.RecordedListener;
+import io.blipmq.core.port.RecordedListener;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;

@@ -1,6 +1,6 @@
 package io.blipmq.core.keyspace;
 
-import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.delivery.Lease;
 import io.blipmq.core.topic.MemoryBudget;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.blipmq.core.registry;
 
-import io.blipmq.core.subscription.Subscription;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.Comparator;
 import java.util.Map;

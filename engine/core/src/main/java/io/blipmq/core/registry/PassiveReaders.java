@@ -1,9 +1,8 @@
 package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.subscription.Cursor;
-import io.blipmq.core.subscription.Subscription;
-import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -89,10 +88,7 @@ final class PassiveReaders {
         new BlipException.QueueFull(
             "the broker needs this reader's memory for publishers; follow fewer topics, or raise"
                 + " memory_limit_bytes");
-    subscription.lock.run(() ->
-        subscription
-            .cursors()
-            .forEach(one -> one.counters.countDropped(DropReason.MEMORY, one.lag())));
+    subscription.countLagAsDropped();
     subscriptions.remove(subscription);
     evicted.accept(reason);
     subscription.end(reason);

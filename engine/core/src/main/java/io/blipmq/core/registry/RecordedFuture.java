@@ -2,9 +2,9 @@ package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
-import io.blipmq.core.outcome.RecordedListener;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.RecordedListener;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 

@@ -1,7 +1,7 @@
 package io.blipmq.core.registry;
 
 import io.blipmq.api.Retention;
-import io.blipmq.core.subscription.SubscriptionSettings;
+import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.topic.SizeLimit;
 import java.time.Duration;
 

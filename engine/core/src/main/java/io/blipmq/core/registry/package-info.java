@@ -3,7 +3,7 @@
  *
  * <pre>
  *   Registry ──▶ TopicRegistry          name ▶ topic.BrokerTopic
- *       ├──────▶ SubscriptionRegistry   name ▶ subscription.Subscription, FilterIndex
+ *       ├──────▶ SubscriptionRegistry   name ▶ delivery.Subscription, FilterIndex
  *       ├──────▶ PassiveReaders         ends readers whose memory publishers need
  *       ├──────▶ TopicExpiry            deletes idle implicit topics
  *       ├──────▶ PendingDeadLetters     which dead letters can still be resent

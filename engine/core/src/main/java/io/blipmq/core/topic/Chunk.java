@@ -1,7 +1,6 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
-import io.blipmq.core.packed.PackedMessages;
 import io.blipmq.core.port.LogPage;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.runtime.Timeout;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -7,7 +7,6 @@ import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.core.result.ResultTokens;
 import java.util.List;
 import java.util.function.Predicate;
 

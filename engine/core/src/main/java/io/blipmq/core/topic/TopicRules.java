@@ -3,7 +3,6 @@ package io.blipmq.core.topic;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.core.port.LogNeeds;
-import io.blipmq.core.result.RemovedTokenLog;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;

@@ -9,6 +9,7 @@
  *                  │            │                    └─▶ PartitionRecovery      checkpoints and replay
  *                  │            ├─▶ Backpressure     whether there is room
  *                  │            └─▶ MessageLog       QoS 1: durable first, then visible
+ *                  ├─▶ ResultTokens, UnwrittenResults   the kept results of jobs
  *                  ├─▶ SplitBatch                    batches that need several appends
  *                  ├─▶ DelayStore                    messages that become visible later
  *                  ├─▶ IdDeduplication ─▶ DedupWindow   duplicates by the application's id
@@ -18,6 +19,10 @@
  * <p>A publisher does the topic's work on its own thread, and the log's thread makes QoS 1 messages
  * visible. A partition's lock covers only its writers; readers do not take it. A thread that holds
  * it takes no other lock of the engine, but a subscription may take it while holding its own.
+ *
+ * <p>History that every reader has passed becomes {@code PackedMessages}: the timer thread packs it
+ * under the partition's lock, and any thread unpacks it. The subpackages {@code delay}, {@code
+ * schedule} and {@code table} build on this one.
  */
 @NullMarked
 package io.blipmq.core.topic;

@@ -6,7 +6,7 @@ import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.KeptResults;
 import io.blipmq.core.access.Receipt;
-import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.delivery.Lease;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.blipmq.journal.workload;
 
-import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationWorkload;
 import io.blipmq.journal.SimulationWorld;

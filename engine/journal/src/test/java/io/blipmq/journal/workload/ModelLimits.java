@@ -1,7 +1,7 @@
 package io.blipmq.journal.workload;
 
 import io.blipmq.api.GroupSettings;
-import io.blipmq.core.subscription.DeliveryRate;
+import io.blipmq.core.delivery.DeliveryRate;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

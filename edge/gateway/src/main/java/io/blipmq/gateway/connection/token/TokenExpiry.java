@@ -1,7 +1,7 @@
 package io.blipmq.gateway.connection.token;
 
 import io.blipmq.core.Broker;
-import io.blipmq.core.timer.Timeout;
+import io.blipmq.core.runtime.Timeout;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ChannelExecutor;
 import io.blipmq.gateway.connection.ClientConnection;

@@ -6,7 +6,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipts;
-import io.blipmq.core.subscription.Lease;
+import io.blipmq.core.delivery.Lease;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Page;

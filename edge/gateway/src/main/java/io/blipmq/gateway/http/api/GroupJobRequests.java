@@ -2,9 +2,9 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.JobPage;
 import io.blipmq.api.JobQuery;
-import io.blipmq.core.attempt.TimeHistogram;
+import io.blipmq.core.delivery.Progress;
+import io.blipmq.core.delivery.TimeHistogram;
 import io.blipmq.core.explain.GroupAttempts;
-import io.blipmq.core.subscription.Progress;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Request;

@@ -4,7 +4,7 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.GroupStatus;
-import io.blipmq.core.subscription.Progress;
+import io.blipmq.core.delivery.Progress;
 import io.blipmq.wire.JsonWriter;
 import java.util.HashMap;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.JobStatus;
 import io.blipmq.core.admin.Lookups;
-import io.blipmq.core.lookup.Lookup;
-import io.blipmq.core.lookup.Watch;
+import io.blipmq.core.search.Lookup;
+import io.blipmq.core.search.Watch;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Query;

@@ -1,6 +1,6 @@
 package io.blipmq.gateway.http.api;
 
-import io.blipmq.core.lookup.Watch;
+import io.blipmq.core.search.Watch;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Releasable;

@@ -1,7 +1,7 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.core.lookup.Lookup;
+import io.blipmq.core.search.Lookup;
 import io.blipmq.gateway.http.Json;
 import java.time.Duration;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
-import io.blipmq.core.subscription.Disposition;
+import io.blipmq.core.delivery.Disposition;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Exchange;

@@ -10,7 +10,7 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.WhenFull;
 import io.blipmq.api.internal.TopicSetting;
-import io.blipmq.core.subscription.DeadLetters;
+import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
 import io.blipmq.wire.StatsFields;

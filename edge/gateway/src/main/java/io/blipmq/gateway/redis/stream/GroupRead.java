@@ -1,12 +1,12 @@
 package io.blipmq.gateway.redis.stream;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.core.delivery.LeaseWaiter;
+import io.blipmq.core.delivery.Leases.Stall;
 import io.blipmq.core.keyspace.Entry;
 import io.blipmq.core.keyspace.Group;
 import io.blipmq.core.keyspace.ReplyBudget;
 import io.blipmq.core.keyspace.StreamId;
-import io.blipmq.core.subscription.LeaseWaiter;
-import io.blipmq.core.subscription.Leases.Stall;
 import io.blipmq.gateway.redis.command.Client;
 import io.blipmq.gateway.redis.command.Key;
 import io.blipmq.gateway.redis.command.Wait;

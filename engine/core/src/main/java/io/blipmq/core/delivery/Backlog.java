@@ -1,0 +1,263 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.QoS;
+import io.blipmq.core.port.Outcome;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.topic.MemoryPressure;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delivers a cursor's unread messages, and applies the rules that limit them: retention, TTL and
+ * overflow. Guarded by the subscription's lock.
+ */
+public final class Backlog extends BacklogPosition {
+
+  Backlog(Cursor cursor) {
+    super(cursor);
+  }
+
+  /**
+   * Counts the next messages in memory that have ended or pass a test, up to a limit. Moves
+   * nothing.
+   */
+  int countEndedOr(Predicate<Message> test, int max) {
+    long visible = partition.visible();
+    var ahead = new ChunkWalker(walker.chunk, walker.offset);
+    int count = 0;
+    for (; count < max && ahead.before(visible); ahead.offset++) {
+      Message message = ahead.message();
+      if (message == null || cursor.recovery.awaitsHolder(ahead.offset)) {
+        break;
+      }
+      if (DropRules.of(cursor, ahead.offset, message, ahead.deadlineNanos()) == null
+          && !test.test(message)) {
+        break;
+      }
+      count++;
+    }
+    return count;
+  }
+
+  /**
+   * Delivers unread messages to a consumer; returns less than {@code max} if it may take no more.
+   */
+  int deliver(ConsumerState consumer, DeliverySink sink, int max) {
+    long visible = partition.visible();
+    long now = 0;
+    int taken = 0;
+    ArrivalMerge.Head head = cursor.head;
+    while (taken < max && before(visible) && (head == null || walker.arrival() <= head.limit)) {
+      Message message = walker.message();
+      long deadline = walker.deadlineNanos();
+      if (deadline != 0 && now == 0) {
+        now = subscription.services().nanos();
+      }
+      boolean expired = deadline != 0 && now >= deadline;
+      if (message == null && readsLog()) {
+        cursor.passOverGap(walker.offset, ++walker.offset);
+        continue;
+      }
+      boolean ahead = cursor.outOfTurn.isAhead(walker.offset);
+      Outcome unwanted = ahead ? null : whyUnwanted(message, expired);
+      if (unwanted != null && (message == null || !cursor.recovery.awaitsHolder(walker.offset))) {
+        cursor.passOver(walker.offset++, unwanted);
+        continue;
+      }
+      if (ahead
+          || message == null
+          || cursor.redeliveries.restore(walker.offset, message, deadline)) {
+        if (cursor.taken.isDeferred(walker.offset++)) {
+          continue;
+        }
+        break;
+      }
+      QoS qos = message.qos().min(consumer.qos);
+      Refusal refusal =
+          subscription.admission.admit(
+              DeliveryAdmission.Source.BACKLOG, cursor, message, null, consumer);
+      if (refusal == Refusal.KEY_BUSY) {
+        cursor.pending.park(walker.offset++, message, deadline);
+        continue;
+      }
+      if (refusal != null || !sink.accept(cursor, walker.offset, 1, qos, message)) {
+        cursor.refused = refusal != Refusal.MEMORY && refusal != Refusal.KEY_LIMIT;
+        break;
+      }
+      consumer.role.took(message.size(), qos);
+      subscription.admission.delivered();
+      if (qos == QoS.AT_LEAST_ONCE) {
+        cursor.taken.deliveredFirst(walker.offset, message, deadline, consumer);
+      } else {
+        cursor.end(walker.offset, walker.offset + 1, Outcome.ACKNOWLEDGED);
+      }
+      walker.offset++;
+      taken++;
+    }
+    cursor.counters.countDelivered(taken);
+    commit();
+    return taken;
+  }
+
+  /** Returns why the message at the walker's offset is passed over; null if it may be delivered. */
+  private @Nullable Outcome whyUnwanted(@Nullable Message message, boolean expired) {
+    if (message == null) {
+      return expired ? Outcome.EXPIRED : Outcome.MEMORY;
+    }
+    if (expired) {
+      return whyEnded(message);
+    }
+    if (notBeforeMillis > 0) {
+      if (message.createdMillis() < notBeforeMillis) {
+        return Outcome.SKIPPED;
+      }
+      notBeforeMillis = 0;
+    }
+    if (walker.offset < dropBelow && walker.offset >= dropFrom && partition.droppable(message)) {
+      return Outcome.CAPACITY;
+    }
+    return cursor.whyUnwanted(walker.offset, message);
+  }
+
+  /** Returns the outcome of the expired message at the walker's offset. */
+  private Outcome whyEnded(Message message) {
+    Outcome unwanted = cursor.whyUnwanted(walker.offset, message);
+    return Objects.requireNonNull(
+        unwanted == null
+            ? DropRules.of(cursor, walker.offset, message, walker.deadlineNanos())
+            : unwanted);
+  }
+
+  /** Returns why the walker's message ends whatever the limits are; null if it does not. */
+  private @Nullable Outcome whyGone(@Nullable Message message) {
+    return message == null ? Outcome.MEMORY : cursor.whyUnwanted(walker.offset, message);
+  }
+
+  /** Applies the retention and the overflow policy. */
+  void applyPolicies() {
+    // The log keeps nothing for a passive cursor.
+    long floor =
+        cursor.isPassive() && readsLog() ? partition.firstKept() : partition.retentionFloor();
+    if (position() < floor) {
+      // The retention does not end a running job.
+      retire(Math.min(floor, cursor.recovery.nextAwaitingHolder()));
+    }
+    cursor.pending.retire(floor);
+    SubscriptionSettings settings = subscription.settings();
+    Chunk memory = chunk();
+    if (settings.holdsPublishersBack() || memory == null) {
+      return;
+    }
+    int capacity = settings.capacity();
+    long visible = partition.visible();
+    if (visible - position() + cursor.taken.held.size() <= capacity
+        || partition.droppable() - memory.droppableBefore() <= capacity) {
+      return;
+    }
+    if (settings.overflow() == OverflowPolicy.DROP_OLDEST) {
+      dropBelow = Math.max(dropBelow, visible - capacity);
+      holdOrDrop(dropBelow, 0);
+    } else {
+      holdOrDrop(visible, capacity);
+      dropFrom = dropBelow > position() ? dropFrom : position() + capacity;
+      dropBelow = visible;
+    }
+  }
+
+  /** A passive cursor also gives up the memory that only it holds, even if it loses messages. */
+  @Override
+  void leaveMemory(MemoryPressure pressure) {
+    if (cursor.isPassive() && readsLog() && pressure == MemoryPressure.OUT) {
+      shelve();
+    } else if (cursor.isPassive() && partition.holdsTooMuch(walker.chunk, pressure)) {
+      dropBefore(partition.firstInMemory());
+    }
+    super.leaveMemory(pressure);
+  }
+
+  private void dropBefore(long floor) {
+    while (standsBefore(floor)) {
+      Message message = walker.message();
+      if (whyGone(message) == null) {
+        cursor.counters.countDropped(DropReason.MEMORY, 1);
+      }
+      cursor.passOver(walker.offset++, Outcome.MEMORY);
+    }
+    commit();
+  }
+
+  /** Skips expired messages, so that they do not pile up while no consumer polls. */
+  void passOverExpired() {
+    long visible = partition.visible();
+    long now = subscription.services().nanos();
+    while (standsBefore(visible)) {
+      Message message = walker.message();
+      long deadline = walker.deadlineNanos();
+      if (message != null
+          && (deadline == 0 || now < deadline || cursor.recovery.awaitsHolder(walker.offset))) {
+        break;
+      }
+      Outcome outcome = message == null ? Outcome.MEMORY : whyEnded(message);
+      cursor.passOver(walker.offset++, outcome);
+    }
+    commit();
+  }
+
+  /** Skips the messages that the retention no longer keeps. */
+  private void retire(long floor) {
+    while (standsBefore(floor)) {
+      Outcome outcome = Objects.requireNonNullElse(whyGone(walker.message()), Outcome.RETENTION);
+      cursor.passOver(walker.offset++, outcome);
+    }
+    if (walker.offset < floor) {
+      long from = walker.offset;
+      for (UnackedMessage delivered : cursor.outOfTurn.between(from, floor)) {
+        retire(from, delivered.offset);
+        from = delivered.offset + 1;
+      }
+      retire(from, floor);
+      skipTo(floor);
+    }
+    commit();
+  }
+
+  private void retire(long from, long to) {
+    if (from < to) {
+      if (readsLog()) {
+        cursor.counters.countDropped(DropReason.RETENTION, to - from);
+      }
+      cursor.end(from, to, Outcome.RETENTION);
+    }
+  }
+
+  /**
+   * Moves past the messages before an offset: keeps up to {@code mostHeld} of them for delivery,
+   * and drops the rest. Stops at the first message that must not be dropped, which waits in memory
+   * or in the log with all later ones.
+   */
+  private void holdOrDrop(long target, int mostHeld) {
+    while (standsBefore(target)) {
+      Message message = walker.message();
+      Outcome gone = whyGone(message);
+      if (cursor.outOfTurn.isAhead(walker.offset)) {
+        walker.offset++;
+      } else if (gone != null) {
+        cursor.passOver(walker.offset++, gone);
+      } else if (!partition.droppable(Objects.requireNonNull(message))) {
+        break;
+      } else if (cursor.taken.held.size() < mostHeld) {
+        cursor.taken.move(
+            cursor.taken.enter(walker.offset, message, walker.deadlineNanos(), null),
+            EntryState.HELD);
+        walker.offset++;
+      } else {
+        cursor.passOver(walker.offset++, Outcome.CAPACITY);
+      }
+    }
+    commit();
+  }
+}

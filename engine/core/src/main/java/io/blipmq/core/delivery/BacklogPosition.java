@@ -1,0 +1,280 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.ReadPosition;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cursor's place among the unread messages of a partition. It walks along the partition's chunks
+ * in memory or, with a {@link BacklogReader}, along pages from the log. The subclass decides what
+ * happens to each message.
+ *
+ * <p>Guarded by the subscription's lock; publishers read {@code chunk} and {@code position} without
+ * it.
+ */
+public abstract class BacklogPosition {
+  /** Returned instead of an arrival number when no message can be read now. */
+  static final long UNREADABLE = BacklogReader.UNREADABLE;
+
+  final Partition partition;
+  final ChunkWalker walker = new ChunkWalker(Chunk.none(), 0);
+
+  /** Messages created before this time are skipped, until the first newer one. */
+  long notBeforeMillis;
+
+  /** Droppable messages from this offset up to {@link #dropBelow} (exclusive) are skipped. */
+  long dropFrom;
+
+  long dropBelow;
+
+  final Cursor cursor;
+  final Subscription subscription;
+  private final Runnable roomMade;
+  private @Nullable BacklogReader backlog;
+  private volatile @Nullable Chunk chunk;
+  private volatile long position;
+
+  /** The creation time of the first unread message, noted when the backlog switched to the log. */
+  private long leftCreatedMillis;
+
+  BacklogPosition(Cursor cursor) {
+    this.cursor = cursor;
+    this.subscription = cursor.subscription;
+    this.partition = cursor.partition();
+    this.roomMade = partition::roomMade;
+  }
+
+  /** Returns whether a purged message must still be read, to restore its lease. */
+  boolean needsPurged() {
+    return cursor.recovery.nextAwaitingHolder() < partition.purged();
+  }
+
+  /** Returns whether the messages are read from the log, and not from memory. */
+  boolean readsLog() {
+    return backlog != null;
+  }
+
+  /** The chunk to be read next; null if it has to be read from the log. Any thread. */
+  @Nullable Chunk chunk() {
+    return chunk;
+  }
+
+  /** The offset to be read next. Any thread. */
+  long position() {
+    return position;
+  }
+
+  /** Returns whether a message can be read now. */
+  boolean hasMore() {
+    long visible = partition.visible();
+    if (position >= visible) {
+      return false;
+    }
+    boolean more = backlog == null || before(visible);
+    commit();
+    return more;
+  }
+
+  /**
+   * Arranges for the cursor to become ready when there is more; returns true if there already is.
+   */
+  boolean awaitMore() {
+    BacklogReader reader = backlog;
+    if (reader == null) {
+      return partition.await(cursor, position);
+    }
+    Optional<ReadPosition> end =
+        position >= partition.visible() ? partition.placeInMemory(position) : Optional.empty();
+    if (end.isPresent()) {
+      moveTo(end.get());
+      return partition.await(cursor, position);
+    }
+    reader.want();
+    return false;
+  }
+
+  /**
+   * Returns the arrival number of the next message, or {@link #UNREADABLE}. In that case, the
+   * cursor is checked again when a message becomes readable.
+   */
+  long readableArrival() {
+    if (backlog != null && backlog.shelvedArrival != UNREADABLE) {
+      return backlog.shelvedArrival;
+    }
+    do {
+      long visible = partition.visible();
+      boolean there = position < visible && before(visible);
+      commit();
+      if (there) {
+        return walker.arrival();
+      }
+    } while (awaitMore());
+    return UNREADABLE;
+  }
+
+  /** Returns a lower bound for the arrival number of a stored message that is not readable yet. */
+  long awaitArrival() {
+    return backlog == null ? partition.awaitArrival(cursor, position) : 0;
+  }
+
+  /** Releases the current page if pages use too much memory; other cursors deliver first anyway. */
+  void shelveIfCrowded() {
+    BacklogReader reader = backlog;
+    if (reader != null && reader.shelvedArrival == UNREADABLE && reader.isCrowded()) {
+      reader.shelve(walker.arrival());
+    }
+  }
+
+  /** Releases the pages from the log until the next poll. */
+  void shelve() {
+    if (backlog != null && backlog.holdsPages() && before(partition.visible()) && backlog != null) {
+      backlog.shelve(walker.arrival());
+    }
+    commit();
+  }
+
+  /** Returns the number of unread messages. */
+  public long count() {
+    Chunk memory = chunk;
+    long left = partition.visible() - position;
+    return Math.max(0, memory == null ? left : partition.count() - memory.countAt(position));
+  }
+
+  /**
+   * Returns when the first unread message was created, in milliseconds since 1970; 0 if unknown.
+   */
+  long firstCreatedMillis() {
+    Message message = standsBefore(partition.visible()) ? walker.message() : null;
+    if (message == null) {
+      return backlog == null ? 0 : leftCreatedMillis;
+    }
+    return message.createdMillis();
+  }
+
+  /**
+   * Advances over gaps to the next message; returns whether one before {@code end} can be read now.
+   */
+  boolean before(long end) {
+    while (true) {
+      boolean there = standsBefore(end);
+      BacklogReader reader = backlog;
+      if (there || reader == null || walker.offset >= end) {
+        return there;
+      }
+      long from = walker.offset;
+      boolean goesOn = reader.goOn(walker);
+      if (walker.offset > from) {
+        cursor.passOverGap(from, walker.offset);
+      }
+      if (reader.isClosed()) {
+        backlog = null;
+        enter();
+      }
+      if (!goesOn) {
+        return false;
+      }
+    }
+  }
+
+  /** Like {@link #before}, but stays within the current page or the chunks in memory. */
+  boolean standsBefore(long end) {
+    long from = walker.offset;
+    boolean there = walker.before(end);
+    if (walker.offset > from && !subscription.journal().isRecovering()) {
+      cursor.passOverGap(from, walker.offset);
+    }
+    return there;
+  }
+
+  /** Switches to reading from the log if the cursor is too far behind to stay in memory. */
+  void leaveMemory(MemoryPressure pressure) {
+    long visible = partition.visible();
+    if (backlog != null) {
+      return;
+    }
+    if (position >= visible || !standsBefore(visible)) {
+      walker.toLast();
+      commit();
+      return;
+    }
+    if (partition.isBehindMemory(walker.chunk, pressure)) {
+      Message message = walker.message();
+      leftCreatedMillis = message == null ? 0 : message.createdMillis();
+      moveTo(new ReadPosition(null, walker.offset, notBeforeMillis));
+    }
+  }
+
+  /** Moves to another position. The caller must then call {@link Subscription#look}. */
+  void moveTo(ReadPosition place) {
+    close();
+    cursor.limitChanged();
+    dropBelow = 0;
+    notBeforeMillis = place.notBeforeMillis();
+    Chunk memory = place.chunk();
+    if (memory == null) {
+      backlog = new BacklogReader(cursor, place.offset());
+    }
+    walker.jump(memory == null ? Chunk.none() : memory, place.offset());
+    enter();
+  }
+
+  /**
+   * Announces the current chunk to the partition, which then keeps it in memory. If the chunk has
+   * already left memory, looks up the position again.
+   */
+  void enter() {
+    commit();
+    Chunk memory = chunk;
+    if (memory != null && partition.isGone(memory)) {
+      ReadPosition found =
+          needsPurged() ? new ReadPosition(null, position, 0) : partition.resume(position);
+      moveTo(new ReadPosition(found.chunk(), found.offset(), notBeforeMillis));
+    }
+  }
+
+  /** Moves forward to at least this offset. */
+  void skipTo(long offset) {
+    if (backlog != null) {
+      moveTo(new ReadPosition(null, Math.max(walker.offset, offset), 0));
+      return;
+    }
+    while (standsBefore(offset)) {
+      walker.offset = Math.min(offset, walker.chunk.end());
+    }
+    walker.offset = Math.max(walker.offset, offset);
+    commit();
+  }
+
+  /** Releases the page read from the log, because there is no consumer to deliver to. */
+  void rest() {
+    walker.jump(Chunk.none(), walker.offset);
+    commit();
+  }
+
+  /** Stops reading from the log. */
+  void close() {
+    BacklogReader reader = backlog;
+    if (reader != null) {
+      backlog = null;
+      reader.close();
+    }
+  }
+
+  /** Makes the walker's position visible to publishers, and wakes those that wait for room. */
+  void commit() {
+    Chunk memory = backlog == null ? walker.chunk : null;
+    if (walker.offset == position && memory == chunk) {
+      return;
+    }
+    chunk = memory;
+    position = walker.offset;
+    cursor.outOfTurn.reached(position);
+    if (partition.publishersWait()) {
+      subscription.lock.later(roomMade);
+    }
+  }
+}

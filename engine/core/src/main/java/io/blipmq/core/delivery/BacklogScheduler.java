@@ -1,0 +1,145 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.core.runtime.DeferringLock;
+import io.blipmq.core.runtime.Timeout;
+import io.blipmq.core.topic.EngineServices;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Limits how many cursors of a subscription read from the log at once. A reader's <i>turn</i> is
+ * its permission to read; the other readers queue for one. Nothing is read while there is no
+ * consumer. Guarded by the subscription's lock.
+ *
+ * <p>A worker that takes leases is not attached as a consumer between its requests. So the pages
+ * stay for a while after such a worker has left; otherwise each of its requests would find the
+ * topics on disk empty.
+ */
+final class BacklogScheduler extends Timeout {
+  private static final int MAX_READERS = 4;
+  private static final long LINGER_NANOS = Duration.ofSeconds(30).toNanos();
+
+  final EngineServices services;
+  final DeferringLock lock;
+  private final ArrayDeque<BacklogReader> waiting = new ArrayDeque<>(1);
+  private final Set<BacklogReader> reading = new LinkedHashSet<>();
+
+  /** Readers in a merge by arrival that hold a page but do not count as reading. */
+  private final Set<BacklogReader> holding = new LinkedHashSet<>();
+
+  private boolean consumers;
+  private boolean lingering;
+
+  BacklogScheduler(EngineServices services, DeferringLock lock) {
+    this.services = services;
+    this.lock = lock;
+  }
+
+  /** Lets a topic's readers skip the queue; returns whether its next message is being read. */
+  boolean expedite(String topic) {
+    if (waiting.isEmpty() && reading.isEmpty()) {
+      return false;
+    }
+    for (BacklogReader reader : List.copyOf(waiting)) {
+      if (reader.queued && reader.reads(topic)) {
+        reader.queued = false;
+        waiting.remove(reader);
+        reading.add(reader);
+        reader.ask();
+      }
+    }
+    return reading.stream().anyMatch(reader -> reader.reads(topic) && reader.awaitsPage());
+  }
+
+  /** Whether this reader is currently allowed to read. */
+  boolean has(BacklogReader reader) {
+    return reading.contains(reader);
+  }
+
+  /** Whether other readers are queued. */
+  boolean isWanted() {
+    return !waiting.isEmpty();
+  }
+
+  /** Queues a reader, which requests its page once it is allowed to read. */
+  void want(BacklogReader reader) {
+    if (!reader.queued && !reading.contains(reader)) {
+      reader.queued = true;
+      waiting.addLast(reader);
+      giveOut();
+    }
+  }
+
+  /** Returns how many readers are reading, queued, or holding a page. */
+  int readers() {
+    return waiting.size() + reading.size() + holding.size();
+  }
+
+  /** Whether more readers hold a page than may read at once. */
+  boolean holdsMany() {
+    return holding.size() > MAX_READERS;
+  }
+
+  /** Frees a reader's slot for another reader, but lets it keep its page. */
+  void hold(BacklogReader reader) {
+    leave(reader);
+    holding.add(reader);
+  }
+
+  /** Frees a reader's slot, or removes the reader from the queue. */
+  void leave(BacklogReader reader) {
+    holding.remove(reader);
+    if (reader.queued) {
+      reader.queued = false;
+      waiting.remove(reader);
+    }
+    if (reading.remove(reader)) {
+      giveOut();
+    }
+  }
+
+  /** Resumes reading, because a consumer has attached. */
+  void attached() {
+    consumers = true;
+    if (lingering) {
+      lingering = false;
+      services.timers().cancel(this);
+    }
+    giveOut();
+  }
+
+  /**
+   * Releases the pages after the last consumer has left: now, or later if it is likely to return.
+   */
+  void abandoned(boolean comesBack) {
+    lingering = comesBack && readers() > 0;
+    if (lingering) {
+      services.timers().schedule(this, services.nanos() + LINGER_NANOS);
+    } else {
+      consumers = false;
+      List.copyOf(reading).forEach(BacklogReader::rest);
+      List.copyOf(holding).forEach(BacklogReader::rest);
+    }
+  }
+
+  @Override
+  protected void fire() {
+    lock.run(() -> {
+      if (lingering) {
+        abandoned(false);
+      }
+    });
+  }
+
+  private void giveOut() {
+    while (consumers && reading.size() < MAX_READERS && !waiting.isEmpty()) {
+      BacklogReader next = waiting.removeFirst();
+      next.queued = false;
+      reading.add(next);
+      next.ask();
+    }
+  }
+}

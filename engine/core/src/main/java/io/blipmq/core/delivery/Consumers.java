@@ -1,0 +1,162 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Position;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.delivery.attempt.Attempts;
+import io.blipmq.core.runtime.DeferringLock;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The consumers of a subscription, and what they do: attach, poll and leave. Those methods take the
+ * subscription's lock, which guards this class.
+ */
+final class Consumers {
+  /** {@link ConsumerState#pollAndLinger} takes effect only with at most this many cursors. */
+  private static final int MAX_LINGERING = 4;
+
+  private final Subscription subscription;
+  private final DeferringLock lock;
+  private final Cursors cursors;
+  private final List<ConsumerState> consumers = new ArrayList<>();
+
+  /** How many messages of this poll were released unstarted earlier, and so already counted. */
+  private int deliveredAgain;
+
+  private int lastConsumerNumber;
+
+  Consumers(Subscription subscription) {
+    this.subscription = subscription;
+    this.lock = subscription.lock;
+    this.cursors = subscription.cursors;
+  }
+
+  List<ConsumerState> all() {
+    return consumers;
+  }
+
+  ConsumerState attach(
+      SubscribeOptions options, SubscriptionSettings wanted, Runnable signal, boolean restored) {
+    MessageFilter parsed = MessageFilter.parse(options.filter());
+    ConsumerState consumer = new ConsumerState(subscription, options, signal);
+    lock.run(() -> {
+      if (subscription.ended != null) {
+        throw subscription.ended;
+      }
+      subscription.services().budget().take(Subscription.CONSUMER_BYTES);
+      if (consumers.isEmpty()) {
+        subscription.useDefaults(wanted);
+      }
+      if (restored) {
+        subscription.filter.restored(consumers.isEmpty());
+      } else {
+        subscription.filter.request(parsed, consumers.isEmpty(), subscription.services().nanos());
+      }
+      consumers.add(consumer);
+      subscription.backlogs().attached();
+    });
+    return consumer;
+  }
+
+  /** Attaches the consumer of a lease owner, which asks for the stored filter unless restored. */
+  ConsumerState attachOwner(SubscriptionSettings wanted, boolean restored) {
+    var options = SubscribeOptions.unnamed().withFilter(subscription.identity().filter());
+    return attach(options, wanted, () -> {}, restored);
+  }
+
+  /** Detaches a consumer, and returns its unsettled messages to the subscription. */
+  void detach(ConsumerState consumer, BlipException reason) {
+    lock.run(() -> {
+      if (consumer.ended != null) {
+        return;
+      }
+      consumer.ended = reason;
+      consumer.runs.expand();
+      consumers.remove(consumer);
+      subscription.stalls.left(consumers.isEmpty());
+      subscription.polled(consumer.oneRequest);
+      subscription.services().budget().release(Subscription.CONSUMER_BYTES);
+      subscription.dispatcher.stopWaiting(consumer.poller);
+      subscription.services().timers().cancel(consumer.inFlight);
+      consumer.leave();
+      consumer.owed.clear();
+      if (consumers.isEmpty()) {
+        subscription
+            .backlogs()
+            .abandoned(
+                consumer.role.owner() != null
+                    && subscription.named()
+                    && subscription.ended == null);
+      }
+      consumer.poller.signal();
+    });
+  }
+
+  int poll(Poller poller, DeliverySink sink, int max, boolean lingers) {
+    ConsumerState consumer = poller.consumer;
+    ConnectedConsumer connection = consumer.connection;
+    return lock.call(() -> {
+      consumer.showRevoked(sink);
+      subscription.dispatcher.linger(
+          lingers && consumers.size() == 1 && cursors.all().size() <= MAX_LINGERING);
+      if (consumer.ended != null) {
+        return 0;
+      }
+      if (subscription.keepsLeases()
+          && connection.gate == null
+          && subscription.deliveries.isConnection(consumer)) {
+        connection.gate = new DeliveryGate(consumer);
+      }
+      return connection.gate == null
+          ? dispatch(poller, sink, max)
+          : connection.gate.poll(sink, max);
+    });
+  }
+
+  /** Delivers the messages that a consumer may take now. The lock is held. */
+  int dispatch(Poller poller, DeliverySink sink, int max) {
+    int taken = subscription.dispatcher.poll(poller, sink, max);
+    if (taken > 0) {
+      subscription.services().tally().delivered(taken - deliveredAgain);
+      deliveredAgain = 0;
+    }
+    return taken;
+  }
+
+  /**
+   * Creates an entry for each message in the consumers' {@link InFlightRuns}. Requires the lock.
+   */
+  void expandRuns() {
+    consumers.forEach(consumer -> consumer.runs.expand());
+  }
+
+  /**
+   * Signals the consumers that were blocked by a suspect (see {@link Attempts}), now that it has
+   * left the queue and they may take the messages after it.
+   */
+  void suspectLeftQueue() {
+    for (ConsumerState consumer : consumers) {
+      if (consumer.refusedSuspect) {
+        consumer.refusedSuspect = false;
+        consumer.signalPollers();
+      }
+    }
+  }
+
+  void deliveredAgain() {
+    deliveredAgain++;
+  }
+
+  int nextConsumerNumber() {
+    return ++lastConsumerNumber;
+  }
+
+  /** Returns the subscription's positions in the partitions that a consumer reads. */
+  List<Position> positions(ConsumerState consumer) {
+    return lock.call(() -> {
+      consumer.throwIfEnded();
+      return Cursors.positions(subscription, cursors.all(), consumer.poller::reads);
+    });
+  }
+}

@@ -1,0 +1,492 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.Position;
+import io.blipmq.api.WhenFull;
+import io.blipmq.core.delivery.attempt.AttemptTable;
+import io.blipmq.core.delivery.attempt.Attempts;
+import io.blipmq.core.delivery.outcome.SettledOffsets;
+import io.blipmq.core.delivery.outcome.SettlementLedger;
+import io.blipmq.core.port.Outcome;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.PartitionReader;
+import io.blipmq.core.topic.ReadPosition;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A subscription's position in one partition: its unread, unsettled and settled messages. Guarded
+ * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
+ */
+public final class Cursor extends PartitionReader {
+
+  final Subscription subscription;
+  final CursorCounters counters;
+  final UnackedMessages taken;
+  final SettlementLedger ledger;
+  final PendingMessages pending;
+  final Redeliveries redeliveries;
+  final OutOfTurnMessages outOfTurn;
+  final Dispositions dispositions;
+  final CursorRecovery recovery = new CursorRecovery(this);
+
+  /** Null until an attempt or a delivery is stored. */
+  @Nullable AttemptTable attempts;
+
+  private final Backlog backlog;
+  private final Partition partition;
+
+  // Copied from the partition, because publishers keep writing to the cache lines around its
+  // fields.
+  private final BrokerTopic topic;
+  private final int partitionIndex;
+  private final boolean deadLetters;
+
+  /**
+   * Whether settled offsets are tracked: for the journal, or for discarding dead letters singly.
+   */
+  final boolean keepsSettled;
+
+  private final int id;
+  private final AtomicReference<@Nullable MemoryPressure> toEnforce = new AtomicReference<>();
+  private final Runnable enforceLeft = this::enforceLeft;
+
+  /**
+   * Unread offsets below this one may already be settled: before a restart, before a seek back, or
+   * ahead of the cursor's position.
+   */
+  long recoveredEnd;
+
+  /** The cursor has read or skipped every offset from this one up to its position. */
+  volatile long start;
+
+  /** For a dead-letter topic, the offset below which everything is settled. */
+  volatile long settledTo;
+
+  /** Whether the cursor is in the dispatcher's queue of cursors that may have messages. */
+  boolean ready;
+
+  /** Whether no consumer has polled the cursor since the dispatcher's timer was set. */
+  boolean ignored;
+
+  /** The cursor's place in the merge; null unless the subscription delivers in arrival order. */
+  ArrivalMerge.@Nullable Head head;
+
+  /** Whether the last delivery ended because the consumer had no room or no credit. */
+  boolean refused;
+
+  Cursor(Subscription subscription, Partition partition, int id, ReadPosition readPosition) {
+    this.subscription = subscription;
+    this.partition = partition;
+    this.topic = partition.topic();
+    this.partitionIndex = partition.index();
+    this.deadLetters = topic.hasDeadLetters();
+    this.keepsSettled = subscription.durable() || isDeadLetterDesk();
+    this.id = id;
+    this.counters = new CursorCounters(subscription, subscription.stalls, partition);
+    this.backlog = new Backlog(this);
+    this.taken = new UnackedMessages(this, subscription);
+    this.pending = new PendingMessages(this);
+    this.redeliveries = new Redeliveries(this);
+    this.outOfTurn = new OutOfTurnMessages(this);
+    this.dispositions = new Dispositions(this);
+    this.ledger =
+        new SettlementLedger(
+            subscription.id(), subscription.named(), partition, readPosition.offset());
+    this.start = readPosition.offset();
+
+    backlog.moveTo(readPosition);
+  }
+
+  /** Returns the cursor's number within the subscription, starting at 1. */
+  public int id() {
+    return id;
+  }
+
+  public String topic() {
+    return topic.name();
+  }
+
+  public BrokerTopic brokerTopic() {
+    return topic;
+  }
+
+  public int partitionIndex() {
+    return partitionIndex;
+  }
+
+  public Partition partition() {
+    return partition;
+  }
+
+  public Subscription subscription() {
+    return subscription;
+  }
+
+  boolean reads(String topic, int index) {
+    return partitionIndex == index && topic().equals(topic);
+  }
+
+  public Backlog backlog() {
+    return backlog;
+  }
+
+  SettledOffsets settled() {
+    return ledger.offsets();
+  }
+
+  /**
+   * Delivers up to {@code max} messages; returns 0 if there are none for the consumer, or its sink
+   * is full.
+   */
+  int deliver(ConsumerState consumerState, DeliverySink sink, int max) {
+    refused = false;
+    backlog.applyPolicies();
+    int count = pending.deliver(consumerState, sink, max);
+    if (refused || count == max) {
+      return count;
+    }
+    try {
+      return count + backlog.deliver(consumerState, sink, max - count);
+    } finally {
+      taken.pollEnded();
+    }
+  }
+
+  /** Returns whether a poll may find a message for some consumer. */
+  boolean hasMore() {
+    return pending.hasMore() || (!pending.isFull() && backlog.hasMore());
+  }
+
+  /** Arranges to become ready when there is more to read; returns true if there already is. */
+  boolean awaitMore() {
+    return !pending.isFull() && backlog.awaitMore();
+  }
+
+  /** Called once the partition has registered this cursor, and so keeps its chunks in memory. */
+  void followed() {
+    backlog.enter();
+  }
+
+  /** Tells the partition that the limit which this cursor sets for publishers has changed. */
+  void limitChanged() {
+    partition.limitChanged(subscription.settings().holdsPublishersBack());
+  }
+
+  /**
+   * Returns why an unread message is skipped, apart from its TTL; null if it is wanted. An offset
+   * that is already settled keeps its outcome.
+   */
+  @Nullable Outcome whyUnwanted(long offset, Message message) {
+    return offset < recoveredEnd && settled().contains(offset)
+        ? Outcome.FILTERED
+        : DropRules.ofMessage(this, message, storedAttempts(offset) != null);
+  }
+
+  /** See {@link AttemptTable#generation}. */
+  int generation(long offset) {
+    return attempts == null ? 0 : attempts.generation(offset);
+  }
+
+  boolean readsDeadLetters() {
+    return deadLetters;
+  }
+
+  /** Whether publishers wait or fail while this cursor is too far behind. */
+  boolean holdsPublishersBack() {
+    return subscription.settings().holdsPublishersBack()
+        || topic.options().whenFull() != WhenFull.EVICT_OLDEST;
+  }
+
+  /** Returns the table of attempts. The subscription must store attempts. */
+  AttemptTable requireAttempts() {
+    if (attempts == null) {
+      attempts =
+          new AttemptTable(
+              Objects.requireNonNull(subscription.attempts()),
+              topic.id(),
+              partitionIndex,
+              () -> subscription.journal().changed(this));
+    }
+    return attempts;
+  }
+
+  @Nullable Attempts storedAttempts(long offset) {
+    return attempts == null ? null : attempts.get(offset);
+  }
+
+  // ---- what has been settled
+
+  /**
+   * Settles a range of offsets, and records how they ended. An offset that is already settled keeps
+   * its outcome, unless a delivery ends: a worker can finish a message that was purged.
+   *
+   * @param to exclusive
+   */
+  void end(long from, long to, Outcome outcome) {
+    if (outcome.endsDelivery() || (!keepsSettled && to <= backlog.position())) {
+      ledger.outcomes.set(from, to, outcome);
+    } else if (outcome != Outcome.FILTERED || subscription.named()) {
+      ledger.noteUnsettled(from, to, outcome);
+    }
+    markSettled(from, to);
+  }
+
+  void markSettled(long from, long to) {
+    if (attempts != null) {
+      attempts.settled(from, to);
+    }
+    if (subscription.named()) {
+      partition.settled(from, to);
+    }
+    if (keepsSettled) {
+      ledger.add(from, to);
+      if (deadLetters) {
+        settledTo = settled().floor();
+      }
+      subscription.journal().changed(this);
+    } else if (to > backlog.position() && from < recoveredEnd) {
+      // Without a journal, only these ranges tell whyUnwanted() to skip the offsets.
+      settled().add(0, backlog.position());
+      ledger.add(from, to);
+    }
+  }
+
+  /** Notes that an offset was delivered ahead of the cursor's position. */
+  void takenAhead(long offset) {
+    recoveredEnd = Math.max(recoveredEnd, offset + 1);
+  }
+
+  /** Whether this cursor belongs to the broker's group that tracks pending dead letters. */
+  boolean isDeadLetterDesk() {
+    return deadLetters && subscription.name().equals(DeadLetters.RESENDING);
+  }
+
+  /** Settles a range of unread offsets; the unread offsets before the range stay unsettled. */
+  void settleAhead(long from, long to, Outcome outcome) {
+    recoveredEnd = Math.max(recoveredEnd, to);
+    end(from, to, outcome);
+    if (settled().floor() > backlog.position()) {
+      backlog.skipTo(settled().floor());
+    }
+    subscription.look(this);
+  }
+
+  /** Settles an unread message without delivering it, and counts it if it is dropped. */
+  void passOver(long offset, Outcome outcome) {
+    if (outOfTurn.isAhead(offset)) {
+      // It has been delivered, so it ends like any other delivery.
+      return;
+    }
+    counters.countPassedOver(outcome);
+    end(offset, offset + 1, outcome);
+  }
+
+  /**
+   * Skips offsets without messages: they were never journaled and have left memory, or are lost.
+   */
+  void passOverGap(long from, long to) {
+    long missing = settled().missing(from, to);
+    long lost = Math.min(missing, partition.countLost(from, to));
+    if (lost > 0) {
+      counters.lost(from, to, lost);
+    }
+    if (partition.droppable() > 0 || from < partition.firstLogged()) {
+      counters.countDropped(DropReason.MEMORY, missing - lost);
+    }
+    end(from, to, lost > 0 ? Outcome.DAMAGE : Outcome.MEMORY);
+  }
+
+  /** Returns why a settled offset was not acknowledged; null if it was. */
+  @Nullable Outcome whyPassedOver(long offset) {
+    Outcome outcome = ledger.outcomes.get(offset);
+    return outcome == Outcome.ACKNOWLEDGED ? null : outcome;
+  }
+
+  /**
+   * Returns whether an offset is settled, given that it is not among the unacknowledged messages.
+   */
+  boolean isSettled(long offset) {
+    return settled().contains(offset) || (!subscription.durable() && offset < backlog.position());
+  }
+
+  /** Returns the offset from which the settled ranges tell whether an offset is settled. */
+  long trackedFrom() {
+    return keepsSettled ? settled().floor() : backlog.position();
+  }
+
+  /** Forgets all unsettled messages, and releases their memory. */
+  void forget() {
+    forgetUnsettled();
+    ledger.outcomes.release();
+  }
+
+  void forgetUnsettled() {
+    recovery.moved();
+    taken.clear();
+    backlog.close();
+    ledger.releaseRanges();
+    recoveredEnd = 0;
+  }
+
+  // ---- statistics
+
+  /** Returns the offset below which everything is settled. */
+  long committed() {
+    return keepsSettled ? settled().floor() : Math.min(backlog.position(), taken.firstOffset());
+  }
+
+  Position standing(long nowMillis) {
+    long oldest = oldestUnsettledMillis();
+    return new Position(
+        topic(),
+        partitionIndex,
+        committed(),
+        backlog.position(),
+        partition.visible(),
+        lag(),
+        Duration.ofMillis(
+            oldest == 0 ? 0 : subscription.services().clock().ageMillis(oldest, nowMillis)));
+  }
+
+  /** Returns how many messages are not settled, including those in flight. */
+  public long lag() {
+    return backlog.position() < recoveredEnd
+        ? unsettledBefore(Long.MAX_VALUE)
+        : backlog.count() + taken.count();
+  }
+
+  /** Returns the lag before an offset, without unconfirmed messages and those settled ahead. */
+  long unsettledBefore(long end) {
+    long from = backlog.position();
+    long to = Math.max(from, Math.min(end, partition.visible()));
+    long unread = to - from;
+    if (from < recoveredEnd && from < to) {
+      unread = settled().missingOfTail(from, to) - outOfTurn.aheadBefore(to);
+    }
+    return taken.count() + Math.min(unread, backlog.count());
+  }
+
+  /** When the oldest unsettled message was created, in milliseconds since 1970; 0 if none is. */
+  long oldestUnsettledMillis() {
+    long oldest = taken.oldestCreatedMillis();
+    long first = backlog.firstCreatedMillis();
+    return oldest == 0 || (first != 0 && first < oldest) ? first : oldest;
+  }
+
+  // ---- called by the partition: any thread, without a lock
+
+  @Override
+  protected void wake() {
+    subscription.wake(this);
+  }
+
+  @Override
+  protected void arrived() {
+    if (head != null) {
+      head.arrived();
+    }
+  }
+
+  @Override
+  protected void purged() {
+    subscription.lock.run(new RangeSettlement(this)::passOverPurged);
+  }
+
+  @Override
+  protected void topicDeleted() {
+    subscription.topicDeleted(this);
+  }
+
+  @Override
+  protected @Nullable Chunk chunk() {
+    return backlog.chunk();
+  }
+
+  @Override
+  protected boolean isCaughtUp() {
+    return subscription.lock.call(() -> lag() == 0);
+  }
+
+  @Override
+  public long position() {
+    return backlog.position();
+  }
+
+  @Override
+  protected long start() {
+    return deadLetters && !subscription.named() ? Long.MAX_VALUE : start;
+  }
+
+  @Override
+  protected long readTo() {
+    return deadLetters && subscription.durable() ? settledTo : position();
+  }
+
+  @Override
+  public boolean isPassive() {
+    return subscription.identity().passive();
+  }
+
+  @Override
+  public boolean needs(long first, long last) {
+    if (!subscription.durable()) {
+      return !isPassive() && position() <= last;
+    }
+    return (!isDeadLetterDesk() || subscription.hasConsumers())
+        && !subscription.lock.call(() -> settled().contains(first, last + 1));
+  }
+
+  @Override
+  protected void enforce(MemoryPressure memoryPressure) {
+    if (memoryPressure == MemoryPressure.OUT) {
+      subscription.lock.run(() -> applyPolicies(memoryPressure));
+    } else if (toEnforce.getAndSet(memoryPressure) == null) {
+      subscription.lock.leave(enforceLeft);
+    }
+  }
+
+  private void enforceLeft() {
+    MemoryPressure memoryPressure = toEnforce.getAndSet(null);
+    if (memoryPressure != null) {
+      applyPolicies(memoryPressure);
+    }
+  }
+
+  private void applyPolicies(MemoryPressure memoryPressure) {
+    boolean recovering = subscription.journal().isRecovering();
+    if (recovering) {
+      recovery.follow();
+    } else {
+      backlog.passOverExpired();
+      backlog.applyPolicies();
+    }
+    backlog.leaveMemory(memoryPressure);
+    if (ledger.outcomes.isLarge()) {
+      ledger.outcomes.trim(partition.firstKept());
+    }
+    if (!recovering) {
+      subscription.look(this);
+    }
+  }
+
+  @Override
+  protected long publisherLimit() {
+    SubscriptionSettings subscriptionSettings = subscription.settings();
+    return subscriptionSettings.holdsPublishersBack()
+        ? subscriptionSettings.capacity()
+        : Long.MAX_VALUE;
+  }
+
+  @Override
+  protected boolean publishersWait() {
+    return subscription.settings().overflow() == OverflowPolicy.BLOCK;
+  }
+}

@@ -1,0 +1,94 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.port.Outcome;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.topic.Partition;
+
+/** Counts a cursor's deliveries and losses since the start. Guarded by the subscription's lock. */
+final class CursorCounters {
+  private static final Logger LOG = Logger.of(CursorCounters.class);
+
+  private final Subscription subscription;
+  private final StallTracker stalls;
+  private final BrokerTopic topic;
+  private final int partition;
+  long delivered;
+  long acknowledged;
+  long redelivered;
+  long expired;
+  long dropped;
+  long lost;
+  long deadLettered;
+
+  CursorCounters(Subscription subscription, StallTracker stalls, Partition partition) {
+    this.subscription = subscription;
+    this.stalls = stalls;
+    this.topic = partition.topic();
+    this.partition = partition.index();
+  }
+
+  void countDelivered(int messages) {
+    if (messages > 0) {
+      delivered += messages;
+      topic.tally().delivered(messages);
+    }
+  }
+
+  void countAcknowledged(long messages) {
+    stalls.end();
+    stalls.succeeded(messages);
+    acknowledged += messages;
+  }
+
+  /** Counts a message that ends undelivered, if its outcome has a counter. */
+  void countPassedOver(Outcome outcome) {
+    switch (outcome) {
+      case EXPIRED -> {
+        expired++;
+        tell(DropReason.EXPIRED, 1);
+      }
+      case CAPACITY -> countDropped(DropReason.CAPACITY, 1);
+      case RETENTION -> countDropped(DropReason.RETENTION, 1);
+      default -> {}
+    }
+  }
+
+  void countDropped(DropReason reason, long messages) {
+    dropped += messages;
+    tell(reason, messages);
+  }
+
+  private void tell(DropReason reason, long messages) {
+    subscription.services().tally().dropped(reason, messages);
+    topic.tally().dropped(reason, messages);
+  }
+
+  void lost(long from, long to, long messages) {
+    lost += messages;
+
+    countDropped(DropReason.DAMAGE, messages);
+    LOG.error(
+        "event=messages_lost topic={} partition={} subscription={} from={} to={}"
+            + " messages={} reason=\"they could no longer be read from the journal\"",
+        topic.name(),
+        partition,
+        subscription.name(),
+        from,
+        to - 1,
+        messages);
+  }
+
+  void logUnreadable(long offset, BlipException reason) {
+    LOG.error(
+        "event=backlog_unreadable topic={} partition={} subscription={} offset={}"
+            + " reason=\"{}\" retrying every second",
+        topic.name(),
+        partition,
+        subscription.name(),
+        offset,
+        reason.getMessage());
+  }
+}

@@ -1,0 +1,221 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Position;
+import io.blipmq.api.Settlement;
+import io.blipmq.api.StartPosition;
+import io.blipmq.core.delivery.attempt.AttemptStore;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.ReadPosition;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** A subscription's cursors, in the order of their numbers. Guarded by the subscription's lock. */
+final class Cursors {
+  private final Subscription subscription;
+  private final List<Cursor> cursors = new ArrayList<>();
+  private final IdentityHashMap<Partition, Cursor> byPartition = new IdentityHashMap<>(1);
+  private @Nullable ArrivalMerge merge;
+  private int last;
+  private boolean released;
+
+  Cursors(Subscription subscription) {
+    this.subscription = subscription;
+  }
+
+  List<Cursor> all() {
+    return cursors;
+  }
+
+  Cursor add(Partition partition, StartPosition start) {
+    Cursor cursor = new Cursor(subscription, partition, ++last, place(partition, start));
+    cursors.add(cursor);
+    byPartition.put(partition, cursor);
+    charge(1);
+    return cursor;
+  }
+
+  /**
+   * Adds a new cursor to the {@link ArrivalMerge}. Only a subscription with a set of filters has a
+   * merge, and only from its second cursor on, because the first cursor's earlier messages precede
+   * all others.
+   *
+   * @return the merge, if this cursor has started it
+   */
+  Optional<ArrivalMerge> order(Cursor cursor) {
+    if (merge != null) {
+      merge.add(cursor);
+    } else if (cursors.size() > 1 && subscription.pattern().isEmpty()) {
+      merge = new ArrivalMerge(subscription.services().arrivals());
+      cursors.forEach(merge::add);
+      return Optional.of(merge);
+    }
+    return Optional.empty();
+  }
+
+  long lag() {
+    return cursors.stream().mapToLong(Cursor::lag).sum();
+  }
+
+  /** Returns whether no cursor has unread messages. */
+  boolean areCaughtUp() {
+    return merge != null
+        ? merge.isEmpty()
+        : cursors.stream().allMatch(cursor -> cursor.position() >= cursor.partition().visible());
+  }
+
+  /** Returns the cursor that a commit refers to. */
+  Cursor of(Settlement.Commit commit) {
+    String topic = commit.topic().isEmpty() ? subscription.pattern() : commit.topic();
+    boolean any = commit.partition() == Settlement.Commit.ONLY;
+    List<Cursor> found = new ArrayList<>(1);
+    for (Cursor cursor : cursors) {
+      if (cursor.topic().equals(topic) && (any || cursor.partitionIndex() == commit.partition())) {
+        found.add(cursor);
+      }
+    }
+    if (found.size() != 1) {
+      throw new BlipException.InvalidRequest(
+          "the subscription reads "
+              + found.size()
+              + (any ? " partitions" : " partitions numbered " + commit.partition())
+              + " of topic "
+              + topic
+              + "; name a topic and a partition that it reads");
+    }
+    return found.getFirst();
+  }
+
+  void remove(Cursor cursor) {
+    if (!byPartition.remove(cursor.partition(), cursor)) {
+      return;
+    }
+    cursors.remove(indexOf(cursor.id()));
+    if (!released) {
+      charge(-1);
+    }
+  }
+
+  /**
+   * Releases the cursors' memory when the subscription ends. A last checkpoint may still read them.
+   */
+  void release() {
+    if (!released) {
+      released = true;
+      charge(-cursors.size());
+    }
+  }
+
+  private void charge(int count) {
+    subscription
+        .services()
+        .budget()
+        .takeState(count * Subscription.CURSOR_BYTES, subscription.identity().passive());
+  }
+
+  @Nullable Cursor byId(int id) {
+    int index = indexOf(id);
+    return index < 0 ? null : cursors.get(index);
+  }
+
+  private int indexOf(int id) {
+    int low = 0;
+    int high = cursors.size() - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      int found = cursors.get(middle).id();
+      if (found == id) {
+        return middle;
+      } else if (found < id) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return -1;
+  }
+
+  List<Cursor> of(BrokerTopic topic) {
+    return topic.partitions().stream().map(byPartition::get).filter(Objects::nonNull).toList();
+  }
+
+  /** Returns the cursors, sorted by topic and partition. */
+  List<Cursor> inOrder() {
+    return cursors.stream()
+        .sorted(Comparator.comparing(Cursor::topic).thenComparingInt(Cursor::partitionIndex))
+        .toList();
+  }
+
+  /** Returns the cursor of a partition; throws if its topic has been deleted. */
+  Cursor require(Partition partition) {
+    Cursor cursor = of(partition);
+    if (cursor == null) {
+      throw new BlipException.TopicNotFound(
+          "topic " + partition.topic().name() + " has been deleted");
+    }
+    return cursor;
+  }
+
+  @Nullable Cursor of(Partition partition) {
+    return byPartition.get(partition);
+  }
+
+  @Nullable Cursor of(String topic, int partition) {
+    for (Cursor cursor : cursors) {
+      if (cursor.reads(topic, partition)) {
+        return cursor;
+      }
+    }
+    return null;
+  }
+
+  /** Completes the recovery of attempts, once the cursors are at their positions. */
+  void loadAttempts(AttemptStore store) {
+    Map<String, Cursor> byName = new HashMap<>();
+    cursors.forEach(one -> byName.put(one.brokerTopic().id() + "/" + one.partitionIndex(), one));
+    store.load(name -> Optional.ofNullable(byName.get(name)).map(Cursor::requireAttempts));
+    for (Cursor cursor : cursors) {
+      if (cursor.attempts != null) {
+        cursor.attempts.recovered(cursor::isSettled);
+      }
+    }
+  }
+
+  void seek(StartPosition position) {
+    cursors.forEach(cursor -> new CursorSeek(cursor).seek(position));
+  }
+
+  private ReadPosition place(Partition partition, StartPosition start) {
+    return switch (start) {
+      case StartPosition.Earliest ignored -> partition.place(partition.firstKept());
+      case StartPosition.Latest ignored -> partition.place(Long.MAX_VALUE);
+      case StartPosition.LastCommitted ignored ->
+          partition.place(
+              subscription.named() && !subscription.settings().newGroupsAtLatest()
+                  ? partition.firstKept()
+                  : Long.MAX_VALUE);
+      case StartPosition.Offset o -> partition.place(o.offset());
+      case StartPosition.Time t -> partition.placeAt(t.time().toEpochMilli());
+    };
+  }
+
+  /** Returns its positions in some partitions, ordered by topic and partition. */
+  static List<Position> positions(
+      Subscription subscription, List<Cursor> cursors, Predicate<Partition> which) {
+    long now = subscription.services().millis();
+    return cursors.stream()
+        .filter(cursor -> which.test(cursor.partition()))
+        .map(cursor -> cursor.standing(now))
+        .sorted(Comparator.comparing(Position::topic).thenComparingInt(Position::partition))
+        .toList();
+  }
+}

@@ -1,0 +1,165 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Headers;
+import io.blipmq.api.JobId;
+import io.blipmq.api.Message;
+import io.blipmq.api.TopicName;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Publication;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+
+/**
+ * Builds dead letters: the messages that a subscription has given up on. They go to the topic
+ * {@code $dlq/<topic>/<group>}, with headers for the reason, origin, time and attempts. All unnamed
+ * subscriptions of a topic share one dead-letter topic.
+ *
+ * <p>Each header's name must begin with {@code blip-dead-}, so that a resend removes it.
+ */
+public final class DeadLetters {
+
+  /** The prefix of dead-letter topics. */
+  public static final String PREFIX = BrokerTopic.DEAD_LETTERS;
+
+  /**
+   * Which limit ended the attempts: {@code rejected}, {@code max-retries} or {@code worker-lost}.
+   */
+  public static final String REASON = "blip-dead-reason";
+
+  /**
+   * How the last attempt ended: {@code deadline}, {@code failed}, {@code rejected} or {@code
+   * worker-lost}.
+   */
+  public static final String CAUSE = "blip-dead-cause";
+
+  /** The worker's own text, or a sentence about the deadline or the lost workers. */
+  public static final String DETAIL = "blip-dead-detail";
+
+  public static final String TOPIC = "blip-dead-topic";
+  public static final String PARTITION = "blip-dead-partition";
+  public static final String OFFSET = "blip-dead-offset";
+  public static final String SUBSCRIPTION = "blip-dead-subscription";
+  public static final String ATTEMPTS = "blip-dead-attempts";
+  public static final String TIME = "blip-dead-time";
+
+  /**
+   * The group that resends dead letters. It keeps them from deletion only while it is resending.
+   */
+  public static final String RESENDING = "blip-resend";
+
+  /** The group that stands for all unnamed subscriptions of a topic. */
+  private static final String UNNAMED = "unnamed";
+
+  private DeadLetters() {}
+
+  /** How an attempt ended. */
+  public enum Cause {
+    DEADLINE("deadline", "max-retries"),
+    FAILED("failed", "max-retries"),
+    REJECTED("rejected", "rejected"),
+    WORKER_LOST("worker-lost", "worker-lost");
+
+    private final String text;
+    private final String reason;
+
+    Cause(String text, String reason) {
+      this.text = text;
+      this.reason = reason;
+    }
+
+    String text() {
+      return text;
+    }
+  }
+
+  /** Returns the group name under which a subscription's dead letters are kept. */
+  public static String owner(Subscription subscription) {
+    return subscription.named() ? subscription.name() : UNNAMED;
+  }
+
+  /** The dead-letter topic of a subscription. */
+  public static String topic(String topic, String group) {
+    String name = PREFIX + topic + "/" + group;
+    if (name.getBytes(StandardCharsets.UTF_8).length <= TopicName.MAX_BYTES) {
+      return name;
+    }
+    return PREFIX
+        + "long/"
+        + Integer.toHexString(topic.hashCode())
+        + "/"
+        + Integer.toHexString(group.hashCode());
+  }
+
+  /** Where a message was given up on, and after how many deliveries. */
+  public record Origin(String topic, int partition, long offset, String group, int attempts) {}
+
+  /** Returns the dead letter for a message; it has no TTL. */
+  static Message letter(Message message, Origin origin, Cause cause, String detail, Instant now) {
+    Headers headers =
+        headers(
+            message.headers().without(JobId.HEADER), REASON, cause.reason, TOPIC, origin.topic());
+    headers =
+        headers(
+            headers,
+            PARTITION,
+            Integer.toString(origin.partition()),
+            OFFSET,
+            Long.toString(origin.offset()));
+    headers =
+        headers(
+            headers, SUBSCRIPTION, origin.group(), ATTEMPTS, Integer.toString(origin.attempts()));
+    headers = detail.isEmpty() ? headers : headers(headers, DETAIL, detail);
+    headers = headers(headers, TIME, now.toString(), CAUSE, cause.text);
+    // Other ids follow from the letter's position headers.
+    if (message.isDelayed() || message.headers().getOrNull(Publication.ONLY_FOR) != null) {
+      headers =
+          headers(
+              headers, JobId.HEADER, JobId.of(message, origin.partition(), origin.offset()).text());
+    }
+    return message.toBuilder().headers(headers).ttlMillis(0).delayMillis(0).build();
+  }
+
+  /**
+   * Returns the message to resend for a dead letter, addressed only to the group that gave up on
+   * it. It counts as created now, so that neither a TTL nor a retention age removes it at once.
+   */
+  public static Message back(Message letter, String group, long nowMillis) {
+    Headers headers = letter.headers();
+    for (Headers.Header header : letter.headers()) {
+      if (header.name().startsWith("blip-dead-")) {
+        headers = headers.without(header.name());
+      }
+    }
+    return letter.toBuilder()
+        .headers(headers(headers, Publication.ONLY_FOR, group, JobId.HEADER, jobId(letter)))
+        .createdMillis(nowMillis)
+        .build();
+  }
+
+  /** Returns the id of a dead letter's job; empty if the letter lacks the headers for that. */
+  public static String jobId(Message letter) {
+    Headers headers = letter.headers();
+    try {
+      return headers
+          .get(JobId.HEADER)
+          .orElseGet(() ->
+              JobId.of(
+                      letter,
+                      Integer.parseInt(headers.get(PARTITION).orElse("")),
+                      Long.parseLong(headers.get(OFFSET).orElse("")))
+                  .text());
+    } catch (NumberFormatException e) {
+      return "";
+    }
+  }
+
+  private static Headers headers(Headers headers, String... pairs) {
+    Headers all = headers;
+    for (int i = 0; i < pairs.length; i += 2) {
+      if (all.size() < Headers.MAX_COUNT || all.getOrNull(pairs[i]) != null) {
+        all = all.with(pairs[i], pairs[i + 1]);
+      }
+    }
+    return all;
+  }
+}

@@ -1,0 +1,380 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.core.runtime.Timeout;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which cursor delivers next, and which consumer is signalled. Guarded by the
+ * subscription's lock.
+ *
+ * <p>{@code ready} has the cursors that may have a message for any consumer, and {@code waiting}
+ * the consumers that have credit and found nothing. A cursor that becomes ready takes one consumer
+ * out of {@code waiting} and signals it, and so does each poll that leaves messages behind. A
+ * cursor whose messages are bound to one consumer by their key is in that consumer's {@code owed}
+ * set.
+ *
+ * <p>Ready cursors take turns. A cursor keeps its place at the front only if a refusal has left its
+ * turn unused.
+ *
+ * <p>A signalled consumer may poll late, or never. So a timer runs while a cursor is ready and a
+ * consumer waits. After each millisecond in which nobody has polled that cursor, it signals further
+ * consumers, twice as many each time. A message therefore usually wakes one consumer, however many
+ * are idle, and an ignored signal costs a millisecond or two.
+ */
+final class Dispatcher extends Timeout {
+  private static final long PATIENCE_NANOS = 1_000_000;
+
+  private final Subscription subscription;
+
+  private final ArrayDeque<Cursor> ready = new ArrayDeque<>(1);
+  private final SequencedSet<Poller> waiting = new LinkedHashSet<>();
+
+  /** Consumers that take nothing until the next page of a more urgent topic has been read. */
+  private final Set<Poller> awaitingPage = new LinkedHashSet<>();
+
+  /** The cursors that are reading due retries or unblocked messages again. */
+  private final List<Cursor> rereading = new ArrayList<>(0);
+
+  /** Replaces {@code ready} if the cursors deliver in the order of arrival. */
+  private @Nullable ArrivalMerge merge;
+
+  private boolean lingers;
+
+  private boolean timed;
+
+  /** How many consumers the timer signals next. */
+  private int burst = 1;
+
+  Dispatcher(Subscription subscription) {
+    this.subscription = subscription;
+  }
+
+  /**
+   * Sets whether the only consumer will poll again soon; if so, cursors stay ready and need no
+   * wake-up.
+   */
+  void linger(boolean comesBack) {
+    lingers = comesBack;
+  }
+
+  /** Switches to delivery in the order of arrival; the merge already contains all cursors. */
+  void merge(ArrivalMerge ordered) {
+    merge = ordered;
+    ready.clear();
+  }
+
+  private boolean isHalted() {
+    return subscription.admission.ofGroup() != null;
+  }
+
+  /** Signals all waiting consumers, because something other than a cursor has changed. */
+  void signalAll() {
+    waiting.forEach(Poller::signal);
+    waiting.clear();
+  }
+
+  /**
+   * Signals a waiting consumer, because a limit allows another delivery. Signalling all of them
+   * would favor the fastest. The choice is random, because a client that polls again would lose its
+   * place in a queue.
+   */
+  void limitLifted() {
+    if (waiting.size() > 1) {
+      int passed = subscription.services().environment().random().nextInt(waiting.size());
+      for (; passed > 0; passed--) {
+        waiting.addLast(waiting.removeFirst());
+      }
+    }
+    tellNext();
+    signal(
+        poller -> !poller.consumer.owed.isEmpty() || subscription.suspects.concern(poller.consumer),
+        Integer.MAX_VALUE);
+  }
+
+  /** Delivers the messages that a consumer may take now. */
+  int poll(Poller poller, DeliverySink sink, int max) {
+    if (isHalted()) {
+      await(poller);
+      return 0;
+    }
+    ConsumerState holder = poller.consumer;
+    waiting.remove(poller);
+    holder.refusedSuspect = false;
+    int taken = 0;
+    // A suspect (see Attempts) runs alone, so skip lower priorities until nothing is in flight.
+    for (int i = 0; i < poller.priority.size() && !holder.refusedSuspect; i++) {
+      String topic = poller.priority.get(i);
+      taken += subscription.suspects.deliver(poller, sink, max - taken, topic);
+      taken += holder.refusedSuspect ? 0 : pollReady(poller, sink, max - taken, topic);
+      if (taken < max && (subscription.backlogs().expedite(topic) || isRereading(topic))) {
+        awaitingPage.add(poller);
+        tellNext();
+        return taken;
+      }
+    }
+    if (!holder.refusedSuspect) {
+      taken += subscription.suspects.deliver(poller, sink, max - taken, null);
+    }
+    if (!holder.refusedSuspect) {
+      taken += pollOwedAndReady(poller, sink, max - taken);
+    }
+    if (!holder.owed.isEmpty()) {
+      // A returned message may already have been redelivered with the rest of its key.
+      holder.owed.removeIf(cursor -> !cursor.pending.hasOwned(holder));
+    }
+    if (taken < max && (isHalted() || (holder.owed.isEmpty() && !isReadyFor(poller)))) {
+      enlist(poller);
+    }
+    tellNext();
+    return taken;
+  }
+
+  /** Lets each go first in turn, so that a busy key does not keep its consumer for itself. */
+  private int pollOwedAndReady(Poller poller, DeliverySink sink, int max) {
+    ConsumerState consumer = poller.consumer;
+    int taken = consumer.tookOwed ? pollReady(poller, sink, max, null) : 0;
+    int owed = consumer.refusedSuspect ? 0 : pollOwed(consumer, sink, max - taken);
+    consumer.tookOwed = owed > 0;
+    taken += owed;
+    return taken + pollReady(poller, sink, max - taken, null);
+  }
+
+  private int pollOwed(ConsumerState consumer, DeliverySink sink, int max) {
+    int taken = 0;
+    if (!consumer.owed.isEmpty()) {
+      for (Cursor cursor : List.copyOf(consumer.owed)) {
+        taken += cursor.deliver(consumer, sink, max - taken);
+        look(cursor);
+      }
+    }
+    return taken;
+  }
+
+  /**
+   * Polls the ready cursors in turn until none has a message. It must also find messages that
+   * arrive during the poll, because the consumer is not in {@code waiting} and would get no signal.
+   *
+   * @param topic the only topic to take from; null for all
+   */
+  private int pollReady(Poller poller, DeliverySink sink, int max, @Nullable String topic) {
+    if (merge != null) {
+      return merge.deliver(poller.consumer, sink, max);
+    }
+    if (!poller.hasPartitionFilter() && topic == null) {
+      return pollReady(poller, sink, max, null, List.of());
+    }
+    List<Cursor> others = new ArrayList<>();
+    int taken = pollReady(poller, sink, max, topic, others);
+    ready.addAll(others);
+    return taken;
+  }
+
+  /** Does the polling, and moves the cursors that the consumer does not read to {@code others}. */
+  private int pollReady(
+      Poller poller, DeliverySink sink, int max, @Nullable String topic, List<Cursor> others) {
+    int taken = 0;
+    int turns = ready.size();
+    // If the consumer will poll again soon (lingers), its empty cursors stay in the ready queue.
+    // The loop then has to end once every cursor has been tried.
+    while (taken < max && !ready.isEmpty() && (turns > 0 || !lingers)) {
+      Cursor cursor = ready.removeFirst();
+      if (!poller.reads(cursor, topic)) {
+        others.add(cursor);
+        continue;
+      }
+      cursor.ready = false;
+      cursor.ignored = false;
+      int got = cursor.deliver(poller.consumer, sink, max - taken);
+      taken += got;
+      boolean more = cursor.hasMore() || (!lingers && cursor.awaitMore());
+      if (!more && poller.consumer.refusedSuspect) {
+        look(cursor);
+        return taken;
+      }
+      if (more && cursor.refused) {
+        if (cursor.ready) {
+          ready.remove(cursor);
+        }
+        cursor.ready = true;
+        // A consumer that was refused a suspect is waiting to run it next.
+        if (got == 0 || poller.consumer.refusedSuspect) {
+          ready.addFirst(cursor);
+        } else {
+          ready.addLast(cursor);
+        }
+        return taken;
+      }
+      if ((more || lingers) && !cursor.ready) {
+        cursor.ready = true;
+        ready.addLast(cursor);
+      }
+      turns = got > 0 || more ? Math.max(turns - 1, 1) : turns - 1;
+    }
+    return taken;
+  }
+
+  /**
+   * Makes a cursor ready if it may have a message for any consumer; otherwise its next message
+   * wakes it. Every change to a cursor's position or messages must end here.
+   */
+  void look(Cursor cursor) {
+    cursor.taken.readDeferred();
+    if (merge != null) {
+      merge.look(cursor);
+      tellNext();
+    } else if (!cursor.ready && (cursor.hasMore() || cursor.awaitMore())) {
+      cursor.ready = true;
+      ready.addLast(cursor);
+      tellNext();
+    }
+  }
+
+  /** Notes that a cursor has messages whose key binds them to this consumer, and signals it. */
+  void owes(ConsumerState consumer, Cursor cursor) {
+    if (consumer.owed.add(cursor) && !isHalted()) {
+      consumer.role.pollers().forEach(this::signalIfWaiting);
+    }
+  }
+
+  private void signalIfWaiting(Poller poller) {
+    if (waiting.remove(poller)) {
+      poller.signal();
+    }
+  }
+
+  private void enlist(Poller poller) {
+    if (poller.listens()) {
+      waiting.add(poller);
+    }
+  }
+
+  /** Signals a consumer with credit when there may be a message for it, which may be at once. */
+  void await(Poller poller) {
+    if (isHalted()
+        || subscription.admission.isAwaited()
+        || (poller.consumer.owed.isEmpty()
+            && !isReadyFor(poller)
+            && !subscription.suspects.concern(poller.consumer))) {
+      enlist(poller);
+    } else {
+      waiting.remove(poller);
+      poller.signal();
+    }
+  }
+
+  /** Notes whether a cursor is reading waiting messages again; less urgent topics wait for that. */
+  void rereads(Cursor cursor, boolean reading) {
+    if (reading) {
+      rereading.add(cursor);
+    } else if (rereading.remove(cursor)) {
+      pageSettled();
+    }
+  }
+
+  private boolean isRereading(String topic) {
+    return !rereading.isEmpty() && rereading.stream().anyMatch(one -> one.topic().equals(topic));
+  }
+
+  /** Signals the consumers that wait for a page, because a read has finished or failed. */
+  void pageSettled() {
+    awaitingPage.forEach(Poller::signal);
+    awaitingPage.clear();
+  }
+
+  /** Stops signalling a consumer that has no credit or has left. */
+  void stopWaiting(Poller poller) {
+    awaitingPage.remove(poller);
+    waiting.remove(poller);
+    tellNext();
+  }
+
+  /** Forgets a cursor that is gone. */
+  void forget(Cursor cursor) {
+    ready.remove(cursor);
+    cursor.ready = true;
+    if (merge != null) {
+      merge.forget(cursor);
+      tellNext();
+    }
+  }
+
+  /** Whether any cursor that the consumer reads is ready. */
+  private boolean isReadyFor(Poller poller) {
+    if (merge != null) {
+      return merge.isReady();
+    }
+    if (!poller.hasPartitionFilter()) {
+      return !ready.isEmpty();
+    }
+    for (Cursor cursor : ready) {
+      if (poller.reads(cursor.partition())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void tellNext() {
+    if ((ready.isEmpty() && merge == null) || waiting.isEmpty() || isHalted()) {
+      return;
+    }
+    signal(this::isReadyFor, 1);
+    watch();
+  }
+
+  /** Signals the first waiting consumers that the predicate accepts. */
+  private void signal(Predicate<Poller> wanted, int count) {
+    // With a stopped clock the timer does not run, and an embedded consumer may ignore its signal.
+    // So embedded consumers do not use up the count.
+    boolean standing = subscription.services().environment().stopped();
+    int left = count;
+    for (Iterator<Poller> each = waiting.iterator(); left > 0 && each.hasNext(); ) {
+      Poller next = each.next();
+      if (wanted.test(next)) {
+        each.remove();
+        next.signal();
+        left -= standing && next.consumer.connection.refills ? 0 : 1;
+      }
+    }
+  }
+
+  /** Keeps the timer running while there may be a message for a waiting consumer. */
+  private void watch() {
+    if (timed || waiting.isEmpty() || ready.isEmpty() || isHalted()) {
+      return;
+    }
+    if (waiting.stream().anyMatch(this::isReadyFor)) {
+      timed = true;
+      ready.forEach(cursor -> cursor.ignored = true);
+      subscription
+          .services()
+          .timers()
+          .schedule(this, subscription.services().nanos() + PATIENCE_NANOS);
+    }
+  }
+
+  @Override
+  protected void fire() {
+    subscription.lock.run(() -> {
+      timed = false;
+      List<Cursor> ignored =
+          isHalted() ? List.of() : ready.stream().filter(cursor -> cursor.ignored).toList();
+      if (ignored.isEmpty()) {
+        burst = 1;
+      } else {
+        signal(
+            poller -> ignored.stream().anyMatch(cursor -> poller.reads(cursor.partition())), burst);
+        burst = Math.min(2 * burst, waiting.size() + 1);
+      }
+      watch();
+    });
+  }
+}

@@ -1,0 +1,95 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.spi.Logger;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Logs a subscription's dead letters, late acknowledgements and unrecorded leases: at most one line
+ * of each kind in ten seconds, with the number of events suppressed since the previous line.
+ * Guarded by the subscription's lock.
+ */
+final class FailureLog {
+  private static final Logger LOG = Logger.of(FailureLog.class);
+  private static final long INTERVAL_NANOS = 10_000_000_000L;
+
+  private final Subscription subscription;
+  private final Event deadLetters = new Event("dead_letter");
+  private final Event lateAcks = new Event("late_acknowledgement");
+  private final Event unrecordedLeases = new Event("lease_not_recorded");
+
+  FailureLog(Subscription subscription) {
+    this.subscription = subscription;
+  }
+
+  void deadLetter(String topic, UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
+    deadLetters.log(pairs -> {
+      pairs.put("topic", topic);
+      pairs.put("offset", unacked.offset);
+      pairs.put("attempts", unacked.attempt);
+      pairs.put("cause", cause.text());
+      pairs.put("detail", detail);
+    });
+  }
+
+  void lateAcknowledgement(boolean settled) {
+    lateAcks.log(pairs -> {
+      pairs.put("topic", subscription.pattern());
+      pairs.put("settled", settled);
+      pairs.put("advice", "extend the ack deadline while working, or set a longer one");
+    });
+  }
+
+  /** Warns that the group keeps its leases, but has no memory to record this one. */
+  void leaseNotRecorded(String topic, long offset) {
+    long leftOut = unrecordedLeases.admit();
+
+    if (leftOut >= 0) {
+      subscription.lock.later(() ->
+          LOG.warn(
+              "event=lease_not_recorded group=\"{}\" topic=\"{}\" offset={}"
+                  + " not_logged_before={} the memory for state is full, so a restart would"
+                  + " redeliver this message while its worker still runs; raise"
+                  + " memory_limit_bytes",
+              subscription.name(),
+              topic,
+              offset,
+              leftOut));
+    }
+  }
+
+  private final class Event {
+    private final String name;
+    private long nextNanos = Long.MIN_VALUE;
+    private long leftOut;
+
+    Event(String name) {
+      this.name = name;
+    }
+
+    /** Returns how many lines were left out before this one, or -1 if it is left out too. */
+    long admit() {
+      long now = subscription.services().nanos();
+      if (now < nextNanos) {
+        leftOut++;
+        return -1;
+      }
+      long before = leftOut;
+      nextNanos = now + INTERVAL_NANOS;
+      leftOut = 0;
+      return before;
+    }
+
+    void log(java.util.function.Consumer<Map<String, Object>> describe) {
+      long before = admit();
+      if (before < 0) {
+        return;
+      }
+      Map<String, Object> pairs = new LinkedHashMap<>();
+      pairs.put("group", subscription.name());
+      describe.accept(pairs);
+      pairs.put("not_logged_before", before);
+      subscription.lock.later(() -> LOG.infoPairs("event=" + name, pairs));
+    }
+  }
+}

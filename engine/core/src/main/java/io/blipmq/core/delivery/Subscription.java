@@ -1,0 +1,483 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.delivery.attempt.AttemptStore;
+import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.runtime.DeferringLock;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DropReason;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A subscription: cursors over the partitions of its topics, shared by its consumers. Any thread.
+ *
+ * <p>One lock guards all state. Calls to other components are deferred with {@link
+ * DeferringLock#later} until the lock is free. {@link Dispatcher} decides which consumer to signal,
+ * and {@link SubscriptionJournal} writes settlements to the journal.
+ */
+public final class Subscription {
+  /** The memory charged for a cursor, without its unsettled messages, in bytes. */
+  public static final long CURSOR_BYTES = 1_200;
+
+  /** The memory charged for a consumer and its state in the connection, in bytes. */
+  public static final long CONSUMER_BYTES = 512;
+
+  private volatile Identity identity;
+  private final boolean named;
+  private final EngineServices services;
+  final DeadLetterPublisher deadLetters;
+  public final DeferringLock lock = new DeferringLock(this::flush);
+  final Dispatcher dispatcher = new Dispatcher(this);
+  final DeliveryAdmission admission = new DeliveryAdmission(this);
+  final WaitingSuspects suspects = new WaitingSuspects(this);
+  private final BacklogScheduler backlogs;
+  final Cursors cursors = new Cursors(this);
+  final Consumers consumers;
+  private final Positions positions;
+  private final SubscriptionJournal journal;
+
+  final DeliveryRecorder deliveries = new DeliveryRecorder(this);
+  final KeptLeases keptLeases = new KeptLeases(this);
+  final StallTracker stalls;
+
+  /** Null unless this subscription is a group of a topic or pattern. */
+  public final @Nullable AttemptTimes times;
+
+  private @Nullable FailureLog failureLog;
+
+  /** The settings in force: {@code defaults}, overridden by {@code own}. */
+  private volatile SubscriptionSettings settings;
+
+  private SubscriptionSettings defaults;
+  private boolean ownDeadline;
+  private volatile boolean keepsLeases;
+  private volatile GroupSettings own = GroupSettings.unchanged();
+
+  final GroupFilter filter;
+
+  private List<Integer> partitions = List.of();
+  @Nullable BlipException ended;
+
+  /** Creates a subscription without cursors and consumers. */
+  public Subscription(
+      Identity identity,
+      SubscriptionSettings settings,
+      EngineServices services,
+      DeadLetterPublisher deadLetters) {
+    this.identity = identity;
+    this.named = identity.group().isPresent();
+    this.settings = settings;
+    this.defaults = settings;
+    this.filter = new GroupFilter(MessageFilter.parse(identity.filter()));
+    this.services = services;
+    this.deadLetters = deadLetters;
+    this.journal = new SubscriptionJournal(this);
+    this.backlogs = new BacklogScheduler(services, lock);
+    this.consumers = new Consumers(this);
+    this.positions = new Positions(this);
+
+    this.stalls = new StallTracker(this);
+    this.times = named && !identity.pattern().isEmpty() ? new AttemptTimes(services) : null;
+  }
+
+  public SubscriptionJournal journal() {
+    return journal;
+  }
+
+  public Positions positions() {
+    return positions;
+  }
+
+  public Identity identity() {
+    return identity;
+  }
+
+  /** Returns the subscription's number in the journal. */
+  public int id() {
+    return identity.id();
+  }
+
+  /** Returns the topic or pattern. */
+  public String pattern() {
+    return identity.pattern();
+  }
+
+  /** Returns the group's name, or {@code #} and a number. */
+  public String name() {
+    return identity.group().orElse("#" + id());
+  }
+
+  /** Returns whether the subscription is a group. */
+  public boolean named() {
+    return named;
+  }
+
+  /** Returns the key that orders a message; only groups order by key. */
+  @Nullable String laneKey(Message message) {
+    return named ? message.keyOrNull() : null;
+  }
+
+  /** Returns whether this subscription's settlements are written to the journal. */
+  boolean durable() {
+    return journal.recorder != null;
+  }
+
+  public EngineServices services() {
+    return services;
+  }
+
+  public SubscriptionSettings settings() {
+    return settings;
+  }
+
+  /** Returns the settings that were set on this subscription, without the defaults. */
+  public GroupSettings ownSettings() {
+    return own;
+  }
+
+  /** Returns this subscription's own settings, with the broker's defaults for the rest. */
+  public GroupSettings settingsInForce() {
+    SubscriptionSettings now = settings;
+    return own.withAckDeadline(now.ackDeadline())
+        .withMaxRetries(now.maxRetries())
+        .withRetryBackoff(now.retryBackoff())
+        .withMaxLostWorkers(now.maxLostWorkers());
+  }
+
+  /** Replaces this subscription's own settings; they apply at once. */
+  public void alter(GroupSettings replacement) {
+    lock.run(() -> {
+      own = replacement;
+      ownDeadline = replacement.ackDeadline().isPresent();
+      keepsLeases = replacement.keepLeases().orElse(false);
+      settings = defaults.with(replacement);
+      admission.limit(replacement);
+    });
+  }
+
+  @Nullable AttemptStore attempts() {
+    return journal.attempts;
+  }
+
+  /** Returns whether running jobs stay with their workers across a restart. */
+  boolean keepsLeases() {
+    return keepsLeases;
+  }
+
+  SubscriptionSettings defaults() {
+    return defaults;
+  }
+
+  /** Applies the settings of the first consumer. The lock is held. */
+  void useDefaults(SubscriptionSettings wanted) {
+    defaults = wanted;
+    settings = wanted.with(own);
+    cursors.all().forEach(Cursor::limitChanged);
+  }
+
+  boolean hasEnded() {
+    return ended != null;
+  }
+
+  boolean hasOwnDeadline() {
+    return ownDeadline;
+  }
+
+  boolean countsLostWorkers() {
+    return named() && settings.maxLostWorkers() > 0;
+  }
+
+  FailureLog failureLog() {
+    if (failureLog == null) {
+      failureLog = new FailureLog(this);
+    }
+    return failureLog;
+  }
+
+  // ---- consumers
+
+  /**
+   * Attaches a consumer. If it is the only one, its settings and filter apply to the subscription.
+   */
+  public ConsumerState attach(
+      SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
+    return consumers.attach(options, wanted, signal, false);
+  }
+
+  /** Replaces the stored filter; it applies at once to the messages that were never delivered. */
+  public void declareFilter(String text) {
+    MessageFilter parsed = MessageFilter.parse(text);
+    lock.run(() -> {
+      identity = new Identity(id(), pattern(), identity.group(), text);
+      filter.declare(parsed);
+    });
+  }
+
+  /** Throws {@link BlipException.Conflict} unless the group stores and would apply this filter. */
+  public void requireFilter(String text) {
+    MessageFilter requested = MessageFilter.parse(text);
+    MessageFilter stored = MessageFilter.parse(identity.filter());
+    MessageFilter present =
+        lock.call(() ->
+            consumers.all().isEmpty() || !requested.isSameAs(stored) ? stored : filter.current());
+    if (!requested.isSameAs(present)) {
+      throw new BlipException.Conflict(
+          "group %s has %s, but the request has %s; use one group for each filter"
+              .formatted(name(), present.describe(), requested.describe()));
+    }
+  }
+
+  /** Returns the latest request for a different filter, unless it is older than {@code within}. */
+  public Optional<MessageFilter.Mismatch> filterMismatch(Duration within) {
+    return lock.call(filter::mismatch)
+        .filter(found -> services.nanos() - found.nanos() < within.toNanos());
+  }
+
+  /** Returns the cursor for a partition, or null. Requires the lock. */
+  public @Nullable Cursor cursor(String topic, int partition) {
+    return cursors.of(topic, partition);
+  }
+
+  /** Returns the cursors. Requires the lock. */
+  public List<Cursor> cursors() {
+    return cursors.all();
+  }
+
+  /** Returns the cursor for a partition, or null. Requires the lock. */
+  public @Nullable Cursor cursor(Partition partition) {
+    return cursors.of(partition);
+  }
+
+  public boolean hasConsumers() {
+    return lock.call(() -> !consumers.all().isEmpty());
+  }
+
+  void polled(boolean byRequests) {
+    stalls.polled = byRequests;
+  }
+
+  BacklogScheduler backlogs() {
+    return backlogs;
+  }
+
+  void wake(Cursor cursor) {
+    lock.run(() -> look(cursor));
+  }
+
+  /** Checks whether a cursor is ready, after it has moved or its messages have changed. */
+  void look(Cursor cursor) {
+    dispatcher.look(cursor);
+  }
+
+  public boolean isPaused() {
+    return lock.call(admission::isPaused);
+  }
+
+  /** Pauses or resumes delivery to all consumers. */
+  public void pause(boolean pause) {
+    lock.run(() -> {
+      admission.pause(pause);
+      if (!pause) {
+        dispatcher.signalAll();
+      }
+    });
+  }
+
+  long backoffNanos(int failures) {
+    return settings.backoffNanos(failures, services.environment().random().nextDouble());
+  }
+
+  boolean wants(Cursor cursor, Message message) {
+    if (message.headers().size() > 0) {
+      String only = message.headers().getOrNull(Publication.ONLY_FOR);
+      if (only != null && !only.equals(DeadLetters.owner(this)) && !cursor.readsDeadLetters()) {
+        return false;
+      }
+    }
+    return filter.test(message);
+  }
+
+  /** Calls the listener once the journal has stored all settlements so far; maybe at once. */
+  public void afterRecorded(RecordedListener listener) {
+    lock.run(() -> {
+      if (journal.isRecorded(listener)) {
+        lock.later(listener::recorded);
+      }
+    });
+  }
+
+  /** Restricts the topics that are added later to these partitions; an empty list means all. */
+  public void only(List<Integer> numbers) {
+    lock.run(() -> partitions = numbers);
+  }
+
+  /** Adds a cursor for each partition of a topic, at a start position. */
+  public void addTopic(BrokerTopic topic, StartPosition start) {
+    lock.run(() -> {
+      for (Partition partition : topic.partitions()) {
+        if (ended == null && (partitions.isEmpty() || partitions.contains(partition.index()))) {
+          Cursor cursor = cursors.add(partition, start);
+          cursors.order(cursor).ifPresent(this::beginMerge);
+          journal.changed(cursor);
+          partition.follow(cursor, settings.holdsPublishersBack());
+          cursor.followed();
+          look(cursor);
+        }
+      }
+    });
+  }
+
+  private void beginMerge(ArrivalMerge merge) {
+    dispatcher.merge(merge);
+    look(cursors.all().getFirst());
+  }
+
+  /** Removes the cursors of a topic, and forgets their messages in flight. */
+  public void removeTopic(BrokerTopic topic) {
+    for (Cursor cursor : lock.call(() -> cursors.of(topic))) {
+      // Stop the polling first, because unfollowing lets the cursor's chunks leave memory.
+      lock.run(() -> dispatcher.forget(cursor));
+      cursor.partition().unfollow(cursor);
+      topicDeleted(cursor);
+    }
+  }
+
+  void topicDeleted(Cursor cursor) {
+    lock.run(() -> {
+      cursors.remove(cursor);
+      cursor.forget();
+      dispatcher.forget(cursor);
+      consumers.all().forEach(consumer -> consumer.cursorGone(cursor));
+      journal.forget(cursor);
+    });
+  }
+
+  /** Ends the subscription: releases its cursors, and gives its consumers the reason. */
+  public void end(BlipException reason) {
+    List<ConsumerState> attached = new ArrayList<>();
+    List<Cursor> followed = new ArrayList<>();
+    lock.run(() -> {
+      ended = reason;
+      admission.limit(GroupSettings.unchanged());
+      attached.addAll(consumers.all());
+      followed.addAll(cursors.all());
+    });
+    attached.forEach(consumer -> consumers.detach(consumer, reason));
+    followed.forEach(cursor -> cursor.partition().unfollow(cursor));
+    lock.run(() -> {
+      followed.forEach(Cursor::forget);
+      cursors.release();
+    });
+  }
+
+  // ---- progress
+
+  /** Notes that a consumer has settled a message, so the subscription is not stalled. */
+  void answered() {
+    stalls.end();
+  }
+
+  /** Returns the lag, and how long this subscription has been stalled or without consumers. */
+  public Progress progress() {
+    return lock.call(() ->
+        stalls.progress(cursors.lag(), consumers.all().stream().map(one -> one.inFlight).toList()));
+  }
+
+  /** Returns why no consumer gets a message now; empty if a message is ready for one. */
+  public Optional<Refusal> refusal() {
+    return lock.call(() -> Optional.ofNullable(admission.ofAll(consumers.all())));
+  }
+
+  /** Returns whether the whole lag is ended messages that a limit keeps from being dropped. */
+  public boolean holdsBackOnlyEnded() {
+    return lock.call(admission::holdsBackOnlyEnded);
+  }
+
+  /** Counts the unsettled messages as dropped, before the subscription is ended for its memory. */
+  public void countLagAsDropped() {
+    lock.run(
+        () -> cursors().forEach(one -> one.counters.countDropped(DropReason.MEMORY, one.lag())));
+  }
+
+  /** Returns how many attempts have failed since the broker started. */
+  public long failedAttempts() {
+    return lock.call(() -> stalls.failed);
+  }
+
+  /** Returns how many attempts have succeeded since the broker started. */
+  public long successfulAttempts() {
+    return lock.call(() -> stalls.succeeded);
+  }
+
+  /** Returns the status of each consumer. */
+  public List<ConsumerState.Status> consumers() {
+    return lock.call(() ->
+        consumers.all().stream()
+            .filter(one -> !one.unclaimed || one.inFlight.size() > 0)
+            .map(ConsumerState::status)
+            .toList());
+  }
+
+  /** Returns whether messages that are given up on go to a dead-letter topic. */
+  public boolean keepsDeadLetters() {
+    return settings.deadLetters();
+  }
+
+  /** Returns how many deliveries are not settled. */
+  public long inFlight() {
+    return lock.call(() -> consumers.all().stream().mapToLong(one -> one.inFlight.size()).sum());
+  }
+
+  /** Returns how many messages are not settled, including those in flight. */
+  public long lag() {
+    return lock.call(cursors::lag);
+  }
+
+  /**
+   * Throws {@link AssertionError} if an entry is not where its state says. For simulations: it does
+   * not take the lock, whose release would write to the journal, so no other thread may run.
+   */
+  public void checkInvariants() {
+    new EntryInvariants().check(this);
+  }
+
+  private void flush() {
+    journal.flush();
+    admission.signalIfLifted();
+  }
+
+  /**
+   * Identifies a subscription.
+   *
+   * @param id its number in the journal
+   * @param pattern the topic or pattern
+   * @param group the name, if it has one
+   * @param filter the stored filter: the one that it was created with, or last declared
+   * @param passive whether it loses messages rather than make a publisher wait or fail
+   */
+  public record Identity(
+      int id, String pattern, Optional<String> group, String filter, boolean passive) {
+    /** Identifies a subscription that is not passive. */
+    public Identity(int id, String pattern, Optional<String> group, String filter) {
+      this(id, pattern, group, filter, false);
+    }
+  }
+
+  /** Publishes to a dead-letter topic. Called without locks. */
+  public interface DeadLetterPublisher {
+    /** Publishes a dead letter, creating the topic if needed. The listener gets the result. */
+    void send(String topic, Message letter, PublishListener listener);
+  }
+}

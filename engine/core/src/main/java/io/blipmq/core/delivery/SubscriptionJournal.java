@@ -1,0 +1,174 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.core.delivery.attempt.AttemptStore;
+import io.blipmq.core.delivery.outcome.SettlementRecorder;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.runtime.DeferringLock;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.table.Table;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A subscription's side of the journal: it writes settlements, attempts and checkpoints, and
+ * replays them. The public methods take the subscription's lock, and the others require it.
+ */
+public final class SubscriptionJournal {
+  private final Subscription subscription;
+  private final DeferringLock lock;
+  private final Cursors cursors;
+  final @Nullable SettlementRecorder recorder;
+
+  @Nullable AttemptStore attempts;
+
+  SubscriptionJournal(Subscription subscription) {
+    this.subscription = subscription;
+    this.lock = subscription.lock;
+    this.cursors = subscription.cursors;
+    this.recorder =
+        subscription.named()
+            ? subscription
+                .services()
+                .log()
+                .map(log -> new SettlementRecorder(lock, log, subscription::attempts))
+                .orElse(null)
+            : null;
+  }
+
+  /** Keeps the attempts of failed messages in a table, if this is a group with a journal. */
+  public void storeAttemptsIn(Table table) {
+    lock.run(() ->
+        attempts =
+            subscription.durable() && !subscription.pattern().isEmpty()
+                ? new AttemptStore(subscription.id(), table, subscription.services())
+                : null);
+  }
+
+  /** Forgets the attempts of a cursor that has moved or is gone, except during a shutdown. */
+  void forgetAttempts(Cursor cursor) {
+    if (cursor.attempts != null && !(subscription.ended instanceof BlipException.ShuttingDown)) {
+      cursor.attempts.clear();
+    }
+  }
+
+  void embeddedAttached() {
+    if (attempts != null) {
+      attempts.embeddedAttached();
+      // Forces a journal record that the consumer can wait for.
+      cursors.all().stream().limit(1).forEach(this::changed);
+    }
+  }
+
+  void embeddedLeft() {
+    if (attempts != null) {
+      attempts.embeddedLeft();
+    }
+  }
+
+  void changed(Cursor cursor) {
+    if (recorder != null) {
+      recorder.changed(cursor.ledger);
+    }
+  }
+
+  /** Begins or ends recovery. Settlements that are read from the journal are not written again. */
+  public void recovering(boolean reading) {
+    if (recorder != null) {
+      lock.run(() -> {
+        if (!reading) {
+          cursors.all().forEach(cursor -> cursor.recovery.recovered());
+        }
+        recorder.pause(reading);
+        if (reading && attempts != null) {
+          attempts.recovering();
+        } else if (attempts != null) {
+          cursors.loadAttempts(attempts);
+          subscription.keptLeases.started();
+          subscription.admission.restarted();
+        }
+        if (!reading) {
+          cursors.all().forEach(cursor -> new RangeSettlement(cursor).passOverPurged());
+        }
+        cursors.all().forEach(subscription::look);
+      });
+    }
+  }
+
+  /** Returns whether the journal is still being read, so that positions are not final. */
+  boolean isRecovering() {
+    return recorder != null && recorder.isPaused();
+  }
+
+  /** Applies a record of attempts from the journal. */
+  public void recover(Partition partition, LogRecord.AttemptRows rows) {
+    lock.run(() -> {
+      Cursor cursor = cursors.of(partition);
+      if (cursor != null && attempts != null) {
+        cursor.requireAttempts().recover(rows);
+      }
+    });
+  }
+
+  /** Applies a settlement record from the journal. */
+  public void recover(Partition partition, LogRecord.Settle settle) {
+    lock.run(() -> {
+      Cursor cursor = cursors.of(partition);
+      if (cursor != null) {
+        cursor.recovery.recover(settle);
+      }
+    });
+  }
+
+  /** Notes that the journal has errors of this group up to just before an offset. */
+  public void recoverErrors(long end) {
+    lock.run(() -> {
+      if (attempts != null) {
+        attempts.errors().recover(end);
+      }
+    });
+  }
+
+  /** Returns whether the journal must keep any of this group's errors in an inclusive range. */
+  public boolean needsErrors(long first, long last) {
+    return lock.call(() -> attempts != null && attempts.errors().needs(first, last));
+  }
+
+  /** Appends the settled offsets of each cursor to a checkpoint. */
+  public void checkpoint(Consumer<LogRecord> log) {
+    lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.ledger.wholeRecord())));
+  }
+
+  /** Returns a writer of attempts for a checkpoint; see {@link AttemptStore#checkpoint}. */
+  public Predicate<Consumer<LogRecord>> checkpointAttempts() {
+    AttemptStore store = attempts;
+    if (store == null) {
+      return log -> false;
+    }
+    var slices =
+        lock.call(() ->
+            store.checkpoint(
+                cursors.all().stream().flatMap(one -> Stream.ofNullable(one.attempts)).toList()));
+    return log -> lock.call(() -> slices.test(log));
+  }
+
+  /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
+  boolean isRecorded(RecordedListener listener) {
+    return recorder == null || recorder.isRecorded(listener);
+  }
+
+  void forget(Cursor cursor) {
+    if (recorder != null) {
+      recorder.forget(cursor.ledger);
+    }
+  }
+
+  void flush() {
+    if (recorder != null) {
+      recorder.flush();
+    }
+  }
+}

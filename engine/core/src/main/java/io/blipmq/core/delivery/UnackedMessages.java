@@ -1,0 +1,484 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.core.delivery.attempt.Attempts;
+import io.blipmq.core.port.Outcome;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages that a cursor has read and not settled. Guarded by the subscription's lock.
+ *
+ * <p>{@link #move} is the only method that changes the state of an entry, and the collections that
+ * depend on it. {@code unsettled} has every entry that was ever delivered, and {@code undelivered}
+ * the others. Messages in {@link InFlightRuns} have no entry yet, so a lookup that may concern them
+ * goes through {@link #expanded}.
+ *
+ * <p>A message that waits long becomes a position in {@link DeferredMessages}, so the number of
+ * entries does not grow with the number of waiting messages.
+ */
+final class UnackedMessages {
+
+  private final Cursor cursor;
+  private final Subscription subscription;
+  final OffsetMap unsettled = new OffsetMap();
+  final OffsetMap undelivered = new OffsetMap();
+  final ArrayDeque<UnackedMessage> held = new ArrayDeque<>(1);
+  final PriorityQueue<UnackedMessage> returned = new PriorityQueue<>(1, UnackedMessage.BY_OFFSET);
+  final KeyLanes lanes;
+  final UnackedMemory memory;
+
+  /** Null until a message becomes a position. */
+  @Nullable DeferredMessages deferred;
+
+  /** How many messages are in the consumers' {@link InFlightRuns}. */
+  private int inRuns;
+
+  /** How many entries are in {@link EntryState#BACKOFF}. */
+  private int retrying;
+
+  UnackedMessages(Cursor cursor, Subscription subscription) {
+    this.cursor = cursor;
+    this.subscription = subscription;
+    this.lanes = new KeyLanes(cursor);
+    this.memory = new UnackedMemory(subscription);
+  }
+
+  // ---- changes of state
+
+  void move(UnackedMessage entry, EntryState to) {
+    move(entry, to, false);
+  }
+
+  /**
+   * Takes an entry out of the collections of its state, and puts it into those of another.
+   *
+   * @param byConsumer whether the entry's consumer has answered, and so needs no revocation
+   */
+  void move(UnackedMessage entry, EntryState to, boolean byConsumer) {
+    EntryState from = entry.state;
+    assert subscription.lock.isHeld();
+    switch (from) {
+      case UNQUEUED, AHEAD, RETURNED, DEAD -> {}
+      case IN_RUN -> inRuns--;
+      case HELD -> held.remove(entry);
+      case PENDING -> {
+        // A search for each entry would make a purge quadratic.
+        if (entry.lane == null && to != EntryState.SETTLED) {
+          returned.remove(entry);
+        }
+      }
+      case IN_FLIGHT -> Objects.requireNonNull(entry.consumer).removeInFlight(entry, byConsumer);
+      case BACKOFF -> {
+        retrying--;
+        subscription.services().timers().cancel(entry);
+      }
+      case SET_ASIDE -> subscription.suspects.remove(entry);
+      case DEFERRED, SETTLED -> throw new IllegalStateException(from + " offset " + entry.offset);
+    }
+    lanes.leave(entry, to);
+    entry.state = to;
+    switch (to) {
+      case UNQUEUED, AHEAD, RETURNED, DEAD -> {}
+      case IN_RUN -> throw new IllegalArgumentException("no entry returns to a run");
+      case HELD -> held.add(entry);
+      case PENDING -> queue(entry);
+      case IN_FLIGHT -> enterFlight(entry, from == EntryState.IN_RUN);
+      case BACKOFF -> {
+        retrying++;
+        subscription.services().timers().schedule(entry, entry.waitEndNanos());
+      }
+      case SET_ASIDE -> subscription.suspects.add(entry);
+      case DEFERRED -> {
+        requireDeferred().keepHistory(entry);
+        forget(entry);
+      }
+      case SETTLED -> forget(entry);
+    }
+  }
+
+  /** Behind a key that waits long, the entry becomes a position at once. */
+  private void queue(UnackedMessage entry) {
+    String key = subscription.laneKey(entry.message);
+    if (key == null) {
+      returned.add(entry);
+    } else if (lanes.add(entry, key).waitsLong() && mayDefer(entry)) {
+      requireDeferred().park(entry);
+    }
+  }
+
+  private void enterFlight(UnackedMessage entry, boolean fromRun) {
+    ConsumerState consumer = Objects.requireNonNull(entry.consumer);
+    if (!entry.delivered) {
+      undelivered.remove(entry.offset);
+      add(entry, true);
+    }
+    if (fromRun) {
+      consumer.inFlight.add(entry);
+      return;
+    }
+    String key = subscription.laneKey(entry.message);
+    if (key != null) {
+      lanes.deliver(entry, key, consumer);
+    }
+    consumer.addInFlight(entry);
+  }
+
+  private void add(UnackedMessage entry, boolean delivered) {
+    assert unsettled.get(entry.offset) == null && !isDeferred(entry.offset)
+        : "offset entered twice: " + entry.offset;
+    entry.delivered = delivered;
+    (delivered ? unsettled : undelivered).add(entry);
+    memory.charge(entry);
+  }
+
+  private void forget(UnackedMessage entry) {
+    (entry.delivered ? unsettled : undelivered).remove(entry.offset);
+    memory.release(entry);
+  }
+
+  /**
+   * Adds an entry, which the caller must move on.
+   *
+   * @param row the message's history; null if it has never been delivered
+   */
+  UnackedMessage enter(long offset, Message message, long deadlineNanos, @Nullable Attempts row) {
+    var entry = new UnackedMessage(cursor, offset, message, deadlineNanos);
+    if (row != null) {
+      entry.resume(row);
+    }
+    add(entry, row != null);
+    return entry;
+  }
+
+  /** Gives an entry that is in no queue to a consumer. */
+  void markInFlight(UnackedMessage entry, ConsumerState consumer) {
+    assert consumer.ended == null && entry.state.isWaiting() : entry.state;
+    entry.setAside = false;
+    entry.consumer = consumer;
+    move(entry, EntryState.IN_FLIGHT);
+  }
+
+  /**
+   * Makes an entry pending after a delivery or a wait, and wakes the cursor; drops the entry
+   * instead if it has ended.
+   */
+  void requeue(UnackedMessage entry) {
+    boolean wasInFlight = entry.state == EntryState.IN_FLIGHT;
+    move(entry, EntryState.UNQUEUED);
+    if (wasInFlight) {
+      subscription.deliveries.returned(entry);
+    }
+    // A purged or canceled job may run on through a shutdown, and must then keep its lease.
+    if (subscription.hasEnded() || !dropIfEnded(entry)) {
+      move(entry, cursor.outOfTurn.isAhead(entry.offset) ? EntryState.AHEAD : EntryState.PENDING);
+      subscription.look(cursor);
+    }
+  }
+
+  /** Settles a waiting entry if {@link DropRules} has ended it; returns whether it has. */
+  boolean dropIfEnded(UnackedMessage entry) {
+    Outcome ended = DropRules.of(entry);
+    if (ended != null) {
+      move(entry, EntryState.UNQUEUED);
+      cursor.counters.countPassedOver(ended);
+      settle(entry, ended, false);
+    }
+    return ended != null;
+  }
+
+  /** Ends an entry in any state, and records its outcome. */
+  void settle(UnackedMessage entry, Outcome reported, boolean byConsumer) {
+    // A handler that has heard of a cancellation may return without having done its work.
+    Outcome outcome = entry.isCanceled() ? Outcome.CANCELED : reported;
+    move(entry, EntryState.SETTLED, byConsumer);
+    if (cursor.outOfTurn.leaveAhead(entry)) {
+      cursor.settleAhead(entry.offset, entry.offset + 1, outcome);
+    } else {
+      cursor.end(entry.offset, entry.offset + 1, outcome);
+    }
+    if (entry.isSuspect()) {
+      subscription.consumers.suspectLeftQueue();
+    }
+    resumeIfFull();
+  }
+
+  // ---- first deliveries
+
+  /** Puts a message in flight that the backlog has just delivered. {@link #pollEnded} follows. */
+  void deliveredFirst(long offset, Message message, long deadlineNanos, ConsumerState consumer) {
+    boolean samePoll = memory.hasUnchargedRuns();
+    if (deadlineNanos == 0
+        && subscription.laneKey(message) == null
+        && (samePoll || consumer.connection.takesRuns())
+        && memory.addToRun(message)) {
+      consumer.runs.add(cursor, offset, message, samePoll);
+      inRuns++;
+    } else {
+      var entry = new UnackedMessage(cursor, offset, message, deadlineNanos);
+      entry.countDelivery();
+      markInFlight(entry, consumer);
+    }
+  }
+
+  void pollEnded() {
+    memory.chargeRuns();
+  }
+
+  /** Settles messages that were acknowledged in {@link InFlightRuns}. The end is exclusive. */
+  void runAccepted(long from, long to, long messageBytes) {
+    inRuns -= (int) (to - from);
+    cursor.counters.countAcknowledged(to - from);
+    memory.releaseRun(to - from, messageBytes);
+    cursor.end(from, to, Outcome.ACKNOWLEDGED);
+    resumeIfFull();
+  }
+
+  /** Returns the delivered entries, after creating one for each message in {@link InFlightRuns}. */
+  private OffsetMap expanded() {
+    if (inRuns > 0) {
+      subscription.consumers.expandRuns();
+    }
+    return unsettled;
+  }
+
+  /** Returns the entry of an offset; null if it is settled, unread or a position. */
+  @Nullable UnackedMessage find(long offset) {
+    UnackedMessage delivered = expanded().get(offset);
+    return delivered == null ? undelivered.get(offset) : delivered;
+  }
+
+  /** Returns the unsettled entry of an offset if it has been delivered; otherwise null. */
+  @Nullable UnackedMessage findDelivered(long offset) {
+    return expanded().get(offset);
+  }
+
+  /**
+   * Returns how often an unsettled message that the cursor has read was delivered; otherwise -1.
+   */
+  int deliveries(long offset) {
+    UnackedMessage unacked = findDelivered(offset);
+    if (unacked != null) {
+      return unacked.attempt;
+    }
+    Attempts row = deferred == null ? null : deferred.history(offset);
+    return row == null ? -1 : row.deliveries();
+  }
+
+  KeyLanes.@Nullable Lane lane(Message message) {
+    return lanes.find(subscription.laneKey(message));
+  }
+
+  /** Returns the unsettled entries that were delivered at least once. */
+  List<UnackedMessage> delivered() {
+    return expanded().between(Long.MIN_VALUE, Long.MAX_VALUE);
+  }
+
+  /** Like {@link #delivered}, without copying or sorting. */
+  Stream<UnackedMessage> deliveredInAnyOrder() {
+    return expanded().stream();
+  }
+
+  long heldBytes() {
+    return memory.heldBytes();
+  }
+
+  // ---- positions
+
+  /** Returns the positions; null if there have been none. */
+  @Nullable DeferredMessages deferred() {
+    return deferred;
+  }
+
+  DeferredMessages requireDeferred() {
+    if (deferred == null) {
+      deferred = new DeferredMessages(cursor, lanes, memory);
+    }
+    return deferred;
+  }
+
+  /** Whether the journal keeps this cursor's unsettled messages, so that they can be read again. */
+  boolean hasPositions() {
+    return subscription.attempts() != null && !cursor.isDeadLetterDesk();
+  }
+
+  boolean mayDefer(Message message) {
+    return message.qos() == QoS.AT_LEAST_ONCE && hasPositions();
+  }
+
+  /** An entry whose offset counts as settled must stay, because the journal may delete it. */
+  boolean mayDefer(UnackedMessage entry) {
+    return mayDefer(entry.message) && !cursor.isSettled(entry.offset);
+  }
+
+  /** Returns whether any message waits for a retry. */
+  boolean hasRetries() {
+    return retrying > 0 || (deferred != null && deferred.retries().size() > 0);
+  }
+
+  boolean isDeferred(long offset) {
+    return deferred != null && deferred.positions().contains(offset);
+  }
+
+  /** Reads positions again, if consumers could use them. */
+  void readDeferred() {
+    if (deferred != null) {
+      deferred.read();
+    }
+  }
+
+  /** Moves an in-flight entry to another consumer, without counting a new attempt. */
+  void transfer(UnackedMessage unacked, ConsumerState consumer) {
+    Objects.requireNonNull(unacked.consumer).removeInFlight(unacked, true);
+    unacked.consumer = consumer;
+    if (unacked.lane != null) {
+      lanes.transferred(unacked);
+    }
+    consumer.addInFlight(unacked);
+  }
+
+  // ---- settling
+
+  /** Returns whether a consumer has this attempt of a message in flight. */
+  boolean isInFlight(ConsumerState consumer, long offset, int attempt) {
+    consumer.runs.expand();
+    UnackedMessage unacked = unsettled.get(offset);
+    return unacked != null
+        && unacked.state == EntryState.IN_FLIGHT
+        && unacked.consumer == consumer
+        && unacked.attempt == attempt;
+  }
+
+  /**
+   * Checks the cursor again after a settlement, if {@link PendingMessages#isFull} may have stopped
+   * it.
+   */
+  void resumeIfFull() {
+    if (memory.wasBeyondShare()
+        || lanes.pending() > 0
+        || (deferred != null && deferred.positions().size() > 0)) {
+      subscription.look(cursor);
+    }
+  }
+
+  /**
+   * Settles the entries before an offset, except those on their way to the dead letters.
+   *
+   * @param inFlight whether to settle the entries in flight too
+   */
+  void settleBefore(long offset, boolean inFlight, Outcome outcome) {
+    for (UnackedMessage unacked : expanded().between(Long.MIN_VALUE, offset - 1)) {
+      boolean delivered = unacked.state == EntryState.IN_FLIGHT;
+      if (unacked.state != EntryState.DEAD && (inFlight || !delivered)) {
+        settle(unacked, outcome, false);
+      }
+    }
+    for (UnackedMessage unacked : undelivered.between(Long.MIN_VALUE, offset - 1)) {
+      settle(unacked, outcome, false);
+    }
+    if (deferred != null) {
+      deferred.end(0, offset, outcome);
+    }
+  }
+
+  /**
+   * Settles a range, whoever holds its entries; returns how many there were. The end is exclusive.
+   */
+  long discard(long from, long to, Outcome outcome) {
+    long count = deferred == null ? 0 : deferred.end(from, to, outcome);
+    List<UnackedMessage> found = new ArrayList<>();
+    for (long offset = from; offset < Math.min(to, cursor.position()); offset++) {
+      Optional.ofNullable(find(offset)).ifPresent(found::add);
+    }
+    found.addAll(cursor.outOfTurn.between(from, to));
+    for (UnackedMessage unacked : found) {
+      if (unacked.state != EntryState.SETTLED && unacked.state != EntryState.DEAD) {
+        settle(unacked, outcome, false);
+        count++;
+      }
+    }
+    return count;
+  }
+
+  /** The first offset of an entry; {@code Long.MAX_VALUE} if there is none. */
+  long firstOffset() {
+    return all().mapToLong(unacked -> unacked.offset).min().orElse(Long.MAX_VALUE);
+  }
+
+  private Stream<UnackedMessage> all() {
+    return Stream.concat(expanded().stream(), undelivered.stream());
+  }
+
+  // ---- all entries
+
+  /** Forgets all entries, and releases their memory. */
+  void clear() {
+    List<UnackedMessage> entries = delivered();
+    undelivered.stream().forEach(entries::add);
+    // Empty the queues first, so that no lane offers its next message to a consumer.
+    lanes.clear();
+    held.clear();
+    returned.clear();
+    for (UnackedMessage entry : entries) {
+      entry.lane = null;
+      move(entry, EntryState.SETTLED);
+    }
+    if (deferred != null) {
+      deferred.close();
+      deferred = null;
+    }
+
+    cursor.outOfTurn.clear();
+    subscription.journal().forgetAttempts(cursor);
+    subscription.consumers.suspectLeftQueue();
+  }
+
+  /** Returns the offsets of a range whose entries are pending or wait for a backoff. */
+  SortedSet<Long> waitingOffsets(long from, long to) {
+    SortedSet<Long> offsets = new TreeSet<>();
+    if (from >= to) {
+      return offsets;
+    }
+    for (UnackedMessage unacked : unsettled.between(from, to - 1)) {
+      if (unacked.state.isWaiting()) {
+        offsets.add(unacked.offset);
+      }
+    }
+    undelivered.stream().forEach(unacked -> offsets.add(unacked.offset));
+    return offsets.subSet(from, to);
+  }
+
+  /** Returns whether each message is a waiting entry that {@link DropRules} has ended. */
+  boolean haveAllEnded() {
+    return count() == undelivered.size() + unsettled.size()
+        && all().allMatch(one -> one.state.isWaiting() && DropRules.of(one) != null);
+  }
+
+  /** Returns the number of messages. */
+  long count() {
+    return (deferred == null ? 0 : deferred.positions().size())
+        + undelivered.size()
+        + unsettled.size()
+        + inRuns;
+  }
+
+  /** Returns the oldest message's creation time, in milliseconds since 1970; 0 if none. */
+  long oldestCreatedMillis() {
+    long position = deferred == null ? 0 : deferred.oldestCreatedMillis();
+    return LongStream.concat(
+            all().mapToLong(one -> one.message.createdMillis()), LongStream.of(position))
+        .filter(created -> created != 0)
+        .min()
+        .orElse(0);
+  }
+}

@@ -1,0 +1,220 @@
+package io.blipmq.core.delivery.attempt;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.table.Table;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a group's {@link AttemptTable}s in the journal, so that they survive a restart and a change
+ * of leader. Guarded by the subscription's lock.
+ *
+ * <p>A job that kills a program with an embedded broker kills the broker too, which then cannot
+ * record the loss. So the table marks a group while it has embedded consumers. If the broker finds
+ * that mark at startup, it records each of the next {@value #WATCHED_DELIVERIES} deliveries before
+ * the program gets it. After another crash, it then knows which messages were running.
+ */
+public final class AttemptStore {
+  /** The table of deliveries. Keys are {@code group/topic/partition/offset}, all numbers. */
+  public static final String TABLE = "attempts";
+
+  private static final String EMBEDDED = "embedded";
+  private static final int WATCHED_DELIVERIES = 4_096;
+  private static final LogRecord ANY_ROWS =
+      new LogRecord.AttemptRows(0, 0, 0, false, 0, List.of(), 0);
+
+  final EngineServices services;
+  private final int group;
+  private final MessageLog log;
+  private final Table table;
+  private final String prefix;
+  private @Nullable ErrorLog errors;
+
+  /** The tables with changes for the next round, and for the round that is being written. */
+  private final Set<AttemptTable> changed = new LinkedHashSet<>();
+
+  private final Set<AttemptTable> writing = new LinkedHashSet<>();
+  private boolean loaded = true;
+  private int embeddedConsumers;
+  private int watched;
+
+  /** Creates the store of a group. Requires a journal. */
+  public AttemptStore(int group, Table table, EngineServices services) {
+    this.group = group;
+    this.table = table;
+    this.services = services;
+    this.log = services.log().orElseThrow();
+    this.prefix = group + "/";
+  }
+
+  /** Removes the entries of groups that no longer exist. */
+  public static void removeOrphans(Table table, IntPredicate groupExists) {
+    for (String key : table.entries().keySet()) {
+      if (!groupExists.test(Integer.parseInt(key.substring(0, key.indexOf('/'))))) {
+        table.remove(key, Table.NOBODY);
+      }
+    }
+  }
+
+  public ErrorLog errors() {
+    if (errors == null) {
+      errors = new ErrorLog(group, log, services.budget());
+    }
+    return errors;
+  }
+
+  /** Notes that the journal is being replayed, until {@link #load}. */
+  public void recovering() {
+    loaded = false;
+  }
+
+  boolean isLoaded() {
+    return loaded;
+  }
+
+  /**
+   * Reads the group's entries after the replay.
+   *
+   * @param tables finds the table for {@code topic/partition}, unless the group no longer reads it
+   */
+  public void load(Function<String, Optional<AttemptTable>> tables) {
+    loaded = true;
+    table
+        .entries()
+        .subMap(prefix, prefix + Character.MAX_VALUE)
+        .forEach((key, value) -> {
+          String name = key.substring(prefix.length());
+          if (name.equals(EMBEDDED)) {
+            watched = WATCHED_DELIVERIES;
+            remove(name);
+            return;
+          }
+          int last = name.lastIndexOf('/');
+          long offset = Long.parseLong(name.substring(last + 1));
+          tables
+              .apply(name.substring(0, last))
+              .ifPresentOrElse(
+                  found -> found.recover(offset, new DeliveryEntry(value)), () -> remove(name));
+        });
+  }
+
+  /** Returns false while a cluster has a member that reads only the table. */
+  public boolean writesRows() {
+    return log.supports(ANY_ROWS);
+  }
+
+  LogRecord record(int topic, int partition, boolean reset, int seeks, List<Long> rows) {
+    return new LogRecord.AttemptRows(group, topic, partition, reset, errors().next(), rows, seeks);
+  }
+
+  /** Appends rows. The settlement record that follows tells whether they were stored. */
+  void append(LogRecord rows) {
+    log.append(rows, Durability.MEMORY, Table.NOBODY);
+  }
+
+  /** Returns false if there is no memory for the entry. */
+  boolean put(String name, Message value) {
+    try {
+      table.put(prefix + name, value, Table.NOBODY);
+      return true;
+    } catch (BlipException.QueueFull e) {
+      return false;
+    }
+  }
+
+  void remove(String name) {
+    table.remove(prefix + name, Table.NOBODY);
+  }
+
+  void changed(AttemptTable attempts) {
+    changed.add(attempts);
+  }
+
+  /** Writes the changed rows, because a round of settlement records begins. */
+  public void recording() {
+    if (!changed.isEmpty() || !writing.isEmpty()) {
+      writing.addAll(changed);
+      changed.clear();
+      writing.forEach(AttemptTable::recording);
+    }
+  }
+
+  /** Notes that the journal has stored the round. */
+  public void recorded() {
+    if (!writing.isEmpty()) {
+      writing.forEach(AttemptTable::recorded);
+      writing.clear();
+    }
+  }
+
+  /**
+   * Returns a writer that appends a slice of a checkpoint in each call, and says if more follow.
+   */
+  public Predicate<Consumer<LogRecord>> checkpoint(List<AttemptTable> tables) {
+    Queue<AttemptTable> left = new ArrayDeque<>(writesRows() ? tables : List.of());
+    return new Predicate<>() {
+      private long from;
+
+      @Override
+      public boolean test(Consumer<LogRecord> parts) {
+        if (left.isEmpty()) {
+          // Even without rows, a restart must not give the offsets of errors out again.
+          if (errors != null && errors.next() > 1) {
+            parts.accept(record(0, 0, false, 0, List.of()));
+          }
+          return false;
+        }
+        from = left.element().checkpoint(from, parts);
+        if (from < 0) {
+          left.remove();
+          from = 0;
+        }
+        return true;
+      }
+    };
+  }
+
+  // ---- embedded consumers
+
+  /** Notes that an embedded consumer has attached. */
+  public void embeddedAttached() {
+    if (embeddedConsumers++ == 0) {
+      put(EMBEDDED, Message.of(""));
+    }
+  }
+
+  /** Notes that an embedded consumer has closed normally. */
+  public void embeddedLeft() {
+    if (--embeddedConsumers == 0) {
+      remove(EMBEDDED);
+    }
+  }
+
+  /** Returns whether first deliveries are recorded too, as they are for a while after a crash. */
+  public boolean isWatching() {
+    return watched > 0;
+  }
+
+  /** Returns whether a delivery to an embedded consumer has to be recorded before it runs. */
+  public boolean watches(@Nullable Attempts history) {
+    if (watched > 0) {
+      watched--;
+      return true;
+    }
+    return history != null && history.losses > 0;
+  }
+}

@@ -1,0 +1,105 @@
+package io.blipmq.core.delivery.outcome;
+
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.Outcome;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.Partition;
+
+/**
+ * The settled offsets of one cursor, with their outcomes, their memory and their records for the
+ * journal. Guarded by the subscription's lock.
+ */
+public final class SettlementLedger {
+  private static final long RANGE_BYTES = 96;
+  private static final int RANGES_COUNTED_TOGETHER = 256;
+
+  public final Outcomes outcomes;
+  private final MemoryBudget budget;
+  private final int subscription;
+  private final int topic;
+  private final int partition;
+  private SettledOffsets offsets;
+  private int countedRanges;
+
+  /** Creates the ledger of a cursor that starts at an offset, and so skips all before it. */
+  public SettlementLedger(int subscription, boolean named, Partition partition, long start) {
+    this.budget = partition.services().budget();
+    this.subscription = subscription;
+    this.topic = partition.topic().id();
+    this.partition = partition.index();
+    this.offsets = new SettledOffsets(start);
+    this.outcomes = new Outcomes(budget, named);
+    outcomes.set(0, start, Outcome.BEFORE_START);
+  }
+
+  public SettledOffsets offsets() {
+    return offsets;
+  }
+
+  /** Settles a range of offsets. The end is exclusive. */
+  public void add(long from, long to) {
+    offsets.add(from, to);
+    countRanges(offsets.rangeCount());
+  }
+
+  /** Sets the outcome of those offsets of a range that are not settled yet. */
+  public void noteUnsettled(long from, long to, Outcome outcome) {
+    long first = offsets.firstUnsettled(from);
+    while (first < to) {
+      long end = first + 1 == to ? to : Math.min(to, offsets.nextSettled(first));
+      outcomes.set(first, end, outcome);
+      first = end == to ? to : offsets.firstUnsettled(end);
+    }
+  }
+
+  /** Starts again after a seek, with exactly the offsets before this one settled. */
+  public void restart(long floor) {
+    offsets = new SettledOffsets(floor);
+  }
+
+  /** Releases the memory of the ranges, before a seek or when the cursor ends. */
+  public void releaseRanges() {
+    countRanges(0);
+  }
+
+  /**
+   * Applies a record from the journal; returns the end of the settled offsets.
+   *
+   * @param visible the end of the partition
+   */
+  public long recover(LogRecord.Settle record, long visible) {
+    long floor = Math.min(offsets.floor(), record.floor());
+    long end = offsets.recover(record);
+    outcomes.recover(record, floor, Math.max(end, visible));
+    countRanges(offsets.rangeCount());
+    return end;
+  }
+
+  /** Returns a record of all settled offsets, for a checkpoint. */
+  public LogRecord wholeRecord() {
+    return offsets.whole(subscription, topic, partition).with(outcomes.all());
+  }
+
+  /** Returns the next settlement record for the journal. */
+  LogRecord nextRecord() {
+    return offsets.next(subscription, topic, partition).with(outcomes.next());
+  }
+
+  /** Repeats the contents of the last record in the next one. */
+  void recordRefused() {
+    offsets.wholeIsDue();
+    outcomes.refused();
+  }
+
+  /**
+   * Charges the settled ranges to the memory for state, since a restart needs them too. Rounds the
+   * count down, to save work.
+   */
+  private void countRanges(int ranges) {
+    int rounded = ranges - ranges % RANGES_COUNTED_TOGETHER;
+    if (rounded != countedRanges) {
+      budget.takeState((rounded - countedRanges) * RANGE_BYTES);
+      countedRanges = rounded;
+    }
+  }
+}

@@ -1,0 +1,160 @@
+package io.blipmq.core.delivery.outcome;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.core.delivery.attempt.AttemptStore;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.runtime.DeferringLock;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes a group's settlements to the journal in rounds. A round writes one record for each cursor
+ * that has changed (see {@link SettledOffsets}), while further settlements gather for the next
+ * round. So the number of records follows the journal's speed, not the number of acknowledgements.
+ *
+ * <p>Guarded by the subscription's lock, which the journal's thread takes to report the outcome of
+ * a write.
+ */
+public final class SettlementRecorder implements MessageLog.AppendListener {
+  private final DeferringLock lock;
+  private final Supplier<@Nullable AttemptStore> store;
+  private final MessageLog log;
+  private final Set<SettlementLedger> changed = new LinkedHashSet<>();
+  private final List<SettlementLedger> written = new ArrayList<>();
+  private List<RecordedListener> now = new ArrayList<>();
+  private List<RecordedListener> next = new ArrayList<>();
+  private int underWay;
+
+  /** A cursor that is in {@code changed}, which spares most acknowledgements the lookup. */
+  private @Nullable SettlementLedger lastChanged;
+
+  /** Skips one flush after a failure, so that a refusing log is not retried in a tight loop. */
+  private boolean justFailed;
+
+  private boolean paused;
+  private @Nullable BlipException failure;
+
+  public SettlementRecorder(
+      DeferringLock lock, MessageLog log, Supplier<@Nullable AttemptStore> store) {
+    this.lock = lock;
+    this.store = store;
+    this.log = log;
+  }
+
+  /** Includes a cursor in the next round. */
+  public void changed(SettlementLedger ledger) {
+    if (ledger != lastChanged) {
+      changed.add(ledger);
+      lastChanged = ledger;
+    }
+  }
+
+  /** Forgets a cursor whose topic is gone. */
+  public void forget(SettlementLedger ledger) {
+    changed.remove(ledger);
+    lastChanged = null;
+  }
+
+  /** Pauses during recovery, so that recovered settlements are not written again. */
+  public void pause(boolean reading) {
+    paused = reading;
+    changed.clear();
+    lastChanged = null;
+  }
+
+  public boolean isPaused() {
+    return paused;
+  }
+
+  /** Begins a round if there is something to write and none is under way. */
+  public void flush() {
+    if (justFailed) {
+      justFailed = false;
+      return;
+    }
+    if (paused || underWay > 0 || changed.isEmpty()) {
+      return;
+    }
+    List<RecordedListener> empty = now;
+    now = next;
+    next = empty;
+    written.clear();
+    written.addAll(changed);
+    changed.clear();
+    lastChanged = null;
+    failure = null;
+    AttemptStore attempts = store.get();
+    if (attempts != null) {
+      attempts.recording();
+    }
+    underWay = written.size();
+    for (SettlementLedger ledger : written) {
+      log.append(ledger.nextRecord(), Durability.MEMORY, this);
+    }
+  }
+
+  /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
+  public boolean isRecorded(RecordedListener listener) {
+    if (!changed.isEmpty()) {
+      next.add(listener);
+      flush();
+      return false;
+    }
+    if (underWay > 0) {
+      now.add(listener);
+      return false;
+    }
+    return true;
+  }
+
+  @Override
+  public void appended(Durability durability) {
+    answered(null);
+  }
+
+  @Override
+  public void failed(BlipException reason) {
+    answered(reason);
+  }
+
+  private void answered(@Nullable BlipException reason) {
+    lock.run(() -> {
+      failure = reason == null ? failure : reason;
+      underWay--;
+      if (underWay == 0) {
+        BlipException why = failure;
+        AttemptStore attempts = store.get();
+        if (why == null && attempts != null) {
+          attempts.recorded();
+        }
+        for (RecordedListener listener : now) {
+          lock.later(() -> tell(listener, why));
+        }
+        now.clear();
+        if (why == null && changed.isEmpty()) {
+          // The settlements that these listeners waited for were deleted with their topic.
+          next.forEach(listener -> lock.later(listener::recorded));
+          next.clear();
+        } else if (why != null) {
+          justFailed = true;
+          written.forEach(SettlementLedger::recordRefused);
+          changed.addAll(written);
+        }
+      }
+    });
+  }
+
+  private static void tell(RecordedListener listener, @Nullable BlipException failure) {
+    if (failure == null) {
+      listener.recorded();
+    } else {
+      listener.failed(failure);
+    }
+  }
+}

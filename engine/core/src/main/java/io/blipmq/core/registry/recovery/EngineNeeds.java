@@ -1,0 +1,153 @@
+package io.blipmq.core.registry.recovery;
+
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.registry.SubscriptionRegistry;
+import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.TopicEntry;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the log which of its segments the topics and subscriptions still need, and tells publishers
+ * who holds most of a full log. Called by the log's thread.
+ *
+ * <p>The log asks about a partition's range of offsets in one segment, so an unsettled message
+ * keeps only its own segment, not all later ones. An acknowledgement counts even before its record
+ * is written, so the log waits for {@link LeaderNeeds#afterStored} before it deletes.
+ */
+public record EngineNeeds(
+    TopicRegistry topics,
+    SubscriptionRegistry subscriptions,
+    AtomicReference<List<LogNeeds.Pin>> pins)
+    implements LogNeeds {
+  private static final int MAX_TOPICS = 16;
+  private static final int MAX_SUBSCRIPTIONS = 1_000;
+
+  private record Holder(long bytes, String name) {}
+
+  @Override
+  public Need need(int topic, int partition, long first, long last) {
+    if (partition == LogRecord.Delay.PARTITION && topic > 0) {
+      return topics.delayed().needs(topic, first, last) ? Need.REQUIRED : Need.NONE;
+    }
+    if (topic == LogRecord.Publish.ERRORS) {
+      return subscriptions
+              .byId(partition)
+              .filter(group -> group.journal().needsErrors(first, last))
+              .isPresent()
+          ? Need.REQUIRED
+          : Need.NONE;
+    }
+    TopicEntry entry = topics.entry(topic);
+    Need need =
+        entry instanceof DormantTopic dormant
+            ? dormant.need(last)
+            : partition(entry, partition).map(one -> one.need(first, last)).orElse(Need.NONE);
+    // If the topic has just become dormant, the old entry needs nothing, so ask the new one.
+    boolean changed = need == Need.NONE && !Objects.equals(topics.entry(topic), entry);
+    return changed ? need(topic, partition, first, last) : need;
+  }
+
+  private static Optional<Partition> partition(@Nullable TopicEntry entry, int index) {
+    return entry instanceof BrokerTopic topic && index >= 0 && index < topic.partitions().size()
+        ? Optional.of(topic.partitions().get(index))
+        : Optional.empty();
+  }
+
+  /** Returns the topic with this id, unless it is dormant or deleted. */
+  public Optional<BrokerTopic> awake(int id) {
+    return topics.entry(id) instanceof BrokerTopic topic ? Optional.of(topic) : Optional.empty();
+  }
+
+  @Override
+  public void evict(int topic, int partition, long last) {
+    if (partition == LogRecord.Delay.PARTITION) {
+      return;
+    }
+    TopicEntry entry = topics.entry(topic);
+    if (entry instanceof DormantTopic dormant) {
+      topics.expiry().evict(dormant, last + 1);
+    }
+    partition(entry, partition).ifPresent(one -> one.evict(last + 1));
+  }
+
+  @Override
+  public void pinned(List<Pin> found) {
+    pins.set(found);
+  }
+
+  @Override
+  public String heaviest(List<Pin> found) {
+    Map<Integer, Long> queued = bytesByTopic(found, false);
+    var errors =
+        new Holder(
+            queued.getOrDefault(LogRecord.Publish.ERRORS, 0L), "the error text of failed jobs");
+    return Stream.of(
+            largest(queued, this::of),
+            largest(
+                bytesByTopic(found, true),
+                (topic, bytes) ->
+                    new Holder(bytes, "the delayed backlog of topic " + topic.name())),
+            Stream.of(errors))
+        .flatMap(holders -> holders)
+        .filter(held -> held.bytes() > 0)
+        .max(Comparator.comparingLong(Holder::bytes))
+        .map(held -> "%s holds %d bytes of it".formatted(held.name(), held.bytes()))
+        .orElse("");
+  }
+
+  private Stream<Holder> largest(
+      Map<Integer, Long> bytes, BiFunction<BrokerTopic, Long, Holder> holder) {
+    return bytes.entrySet().stream()
+        .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed())
+        .limit(MAX_TOPICS)
+        .flatMap(entry ->
+            awake(entry.getKey()).map(topic -> holder.apply(topic, entry.getValue())).stream());
+  }
+
+  private static Map<Integer, Long> bytesByTopic(List<Pin> pins, boolean delayed) {
+    Map<Integer, Long> bytes = new HashMap<>();
+    Map<Integer, Long> lastSegments = new HashMap<>();
+    for (Pin pin : pins) {
+      if (pin.isDelayed() != delayed) {
+        continue;
+      }
+      Long last = lastSegments.put(pin.topic(), pin.segment());
+      if (last == null || last != pin.segment()) {
+        bytes.merge(pin.topic(), pin.topicBytes(), Long::sum);
+      }
+    }
+    return bytes;
+  }
+
+  private Holder of(BrokerTopic topic, long bytes) {
+    String otherwise = topic.hasDeadLetters() ? "dead-letter topic " : "the retention of topic ";
+    return subscriptions.reading(topic.name()).stream()
+        .limit(MAX_SUBSCRIPTIONS)
+        .map(one ->
+            new Holder(
+                Math.min(bytes, new SubscriptionReport(one).pinnedBytes(topic)),
+                name(one) + " of topic " + topic.name()))
+        .filter(held -> held.bytes() > 0)
+        .max(Comparator.comparingLong(Holder::bytes))
+        .orElseGet(() -> new Holder(bytes, otherwise + topic.name()));
+  }
+
+  private static String name(Subscription subscription) {
+    return (subscription.named() ? "group " : "subscription ") + subscription.name();
+  }
+}

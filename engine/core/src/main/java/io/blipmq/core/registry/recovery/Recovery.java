@@ -1,0 +1,304 @@
+package io.blipmq.core.registry.recovery;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.StartPosition;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionSettings;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.registry.OffsetFloors;
+import io.blipmq.core.registry.Registry;
+import io.blipmq.core.registry.SubscriptionRegistry;
+import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.registry.TopicRounds;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.IdDeduplication;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.ProducerDeduplication;
+import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.delay.DelayedMessages;
+import io.blipmq.core.topic.schedule.Scheduler;
+import io.blipmq.core.topic.table.Tables;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Rebuilds a broker from its log. The opening thread reads the records in order, and skips those of
+ * deleted topics and groups.
+ *
+ * <p>A cluster's follower may read its log for days before the broker opens. So settled messages
+ * leave memory during recovery, and the log's own thread asks meanwhile which segments are needed.
+ * That is why recovery takes the usual locks, although no client is connected yet.
+ *
+ * <p>On a follower, time decides only the age of a configured retention and of deduplication ids.
+ * Everything else that expires or becomes due arrives as a record of the leader. {@code
+ * FollowerPropertyTest} compares a follower with a broker restarted from the same log.
+ */
+public final class Recovery implements MessageLog.Reader {
+  /** Memory is reclaimed again once its use exceeds {@code leftBytes} by 1/GROWTH. */
+  private static final int GROWTH = 8;
+
+  private final TopicRegistry topics;
+  private final SubscriptionRegistry subscriptions;
+  private final SubscriptionSettings settings;
+  private final DelayedMessages delayed;
+  private final IdDeduplication dedup;
+  private final ProducerDeduplication producers;
+  private final Tables tables;
+  private final Scheduler scheduler;
+  private final EngineServices services;
+  private final EngineNeeds needs;
+  private final TopicRounds rounds = new TopicRounds();
+  private long lastCheckpoint;
+  private long records;
+  private long messages;
+  private volatile boolean finished;
+
+  /** The bytes in use after memory was last reclaimed. */
+  private long leftBytes;
+
+  public Recovery(Registry registry, Scheduler scheduler) {
+    this.services = registry.services();
+    this.topics = registry.topics();
+    this.subscriptions = registry.subscriptions();
+    this.settings = registry.config().subscriptions();
+    this.delayed = registry.delayed();
+    this.producers = registry.producers();
+    this.dedup = registry.dedup();
+    this.tables = registry.tables();
+    this.scheduler = scheduler;
+    this.needs = new EngineNeeds(topics, subscriptions, services.pins());
+  }
+
+  @Override
+  public void read(LogRecord record, long bytes) {
+    records++;
+    switch (record) {
+      case LogRecord.Publish error when error.topic() == LogRecord.Publish.ERRORS ->
+          subscriptions
+              .byId(error.partition())
+              .ifPresent(group -> group.journal().recoverErrors(error.firstOffset() + 1));
+      case LogRecord.Publish publish -> publish(publish);
+      case LogRecord.Delay delay -> delay(delay);
+      case LogRecord.DelayedPositions stored -> stored.positions().forEach(this::delay);
+      case LogRecord.Release release -> release(release);
+      case LogRecord.Settle settle -> settle(settle);
+      case LogRecord.TopicCreated created -> create(created);
+      case LogRecord.TopicAltered altered ->
+          topics.byId(altered.topic()).ifPresent(topic -> topic.recover(altered));
+      case LogRecord.TopicDeleted deleted -> delete(deleted);
+      case LogRecord.TopicPurged purged ->
+          topics.byId(purged.topic()).ifPresent(topic -> topic.recover(purged));
+      case LogRecord.SubscriptionPaused paused ->
+          subscriptions.byId(paused.subscription()).ifPresent(one -> one.pause(paused.paused()));
+      case LogRecord.DelayCancelled cancelled -> delayed.forget(cancelled.delayed());
+      case LogRecord.SubscriptionOpened opened -> {
+        topics.wake(opened.pattern());
+        subscriptions.recover(opened, settings);
+      }
+      case LogRecord.MessageFilterChanged changed -> subscriptions.recover(changed);
+      case LogRecord.SubscriptionAltered altered -> subscriptions.recover(altered);
+      case LogRecord.FilterAdded added -> {
+        topics.wake(added.filter());
+        subscriptions.recover(added);
+      }
+      case LogRecord.FilterRemoved removed -> subscriptions.recover(removed);
+      case LogRecord.TablePut put when put.table().equals(OffsetFloors.TABLE) ->
+          topics.floors().recover(put);
+      case LogRecord.TablePut put -> tables.recover(put);
+      case LogRecord.TableRemoved removed -> {
+        tables.recover(removed);
+        scheduler.recover(removed);
+      }
+      case LogRecord.SubscriptionClosed closed ->
+          subscriptions.byId(closed.subscription()).ifPresent(this::close);
+      case LogRecord.CheckpointBegin begin -> begin(begin);
+      case LogRecord.CheckpointEnd ignored -> {}
+      case LogRecord.Applied ignored -> {}
+      case LogRecord.AttemptRows rows -> attempts(rows);
+      case LogRecord.PartitionState state ->
+          topics
+              .partition(state.topic(), state.partition())
+              .ifPresent(partition -> partition.recover(state));
+      case LogRecord.History state ->
+          topics
+              .partition(state.topic(), state.partition())
+              .ifPresent(partition -> partition.recover(state));
+      case LogRecord.Stamped state ->
+          topics
+              .partition(state.topic(), state.partition())
+              .ifPresent(partition -> partition.recover(state));
+      case LogRecord.ProducerState state -> producers.recover(state);
+      case LogRecord.DedupIds ids -> dedup.recover(ids);
+    }
+    findMemory();
+  }
+
+  /**
+   * Evicts messages that do not fit in memory; they stay in the log. Each pass visits every topic,
+   * so the next pass waits until memory use has grown enough to be worth it.
+   */
+  private void findMemory() {
+    MemoryBudget budget = services.budget();
+    if (budget.pressure() != MemoryPressure.NONE
+        && budget.usedBytes() > leftBytes + leftBytes / GROWTH) {
+      topics.all().forEach(topic -> topic.tend(MemoryPressure.OUT));
+      leftBytes = budget.usedBytes();
+    }
+  }
+
+  @Override
+  public LogNeeds pause() {
+    dedup.expire();
+    rounds.next(topics, topic -> topic.tend(services.budget().pressure()));
+    leftBytes = Math.min(leftBytes, services.budget().usedBytes());
+    return new FollowerNeeds(needs, topics.lastId(), subscriptions.lastId(), () -> !finished);
+  }
+
+  @Override
+  public void lost(int topic, int partition, long from, long to) {
+    topics
+        .partition(topic, partition)
+        .ifPresent(found -> {
+          // If these were its last messages, their offsets must not go to new ones.
+          found.skipTo(to);
+          found.lost(from, to);
+        });
+  }
+
+  /** Ends recovery, after the last record. */
+  public void finish() {
+    finished = true;
+    delayed.recovered();
+    subscriptions.recovered();
+  }
+
+  /** The number of the last checkpoint, complete or not. */
+  public long lastCheckpoint() {
+    return lastCheckpoint;
+  }
+
+  public long records() {
+    return records;
+  }
+
+  /** Returns how many messages were read, including those that were deleted later. */
+  public long messages() {
+    return messages;
+  }
+
+  private void publish(LogRecord.Publish publish) {
+    // If damage has taken the topic's creation, a new topic must not inherit its records.
+    topics.recoverLast(publish.topic());
+    producers.recover(publish.producer(), publish.sequence());
+    dedup.recover(publish);
+    scheduler.recover(publish);
+    if (publish.dedupMillis() != 0) {
+      topics.byId(publish.topic()).ifPresent(topic -> topic.gotDedupId(publish.dedupMillis()));
+    }
+    messages += publish.messages().size();
+    topics
+        .partition(publish.topic(), publish.partition())
+        .ifPresent(partition ->
+            partition.recover(publish.firstOffset(), publish.messages(), publish.arrival()));
+  }
+
+  private void delay(LogRecord.Delay delay) {
+    topics.recoverLast(delay.topic());
+    producers.recover(delay.producer(), delay.sequence());
+    dedup.recover(delay);
+    messages++;
+    topics
+        .byId(delay.topic())
+        .ifPresent(topic -> {
+          topic.recover(delay);
+          delayed.recover(topic, delay);
+        });
+    delayed.recoverLast(Math.max(delay.delayed(), delay.offset()));
+  }
+
+  private void delay(LogRecord.DelayedPositions.Position position) {
+    messages++;
+    topics.byId(position.topic()).ifPresent(topic -> delayed.recover(topic, position));
+  }
+
+  private void release(LogRecord.Release release) {
+    delayed.forget(release.delayed());
+    topics
+        .partition(release.topic(), release.partition())
+        .ifPresent(partition -> partition.recover(release.offset(), List.of(release.message()), 0));
+  }
+
+  private void settle(LogRecord.Settle settle) {
+    subscriptions.recoverLast(settle.subscription());
+    Optional<Subscription> subscription = subscriptions.byId(settle.subscription());
+    Optional<Partition> partition = topics.partition(settle.topic(), settle.partition());
+    if (subscription.isPresent() && partition.isPresent()) {
+      subscription.get().journal().recover(partition.get(), settle);
+    }
+  }
+
+  private void attempts(LogRecord.AttemptRows rows) {
+    Subscription group = subscriptions.byId(rows.subscription()).orElse(null);
+    if (group != null) {
+      group.journal().recoverErrors(rows.nextError());
+      topics
+          .partition(rows.topic(), rows.partition())
+          .ifPresent(one -> group.journal().recover(one, rows));
+    }
+  }
+
+  private void begin(LogRecord.CheckpointBegin begin) {
+    lastCheckpoint = begin.number();
+    topics.expiry().checkpointBegun();
+    topics.recoverLast(begin.lastTopic());
+    subscriptions.recoverLast(begin.lastSubscription());
+    delayed.recoverLast(begin.lastDelayed());
+  }
+
+  private void create(LogRecord.TopicCreated created) {
+    if (topics.entry(created.topic()) != null) {
+      if (!created.settings().isEmpty()) {
+        // A checkpoint supplies the settings that a leader left out during a rolling upgrade.
+        var altered =
+            new LogRecord.TopicAltered(created.topic(), created.options(), created.settings());
+        topics.byId(created.topic()).ifPresent(topic -> topic.recover(altered));
+      }
+      return;
+    }
+    topics.expiry().makeRoom();
+    BrokerTopic topic = topics.recover(created);
+    for (Subscription subscription : subscriptions.reading(topic.name())) {
+      subscription.addTopic(topic, new StartPosition.Earliest());
+    }
+  }
+
+  private void delete(LogRecord.TopicDeleted deleted) {
+    TopicEntry entry = topics.entry(deleted.topic());
+    if (entry != null) {
+      topics.floors().raise(entry.name(), deleted.nextOffset());
+      topics.expiry().removed();
+      topics.remove(entry);
+    }
+    if (entry instanceof BrokerTopic topic) {
+      delete(topic);
+    }
+  }
+
+  private void delete(BrokerTopic topic) {
+    for (Subscription subscription : subscriptions.of(topic.name())) {
+      close(subscription);
+    }
+    topic.delete();
+    delayed.topicDeleted(topic);
+  }
+
+  private void close(Subscription subscription) {
+    subscriptions.forget(subscription);
+    subscription.end(new BlipException.SubscriptionNotFound("deleted"));
+  }
+}

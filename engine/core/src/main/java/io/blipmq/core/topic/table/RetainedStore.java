@@ -1,0 +1,225 @@
+package io.blipmq.core.topic.table;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.api.TopicName;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.topic.PublishListener;
+import io.blipmq.core.topic.TopicRules;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The retained message of each topic, whichever protocol has published it. Any thread.
+ *
+ * <p>The table entry goes to the log before the message, so the message's confirmation covers it.
+ * Until then, readers get the last confirmed value, and a refusal restores the previous one.
+ */
+public final class RetainedStore implements TopicRules.Retainer {
+  /** A placeholder for the absence of a retained message. */
+  private static final Message NONE = Message.of("");
+
+  private final Table table;
+
+  /**
+   * For each topic with publishes in progress: the last confirmed message, followed by the later
+   * ones, which may still be refused. Guarded by this, like the maps below.
+   */
+  private final Map<String, List<Message>> unconfirmed = new HashMap<>();
+
+  /** The position of each confirmed message in its topic; unknown after a restart. */
+  private final Map<String, Place> places = new HashMap<>();
+
+  /** The tasks that wait for the outcome of the next publish, by topic. */
+  private final Map<String, Set<Runnable>> waiting = new HashMap<>();
+
+  private record Place(int partition, long offset) {
+    static final Place UNKNOWN = new Place(0, -1);
+  }
+
+  /**
+   * The retained value of a topic.
+   *
+   * @param confirmed the last confirmed message; null if there is none
+   * @param offset its offset in the partition; negative if unknown
+   * @param changing whether newer messages await their confirmation
+   */
+  public record Value(@Nullable Message confirmed, int partition, long offset, boolean changing) {}
+
+  RetainedStore(Table table) {
+    this.table = table;
+  }
+
+  /** Retains or clears a message, as in [MQTT-3.3.1-5], [MQTT-3.3.1-6] and [MQTT-3.3.1-7]. */
+  @Override
+  public synchronized PublishListener retain(
+      String topic, Message message, PublishListener listener) {
+    Message before = table.get(topic);
+    if (message.size() == 0) {
+      table.remove(topic, Table.NOBODY);
+    } else {
+      table.put(topic, message, Table.NOBODY);
+    }
+    List<Message> candidates = unconfirmed.computeIfAbsent(topic, key -> new ArrayList<>(2));
+    if (candidates.isEmpty()) {
+      candidates.add(before == null ? NONE : before);
+    }
+    candidates.add(message);
+    return new Kept(topic, message, listener);
+  }
+
+  private synchronized void confirmed(String topic, Message message, Place place) {
+    List<Message> candidates = unconfirmed.get(topic);
+    int index = candidates == null ? -1 : candidates.indexOf(message);
+    if (candidates != null && index > 0) {
+      candidates.subList(0, index).clear();
+      forgetIfSettled(topic, candidates);
+      places.compute(topic, (key, before) -> message.size() == 0 ? null : place);
+    }
+    answered(topic);
+  }
+
+  private void answered(String topic) {
+    Set<Runnable> due = waiting.remove(topic);
+    if (due != null) {
+      due.forEach(Runnable::run);
+    }
+  }
+
+  /** Returns the current retained value of a topic. */
+  public synchronized Value value(String topic) {
+    List<Message> candidates = unconfirmed.get(topic);
+    Message message = candidates == null ? table.get(topic) : candidates.getFirst();
+    Place place = places.getOrDefault(topic, Place.UNKNOWN);
+    return new Value(
+        message == null || message.size() == 0 ? null : message,
+        place.partition(),
+        place.offset(),
+        candidates != null);
+  }
+
+  /** Runs a task once the topic's value may differ from {@code seen}; the task must not block. */
+  public synchronized void afterNextAnswer(String topic, Value seen, Runnable then) {
+    if (value(topic).equals(seen)) {
+      waiting.computeIfAbsent(topic, key -> new HashSet<>()).add(then);
+    } else {
+      then.run();
+    }
+  }
+
+  private synchronized void refused(String topic, Message message, Refusal refusal) {
+    List<Message> candidates = unconfirmed.get(topic);
+    boolean current = candidates != null && candidates.getLast() == message;
+    if (candidates != null && candidates.remove(message)) {
+      forgetIfSettled(topic, candidates);
+    }
+    if (candidates == null || !current) {
+      refusal.tell();
+    } else if (candidates.getLast().size() == 0) {
+      table.remove(topic, refusal);
+    } else {
+      table.putBack(topic, candidates.getLast(), refusal);
+    }
+    answered(topic);
+  }
+
+  private void forgetIfSettled(String topic, List<Message> candidates) {
+    if (candidates.size() == 1) {
+      unconfirmed.remove(topic);
+    }
+  }
+
+  /** Receives the outcome of publishing a retained message. */
+  private final class Kept implements PublishListener {
+    private final String topic;
+    private final Message message;
+    private final PublishListener listener;
+
+    Kept(String topic, Message message, PublishListener listener) {
+      this.topic = topic;
+      this.message = message;
+      this.listener = listener;
+    }
+
+    @Override
+    public void confirmed(int partition, long firstOffset, int count, Durability durability) {
+      RetainedStore.this.confirmed(topic, message, new Place(Math.max(0, partition), firstOffset));
+      listener.confirmed(partition, firstOffset, count, durability);
+    }
+
+    @Override
+    public void refused(ErrorCode code, String text) {
+      RetainedStore.this.refused(topic, message, new Refusal(listener, code, text));
+    }
+  }
+
+  /** Passes a refusal on once the log has restored the previous message, or failed to. */
+  private record Refusal(PublishListener listener, ErrorCode code, String text)
+      implements MessageLog.AppendListener {
+    void tell() {
+      listener.refused(code, text);
+    }
+
+    @Override
+    public void appended(Durability durability) {
+      tell();
+    }
+
+    @Override
+    public void failed(BlipException reason) {
+      tell();
+    }
+  }
+
+  /** Returns the number of topics that have a retained message. */
+  public int count() {
+    return table.entries().size();
+  }
+
+  /**
+   * Returns the retained messages that a pattern matches, ordered by topic. The stream is lazy, and
+   * sees later changes.
+   *
+   * @param after only later topics are returned; empty for all
+   */
+  public Stream<Map.Entry<String, Message>> matching(String pattern, String after) {
+    // The prefix ends before the last separator, because "a/b/#" also matches "a/b".
+    boolean literal = !TopicName.isPattern(pattern);
+    String prefix = literal ? pattern : pattern.replaceFirst("(?s)/?[+#].*", "");
+    NavigableMap<String, Message> range =
+        after.compareTo(prefix) < 0
+            ? table.entries().tailMap(prefix, true)
+            : table.entries().tailMap(after, false);
+    return range.entrySet().stream()
+        .takeWhile(
+            entry -> literal ? entry.getKey().equals(prefix) : entry.getKey().startsWith(prefix))
+        .filter(entry -> TopicName.matches(pattern, entry.getKey()));
+  }
+
+  /**
+   * Removes a retained message, unless another has replaced it.
+   *
+   * @param stored called once the log has stored the removal; not called if the result is false
+   */
+  public synchronized boolean remove(
+      String topic, Message message, MessageLog.AppendListener stored) {
+    if (table.get(topic) != message) {
+      return false;
+    }
+    // If its publish is refused later, the previous message is not restored.
+    unconfirmed.remove(topic);
+    places.remove(topic);
+    table.remove(topic, stored);
+    answered(topic);
+    return true;
+  }
+}

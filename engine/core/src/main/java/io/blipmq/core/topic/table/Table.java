@@ -1,0 +1,150 @@
+package io.blipmq.core.topic.table;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.MemoryBudget;
+import java.util.Collections;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A durable map, ordered by key. Reads take no lock and see the latest put, whether or not the log
+ * has it yet. Changes are appended to the log in the order in which they are made. A listener
+ * learns when a change is stored; it must not block or call the table.
+ */
+public final class Table {
+  /** A listener that does nothing, for callers that do not wait for the log. */
+  public static final MessageLog.AppendListener NOBODY =
+      new MessageLog.AppendListener() {
+        @Override
+        public void appended(Durability durability) {}
+
+        @Override
+        public void failed(BlipException reason) {}
+      };
+
+  /** The overhead of an entry, in bytes. */
+  private static final int ENTRY_BYTES = 128;
+
+  private static final int SLICE = 256;
+
+  private final String name;
+  private final EngineServices services;
+  private final NavigableMap<String, Message> entries = new ConcurrentSkipListMap<>();
+
+  Table(String name, EngineServices services) {
+    this.name = name;
+    this.services = services;
+  }
+
+  public @Nullable Message get(String key) {
+    return entries.get(key);
+  }
+
+  /** Returns a live, read-only view of the entries. */
+  public NavigableMap<String, Message> entries() {
+    return Collections.unmodifiableNavigableMap(entries);
+  }
+
+  /**
+   * Adds or replaces a value. A replacement that is hardly larger is always accepted, so that an
+   * existing session can continue when memory is full.
+   *
+   * @throws BlipException.QueueFull if the memory limit leaves no room for it; nothing has changed
+   */
+  public synchronized void put(String key, Message value, MessageLog.AppendListener stored) {
+    Message before = entries.get(key);
+    long more = cost(key, value) - (before == null ? 0 : cost(key, before));
+    if (more > ENTRY_BYTES && isRetained()) {
+      services.budget().checkContent(more, "an entry of " + name);
+    } else if (more > ENTRY_BYTES) {
+      services.budget().checkState(more, "an entry of " + name);
+    }
+    take(more);
+    entries.put(key, value);
+    append(new LogRecord.TablePut(name, key, value), stored);
+  }
+
+  /** Puts a value without checking the memory limit, for example to restore the previous value. */
+  public synchronized void putBack(String key, Message value, MessageLog.AppendListener stored) {
+    recover(key, value);
+    append(new LogRecord.TablePut(name, key, value), stored);
+  }
+
+  /** Puts a small value without checking the memory limit, and syncs the log at once. */
+  public synchronized void putSynced(String key, Message value) {
+    recover(key, value);
+    var record = new LogRecord.TablePut(name, key, value);
+    services.log().ifPresent(log -> log.append(record, Durability.SYNCED, NOBODY));
+  }
+
+  /** Removes an entry, if there is one. */
+  public synchronized void remove(String key, MessageLog.AppendListener stored) {
+    Message before = entries.remove(key);
+    if (before == null) {
+      stored.appended(Durability.MEMORY);
+      return;
+    }
+    take(-cost(key, before));
+    append(new LogRecord.TableRemoved(name, key), stored);
+  }
+
+  /** Removes an entry if its value matches. */
+  synchronized void removeIf(String key, Predicate<Message> matches) {
+    Message value = entries.get(key);
+    if (value != null && matches.test(value)) {
+      remove(key, NOBODY);
+    }
+  }
+
+  private boolean isRetained() {
+    return name.equals(Tables.RETAINED);
+  }
+
+  private void take(long bytes) {
+    if (isRetained()) {
+      services.budget().takeRetained(bytes);
+    } else {
+      services.budget().takeState(bytes);
+    }
+  }
+
+  private void append(LogRecord record, MessageLog.AppendListener stored) {
+    if (services.log().isPresent()) {
+      services.log().get().append(record, Durability.MEMORY, stored);
+    } else {
+      stored.appended(Durability.MEMORY);
+    }
+  }
+
+  /** Replays a put, or a removal if the value is null. */
+  synchronized void recover(String key, @Nullable Message value) {
+    Message before = value == null ? entries.remove(key) : entries.put(key, value);
+    take((value == null ? 0 : cost(key, value)) - (before == null ? 0 : cost(key, before)));
+  }
+
+  /** Appends the next slice of entries after a key; returns its last key, or null at the end. */
+  synchronized @Nullable String checkpoint(@Nullable String after, Consumer<LogRecord> log) {
+    NavigableMap<String, Message> rest = after == null ? entries : entries.tailMap(after, false);
+    int count = 0;
+    for (Map.Entry<String, Message> entry : rest.entrySet()) {
+      log.accept(new LogRecord.TablePut(name, entry.getKey(), entry.getValue()));
+      if (++count == SLICE) {
+        return entry.getKey();
+      }
+    }
+    return null;
+  }
+
+  private static long cost(String key, Message value) {
+    return ENTRY_BYTES + MemoryBudget.textBytes(key) + value.memoryBytes();
+  }
+}

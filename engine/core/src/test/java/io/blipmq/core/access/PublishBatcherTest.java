@@ -1,0 +1,266 @@
+package io.blipmq.core.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.Retention;
+import io.blipmq.api.Routing;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.WhenFull;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.Engine;
+import io.blipmq.core.MemoryLog;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.PublishListener;
+import io.blipmq.testkit.Configs;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A batched publish has the outcome that it would have had alone. */
+class PublishBatcherTest implements PublishBatcher.Owner {
+  private final MemoryLog log = new MemoryLog();
+  private final PublishBatcher batcher = new PublishBatcher(this);
+  private final List<Engine.Answer> answers = new ArrayList<>();
+  private Engine engine = Engine.on(BrokerConfig.defaults(1 << 20), log);
+  private Runnable published = () -> {};
+
+  @Override
+  public PublishListener listenerFor(BrokerTopic topic, Message message) {
+    return answer();
+  }
+
+  @Override
+  public void published() {
+    published.run();
+  }
+
+  @Test
+  void storesABatchInOneRecordAndGivesEachPublishItsOffset() {
+    add("a", "b");
+    batcher.addAll(topic(), texts("c", "d"), answer(), false);
+    add("e");
+
+    assertThat(outcomes()).containsExactly("0", "1", "2", "4");
+    assertThat(answers.get(2).confirmed().count()).isEqualTo(2);
+    assertThat(recordSizes()).containsExactly(5);
+  }
+
+  @Test
+  void keepsTheOrderAcrossTopicsAndQos() {
+    Engine.Reader reader = engine.setReader("", "#");
+    add("a", "b");
+    batcher.add(topic(), Engine.qos0("c"), null);
+    batcher.add(topic(), Engine.qos0("d"), answer());
+    add("e");
+    batcher.add(engine.broker.topic("other"), Message.of("f"), answer());
+    add("g");
+
+    assertThat(outcomes()).containsExactly("0", "1", "3", "4", "0", "5");
+    assertThat(recordSizes()).containsExactly(2, 1, 1, 1);
+    assertThat(reader.texts()).containsExactly("a", "b", "c", "d", "e", "f", "g");
+  }
+
+  @Test
+  void boundsARecord() {
+    for (int i = 0; i < 300; i++) {
+      add("x");
+    }
+    batcher.flush();
+    for (int i = 0; i < 7; i++) {
+      add(Message.of(new byte[20_000]));
+    }
+
+    assertThat(outcomes()).hasSize(307).endsWith("306");
+    assertThat(recordSizes()).containsExactly(256, 44, 3, 3, 1);
+  }
+
+  @Test
+  void acceptsThePublishesThatFitInMemory() {
+    var budget = engine.broker.budget();
+    topic();
+    Message large = Message.of(new byte[10_000]);
+    budget.take(budget.limitBytes() - budget.usedBytes() - large.memoryBytes() - 1_000);
+    add(large);
+    add(Message.of(new byte[10_000]));
+    add("small");
+
+    assertThat(outcomes()).containsExactly("0", "QUEUE_FULL", "1");
+  }
+
+  @Test
+  void acceptsThePublishesThatFitInAFullTopic() {
+    engine
+        .broker
+        .admin()
+        .create("t", TopicOptions.defaults().withRetention(Retention.ofMessages(2), WhenFull.FAIL));
+    add("a", "b", "c");
+
+    assertThat(outcomes()).containsExactly("0", "1", "QUEUE_FULL");
+  }
+
+  @Test
+  void letsOnlyThePublishesBeyondACapacityWait() {
+    Engine.Reader reader =
+        engine.reader(
+            "t", SubscribeOptions.unnamed().withCapacity(2).withOverflow(OverflowPolicy.BLOCK));
+    add("a", "b", "c");
+
+    assertThat(outcomes()).containsExactly("0", "1", "waits");
+    assertThat(reader.texts()).containsExactly("a", "b");
+    assertThat(outcomes()).containsExactly("0", "1", "2");
+  }
+
+  @Test
+  void reportsOnlyTheUnconfirmedMessagesThatAreRefused() {
+    Engine.Reader reader =
+        engine.reader(
+            "t", SubscribeOptions.unnamed().withCapacity(2).withOverflow(OverflowPolicy.FAIL));
+    Stream.of("a", "b", "c").forEach(text -> batcher.add(topic(), Engine.qos0(text), null));
+
+    assertThat(outcomes()).containsExactly("QUEUE_FULL");
+    assertThat(reader.texts()).containsExactly("a", "b");
+  }
+
+  @Test
+  void refusesOnlyTheMessageThatIsTooLarge() {
+    engine = Engine.inMemory(Configs.with(Engine.defaults(), "maxMessageBytes", 100));
+    add("a", "x".repeat(101), "b");
+
+    assertThat(outcomes()).containsExactly("0", "TOO_LARGE", "1");
+  }
+
+  @Test
+  void deduplicatesAndDelaysEachMessageByItself() {
+    add("a");
+    add(Message.builder("b").header(Message.DEDUP_ID, "id").build());
+    add(Message.builder("b again").header(Message.DEDUP_ID, "id").build());
+    add(Message.builder("later").delay(Duration.ofMinutes(1)).build());
+    add("c");
+    Engine.Reader reader = engine.reader("t", SubscribeOptions.unnamed());
+
+    assertThat(outcomes()).containsExactly("0", "1", "-1", "-1", "2");
+    assertThat(reader.texts()).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void refusesEachPublishToADeletedTopic() {
+    add("a", "b");
+    engine.broker.admin().delete("t");
+
+    assertThat(outcomes()).containsExactly("TOPIC_NOT_FOUND", "TOPIC_NOT_FOUND");
+  }
+
+  @Test
+  void triesEachPublishThatTheLogRefusesInABatch() {
+    topic();
+    Engine.Answer earlier = engine.send("t", Message.of("earlier"));
+    add("a", "b", "c");
+    log.refuseAtOnce(new BlipException.StorageFull("full"));
+    published = () -> log.refuseAtOnce(null);
+
+    // The refused batch takes no offsets; the publish that is refused alone takes one.
+    assertThat(outcomes()).containsExactly("STORAGE_FULL", "2", "3");
+    assertThat(earlier.confirmed().offset()).isZero();
+  }
+
+  @Test
+  void refusesEveryPublishOfARecordThatFailsOnDisk() {
+    topic();
+    engine.settle();
+    long used = engine.broker.budget().usedBytes();
+    add("a", "b");
+    log.failWith(new BlipException.StorageFailed("broken"));
+
+    assertThat(outcomes()).containsExactly("STORAGE_FAILED", "STORAGE_FAILED");
+    assertThat(engine.broker.budget().usedBytes()).isEqualTo(used);
+  }
+
+  @Test
+  void refusesATransactionAsAWhole() {
+    engine
+        .broker
+        .admin()
+        .create("t", TopicOptions.defaults().withRetention(Retention.ofMessages(2), WhenFull.FAIL));
+    add("a");
+    batcher.addAll(topic(), texts("b"), answer(), true);
+    batcher.addAll(topic(), texts("c"), answer(), true);
+    add("d");
+
+    assertThat(outcomes()).containsExactly("0", "QUEUE_FULL", "QUEUE_FULL", "1");
+  }
+
+  @Test
+  void publishesNothingAfterTheOwnerHasStopped() {
+    engine = Engine.inMemory(Configs.with(Engine.defaults(), "maxMessageBytes", 100));
+    add("x".repeat(101), "a");
+    published = batcher::stop;
+    batcher.flush();
+    add("b", "c");
+
+    assertThat(outcomes()).containsExactly("TOO_LARGE", "waits", "waits", "waits");
+    assertThat(topic().publishedSinceStart()).isZero();
+  }
+
+  @Test
+  void routesEachMessage() {
+    engine.broker.admin().create("t", TopicOptions.defaults().withPartitions(2));
+    add("a", "b", "c");
+    batcher.options(Durability.MEMORY, 0, Routing.toPartition(1));
+    add("d", "e");
+
+    assertThat(outcomes()).containsExactly("0", "0", "1", "1", "2");
+    assertThat(answers)
+        .extracting(one -> one.confirmed().partition())
+        .containsExactly(0, 1, 0, 1, 1);
+  }
+
+  private BrokerTopic topic() {
+    return engine.broker.topic("t");
+  }
+
+  private Engine.Answer answer() {
+    answers.add(new Engine.Answer());
+    return answers.getLast();
+  }
+
+  private static List<Message> texts(String... texts) {
+    return Stream.of(texts).map(Message::of).toList();
+  }
+
+  private void add(String... texts) {
+    texts(texts).forEach(this::add);
+  }
+
+  private void add(Message message) {
+    batcher.add(topic(), message, answer());
+  }
+
+  /** Flushes, and returns the offset or error of each publish. */
+  private List<String> outcomes() {
+    batcher.flush();
+    engine.settle();
+    return answers.stream().map(PublishBatcherTest::outcome).toList();
+  }
+
+  private static String outcome(Engine.Answer answer) {
+    if (answer.isOpen()) {
+      return "waits";
+    }
+    return answer.refusal == null ? "" + answer.confirmed().offset() : answer.refusal.name();
+  }
+
+  private List<Integer> recordSizes() {
+    return log.records().stream()
+        .filter(LogRecord.Publish.class::isInstance)
+        .map(record -> ((LogRecord.Publish) record).messages().size())
+        .toList();
+  }
+}
