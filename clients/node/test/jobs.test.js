@@ -643,11 +643,21 @@ queueTest('a handle says whether it is a duplicate', async ({ queue }, context) 
   const later = { dedupId: 'later', delay: 3_600_000 };
   const batch = [{ dedupId: 'once' }, { delay: 3_600_000 }, later, later, { dedupId: 'new' }];
   const jobs = await Promise.all(batch.map((options) => queue.enqueue(2, options)));
-  assert.deepEqual(jobs.map((job) => job.duplicate), [true, false, undefined, undefined, false]);
+  assert.deepEqual(jobs.map((job) => job.duplicate), [true, false, false, true, false]);
   assert.deepEqual([first.duplicate, queue.job(first.id).duplicate, await jobs[0].status()], [false, undefined, 'dropped']);
   assert.deepEqual(warnings(), []);
   for (const n of numbers(2)) assert.equal((await queue.enqueue(n, { headers: { 'blip-dedup-id': 'once' } })).duplicate, true);
   assert.deepEqual(warnings().map((text) => text.includes('remove it from headers')), [true]);
+});
+
+queueTest('failures count only failed attempts', async ({ queue }) => {
+  await queue.setRetries({ maxRetries: 1, backoff: 1 });
+  const seen = [];
+  await failAll(queue, [await queue.enqueue(1)], ({ attempt, failures }) => {
+    seen.push([attempt, failures]);
+    throw attempt % 2 ? new RetryLater(0) : new Error('on purpose');
+  });
+  assert.deepEqual(seen, [[1, 0], [2, 0], [3, 1], [4, 1]]);
 });
 
 test('failures fall back to deliveries with an older broker', (context) => {

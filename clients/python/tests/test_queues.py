@@ -3,12 +3,13 @@
 import asyncio
 import logging
 from datetime import datetime, timedelta, timezone
+from pathlib import Path
 from unittest import mock
 
-from blipmq import Job, JobFailed, Queue, Refused, Reject, Unavailable
+from blipmq import Job, JobFailed, Queue, Refused, Reject, RetryLater, Unavailable
 from blipmq._client import path
 from blipmq._transport import Transport
-from support import PATIENCE, BrokerTest
+from support import PATIENCE, BrokerTest, until
 
 logging.getLogger("blipmq").setLevel(logging.CRITICAL)
 
@@ -139,7 +140,28 @@ class QueuesTest(BrokerTest):
         self.assertEqual((first.duplicate, again.duplicate, again.status()), (False, True, "dropped"))
         self.assertIs(self.queue.enqueue(3, delay=3600).duplicate, False)
         self.assertIsNone(self.queue.job(first.id).duplicate)
-        self.assertEqual([self.queue.enqueue(4, dedup_id="later", delay=3600).duplicate for _ in "ab"], [None, None])
+        self.assertEqual([self.queue.enqueue(4, dedup_id="later", delay=3600).duplicate for _ in "ab"], [False, True])
+        retained = {"dedup_id": "retained", "headers": {"blip-retain": "true"}}
+        self.assertEqual([self.queue.enqueue(5, **retained).duplicate for _ in "ab"], [False, True])
+
+    def test_failures_count_only_failed_attempts_also_through_a_restart(self):
+        self.queue.set_retries(max_retries=2, backoff=3600, max_backoff=3600)
+        seen = []
+
+        def handle(job):
+            seen.append((job.attempt, job.failures))
+            raise RetryLater(0) if job.attempt % 2 else OSError("on purpose")
+
+        job = self.queue.enqueue(1)
+        for attempts in (2, 4, 6):
+            with self.queue.work(handle):
+                until(lambda attempts=attempts: len(seen) == attempts)
+            if attempts == 2:
+                self.broker.kill()
+                self.broker.start()
+            job.retry_now()
+        self.assertEqual(seen, [(1, 0), (2, 0), (3, 1), (4, 1), (5, 2), (6, 2)])
+        self.assertEqual(job.status(), "dead")
 
     def test_a_repeated_request_is_no_duplicate(self):
         self.queue.enqueue(0)
@@ -176,6 +198,10 @@ class QueuesTest(BrokerTest):
         with self.assertLogs("blipmq") as logs:
             other.schedule(self.name, "@yearly")
         self.assertRegex(logs.output[0], f"adds no more jobs to {self.name}; pass scoped=True")
+        moved = f"event=schedule_moved schedule={self.name} from={self.name} to={other.name} "
+        log = Path(self.broker.folder.name, "log")
+        until(lambda: moved in log.read_text())
+        self.assertEqual(log.read_text().count(f"event=schedule_moved schedule={self.name}"), 1)
         self.assertFalse(self.queue.delete_schedule(self.name))
         self.assertEqual(self.schedules(), {self.name: other.name})
         self.assertEqual([other.delete_schedule(self.name) for _ in range(2)], [True, False])

@@ -16,6 +16,7 @@ public final class Lease {
   final Cursor cursor;
   private final long offset;
   private final int attempt;
+  private final int failures;
   private final Message message;
 
   private final boolean needsSettling;
@@ -35,6 +36,7 @@ public final class Lease {
     this.cursor = cursor;
     this.offset = offset;
     this.attempt = attempt;
+    this.failures = attempt > 1 ? cursor.taken.failures(offset) : 0;
     this.message = message;
     this.generation = cursor.generation(offset);
   }
@@ -63,6 +65,11 @@ public final class Lease {
   /** Returns the number of this delivery, from 1. */
   public int attempt() {
     return attempt;
+  }
+
+  /** Returns how many earlier attempts have failed, and so count against the group's retries. */
+  public int failures() {
+    return failures;
   }
 
   /** Returns a number that tells this delivery from others at its offset, even after a restart. */

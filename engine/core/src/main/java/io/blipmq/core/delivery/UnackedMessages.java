@@ -275,6 +275,13 @@ final class UnackedMessages {
     return row == null ? -1 : row.deliveries();
   }
 
+  /** Returns the failed attempts of an entry. Leaves the runs alone: they hold first deliveries. */
+  int failures(long offset) {
+    UnackedMessage delivered = unsettled.get(offset);
+    UnackedMessage unacked = delivered == null ? undelivered.get(offset) : delivered;
+    return unacked == null ? 0 : unacked.failures();
+  }
+
   KeyLanes.@Nullable Lane lane(Message message) {
     return lanes.find(subscription.laneKey(message));
   }

@@ -19,6 +19,7 @@ public interface BatchListener extends PublishListener {
    *
    * @param refusal null if they were accepted
    * @param text what to do about the refusal; empty if there is none
+   * @param duplicate whether the topic had stored them before
    */
   record Run(
       @Nullable ErrorCode refusal,
@@ -26,20 +27,34 @@ public interface BatchListener extends PublishListener {
       int partition,
       long firstOffset,
       int count,
-      Durability durability) {
+      Durability durability,
+      boolean duplicate) {
+
+    /** Describes messages that are not duplicates. */
+    public Run(
+        @Nullable ErrorCode refusal,
+        String text,
+        int partition,
+        long firstOffset,
+        int count,
+        Durability durability) {
+      this(refusal, text, partition, firstOffset, count, durability, false);
+    }
 
     /** Whether another run continues this one. */
     boolean isFollowedBy(Run next) {
       boolean alike =
           refusal == next.refusal && partition == next.partition && durability == next.durability;
       return alike
+          && duplicate == next.duplicate
           && (firstOffset == Confirmation.UNKNOWN_OFFSET
               ? next.firstOffset == Confirmation.UNKNOWN_OFFSET
               : firstOffset + count == next.firstOffset);
     }
 
     Run with(Run next) {
-      return new Run(refusal, text, partition, firstOffset, count + next.count, durability);
+      return new Run(
+          refusal, text, partition, firstOffset, count + next.count, durability, duplicate);
     }
   }
 }

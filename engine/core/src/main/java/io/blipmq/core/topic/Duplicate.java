@@ -48,6 +48,7 @@ final class Duplicate implements MessageLog.AppendListener {
   }
 
   void confirm(Durability durability) {
+    listener.duplicated();
     listener.confirmed(0, Confirmation.UNKNOWN_OFFSET, count, durability);
   }
 

@@ -215,6 +215,11 @@ public final class ProducerDeduplication {
   private record Recording(Producer producer, long sequence, PublishListener listener)
       implements PublishListener {
     @Override
+    public void duplicated() {
+      listener.duplicated();
+    }
+
+    @Override
     public void stamped(long millis) {
       listener.stamped(millis);
     }

@@ -34,6 +34,12 @@ public interface PublishListener {
    */
   default void placed(long firstOffset, int count) {}
 
+  /**
+   * Called just before {@link #confirmed}, by the same thread, if the topic has stored the
+   * publication before. A topic's own listeners pass it on, but a batcher's do not.
+   */
+  default void duplicated() {}
+
   /** Reports that the publication was refused; the text says what to do. */
   void refused(ErrorCode code, String message);
 }

@@ -159,6 +159,9 @@ final class SplitBatch {
     if (refusedAlike) {
       listener.refused(Objects.requireNonNull(first.refusal()), first.text());
     } else if (joined.size() == 1) {
+      if (first.duplicate()) {
+        listener.duplicated();
+      }
       listener.confirmed(first.partition(), first.firstOffset(), first.count(), first.durability());
     } else {
       listener.answered(joined);
@@ -169,6 +172,7 @@ final class SplitBatch {
   private final class Part implements PublishListener {
     private final int index;
     private final int count;
+    private boolean duplicate;
 
     Part(int index, int count) {
       this.index = index;
@@ -176,9 +180,16 @@ final class SplitBatch {
     }
 
     @Override
+    public void duplicated() {
+      duplicate = true;
+    }
+
+    @Override
     public void confirmed(int partition, long firstOffset, int confirmed, Durability durability) {
       answered(
-          index, new BatchListener.Run(null, "", partition, firstOffset, confirmed, durability));
+          index,
+          new BatchListener.Run(
+              null, "", partition, firstOffset, confirmed, durability, duplicate));
     }
 
     @Override

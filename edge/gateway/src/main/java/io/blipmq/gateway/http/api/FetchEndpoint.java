@@ -1,7 +1,6 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.Fetch;
@@ -97,13 +96,10 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     if (json == null || json.size() >= Page.MAX_BYTES) {
       return false;
     }
-    QoS qos = lease.needsSettling() ? QoS.AT_LEAST_ONCE : QoS.AT_MOST_ONCE;
-    MessageJson.write(
+    MessageJson.writeLeased(
         json,
-        new MessageJson.Place(
-            lease.topic(), lease.partition(), lease.offset(), lease.attempt(), qos),
+        lease,
         lease.needsSettling() ? fetch.receipt(lease).toString() : null,
-        lease.message(),
         exchange.access().principal().payloads());
     return true;
   }

@@ -7,6 +7,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.delivery.DeadLetters;
+import io.blipmq.core.delivery.Lease;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.wire.JsonWriter;
@@ -50,6 +51,17 @@ final class MessageJson {
   static void write(
       JsonWriter json, Place place, @Nullable String receipt, Message message, boolean payload) {
     writeMembers(json.beginObject(), place, receipt, message, payload);
+    json.endObject();
+  }
+
+  /** Writes a group's delivery. A repeated one also says how many attempts have failed. */
+  static void writeLeased(JsonWriter json, Lease lease, @Nullable String receipt, boolean payload) {
+    QoS qos = lease.needsSettling() ? QoS.AT_LEAST_ONCE : QoS.AT_MOST_ONCE;
+    Place place = new Place(lease.topic(), lease.partition(), lease.offset(), lease.attempt(), qos);
+    writeMembers(json.beginObject(), place, receipt, lease.message(), payload);
+    if (lease.attempt() > 1) {
+      json.name("failures").value(lease.failures());
+    }
     json.endObject();
   }
 

@@ -105,6 +105,7 @@ final class PublishEndpoint implements Endpoint {
     private final List<Message> identified;
 
     private List<Run> runs = List.of();
+    private boolean duplicate;
 
     Answer(Exchange exchange, boolean batch, List<Message> identified) {
       this.identified = identified;
@@ -113,8 +114,13 @@ final class PublishEndpoint implements Endpoint {
     }
 
     @Override
+    public void duplicated() {
+      duplicate = true;
+    }
+
+    @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-      answered(List.of(new Run(null, "", partition, firstOffset, count, durability)));
+      answered(List.of(new Run(null, "", partition, firstOffset, count, durability, duplicate)));
     }
 
     @Override
@@ -190,6 +196,8 @@ final class PublishEndpoint implements Endpoint {
         json.name("partition").value(run.partition());
         if (run.firstOffset() != Confirmation.UNKNOWN_OFFSET) {
           json.name("offset").value(run.firstOffset());
+        } else {
+          json.name("duplicate").value(run.duplicate());
         }
         json.name("durability").value(run.durability().name().toLowerCase(Locale.ROOT));
       }

@@ -78,6 +78,14 @@ public final class Scheduler {
       Message entry = ScheduleStore.encode(new Definition(schedule, since(before, schedule)));
       change(store.definitions(), name, entry, recorder);
       run(name, entry);
+      if (before != null && !before.schedule().topic().equals(schedule.topic())) {
+        LOG.warn(
+            "event=schedule_moved schedule={} from={} to={} the first topic gets no more of its"
+                + " messages; if both need a schedule, give each its own name",
+            Printable.value(name),
+            Printable.value(before.schedule().topic()),
+            Printable.value(schedule.topic()));
+      }
       schedule
           .warning()
           .ifPresent(warning ->

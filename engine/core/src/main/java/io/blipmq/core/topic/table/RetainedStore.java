@@ -151,6 +151,11 @@ public final class RetainedStore implements TopicRules.Retainer {
     }
 
     @Override
+    public void duplicated() {
+      listener.duplicated();
+    }
+
+    @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
       RetainedStore.this.confirmed(topic, message, new Place(Math.max(0, partition), firstOffset));
       listener.confirmed(partition, firstOffset, count, durability);
