@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import static io.blipmq.journal.DamagedJournal.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
@@ -19,8 +20,11 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Damage that takes more than a topic's ordinary messages, or that no start finds. */
 final class DamageReportTest {
@@ -107,6 +111,49 @@ final class DamageReportTest {
             "event=journal_torn_tail segment=%s offset=%d bytes=100 "
                 .formatted(FIRST, bytes.length));
     assertThat(at.journal().health().reason()).isEmpty();
+  }
+
+  @Test
+  void aMissingNewestSegmentIsLoggedAsATornTailOnce() throws IOException {
+    fillSegment();
+    at.kill();
+    List<String> segments =
+        at.disk().names().stream().filter(name -> name.endsWith(".wal")).sorted().toList();
+    at.disk().delete(segments.getLast());
+    at.logged().clear();
+    at.start();
+    at.kill();
+    at.start();
+
+    assertThat(at.logged())
+        .filteredOn(line -> line.contains("the segment after this one is missing"))
+        .singleElement()
+        .asString()
+        .startsWith("event=journal_torn_tail segment=" + segments.get(segments.size() - 2));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNewJobDoesNotInheritTheDeliveryOfALostOne(boolean hasFailed) throws IOException {
+    SubscribeOptions jobs = SubscribeOptions.group("workers").forJobs();
+    ConsumerState worker = at.subscribe("mail", jobs);
+    at.publish("mail", "the lost job");
+    Got job = at.poll(worker).getFirst();
+    if (hasFailed) {
+      worker.settle(
+          job.cursor(), job.offset(), job.offset(), Disposition.retry(60_000, "no route to host"));
+    }
+    at.seconds(1);
+    at.publish("filler", "later");
+    at.seconds(1);
+    at.kill();
+    zero("the lost job");
+    at.start();
+    at.publish("mail", "a new job");
+
+    assertThat(at.poll(at.subscribe("mail", jobs)))
+        .extracting(Got::offset, Got::text)
+        .containsExactly(tuple(job.offset() + 1, "a new job"));
   }
 
   @Test

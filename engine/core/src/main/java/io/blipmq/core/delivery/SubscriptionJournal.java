@@ -113,6 +113,18 @@ public final class SubscriptionJournal {
     });
   }
 
+  /** Tells each partition of the recovered attempts that lie beyond its last message. */
+  public void reportDeliveries() {
+    lock.run(() -> {
+      for (Cursor cursor : cursors.all()) {
+        if (cursor.attempts != null) {
+          Partition partition = cursor.partition();
+          cursor.attempts.forEachFrom(partition.visible(), partition::wasDelivered);
+        }
+      }
+    });
+  }
+
   /** Applies a settlement record from the journal. */
   public void recover(Partition partition, LogRecord.Settle settle) {
     lock.run(() -> {

@@ -376,6 +376,11 @@ public final class SubscriptionRegistry {
 
   /** Ends recovery for all subscriptions. */
   public void recovered() {
+    AttemptStore.forEachDelivery(
+        attempts,
+        (topic, partition, offset) ->
+            topics.partition(topic, partition).ifPresent(found -> found.wasDelivered(offset)));
+    all().forEach(subscription -> subscription.journal().reportDeliveries());
     all().forEach(subscription -> subscription.journal().recovering(false));
     AttemptStore.removeOrphans(attempts, byId::containsKey);
   }

@@ -657,6 +657,18 @@ public final class Partition {
     });
   }
 
+  /**
+   * Notes, after a replay, that the journal has a delivery of an offset. If damage has taken its
+   * message, the next message must not inherit the offset, and with it the lease and the attempts.
+   */
+  public void wasDelivered(long offset) {
+    long end = visible();
+    if (offset >= end) {
+      skipTo(offset + 1);
+      lost(end, offset + 1);
+    }
+  }
+
   /** How many offsets from one (inclusive) to another (exclusive) are lost. */
   public long countLost(long from, long to) {
     SettledRanges all = lost;

@@ -132,6 +132,9 @@ public final class Replay {
       }
     }
     List<Long> ids = empty.earlier();
+    if (!ids.isEmpty() && empty.ids().isEmpty()) {
+      salvage.noticeMissingSuccessor(ids.getLast());
+    }
     var finder = new CheckpointFinder(disk, reading);
     int start = finder.find(ids);
     finder.findBefore(ids, start).ifPresent(checkpoints::found);

@@ -6,6 +6,7 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.DiskFullException;
 import io.blipmq.journal.disk.SegmentFile;
+import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.CompactedHeader;
@@ -75,9 +76,30 @@ public final class Salvage {
               from,
               Math.max(0, (content > from ? content : size) - from),
               content > from || size < from
-                  ? "the last write before the broker stopped was incomplete; truncated"
+                  ? "the last record is incomplete and was cut off, which is normal after a crash;"
+                        + " after a clean stop, it means that the last records are lost"
                   : "the journal ends in zeros, which is normal after a crash; after a clean stop,"
                       + " it means that the last records are lost");
+    }
+  }
+
+  /**
+   * Logs a torn tail if the newest segment has an index, which it gets when the next one begins.
+   */
+  void noticeMissingSuccessor(long newest) throws IOException {
+    if (disk.holds(IndexDescriptor.name(newest))) {
+      String name = SegmentDescriptor.name(newest);
+      try (SegmentFile file = disk.open(name)) {
+        health
+            .log()
+            .warn(
+                "event=journal_torn_tail segment={} offset={} bytes=0 reason=\"{}\"",
+                name,
+                file.size(),
+                "the segment after this one is missing, which a crash can cause; after a clean"
+                    + " stop, it means that the last records are lost");
+      }
+      IndexWriter.discard(disk, newest);
     }
   }
 

@@ -70,6 +70,22 @@ public final class AttemptStore {
     }
   }
 
+  /** Receives the position of a message. */
+  public interface PositionVisitor {
+    void visit(int topic, int partition, long offset);
+  }
+
+  /** Visits the message of each entry, in all groups. */
+  public static void forEachDelivery(Table table, PositionVisitor visitor) {
+    for (String key : table.entries().keySet()) {
+      String[] parts = key.split("/", -1);
+      if (!parts[1].equals(EMBEDDED)) {
+        visitor.visit(
+            Integer.parseInt(parts[1]), Integer.parseInt(parts[2]), Long.parseLong(parts[3]));
+      }
+    }
+  }
+
   public ErrorLog errors() {
     if (errors == null) {
       errors = new ErrorLog(group, log, services.budget());

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -351,6 +352,13 @@ public final class AttemptTable {
     if (entry.wasRunning()) {
       row.workerLost(row.isSuspect());
       store(row, 0);
+    }
+  }
+
+  /** Visits the offsets of the rows from an offset on. */
+  public void forEachFrom(long offset, LongConsumer visitor) {
+    for (Attempts row = rows.ceiling(offset); row != null; row = rows.ceiling(row.offset + 1)) {
+      visitor.accept(row.offset);
     }
   }
 
