@@ -16,6 +16,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -37,7 +39,7 @@ record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, Str
     List<Subscription> groups = groups();
     Optional<JobId> stored =
         topic.partitions().stream()
-            .flatMap(partition -> newest(partition, groups, 0).stream())
+            .flatMap(partition -> publishedLast(partition, groups).stream())
             .max(BY_AGE)
             .map(found -> JobId.of(found.message(), found.partition().index(), found.offset()));
     Optional<JobId> newest =
@@ -96,9 +98,36 @@ record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, Str
         .isPresent();
   }
 
+  /**
+   * A delayed job gets its offset when it is due, so it can follow jobs that were published later.
+   */
+  private Optional<Found> publishedLast(Partition partition, List<Subscription> groups) {
+    Optional<Found> last = newest(partition, groups, 0);
+    if (last.isEmpty() || !last.get().message().isDelayed()) {
+      return last;
+    }
+    long first = JobSearch.firstStored(partition, groups);
+    var latest = new AtomicLong(Long.MIN_VALUE);
+    Predicate<Message> endsSearch =
+        job -> {
+          long published = latest.accumulateAndGet(job.createdMillis(), Math::max);
+          // The jobs before this one were published before it came due.
+          return !job.isDelayed()
+              || (job.delayMillis() > 0 && job.createdMillis() + job.delayMillis() < published);
+        };
+    var ignored = search(partition, first, endsSearch);
+    return search(partition, first, job -> job.createdMillis() == latest.get());
+  }
+
+  /** Tests the key's unexpired messages from the newest back, and returns the first that passes. */
+  private Optional<Found> search(Partition partition, long first, Predicate<Message> test) {
+    return finder.newestFrom(
+        partition, first, Kind.KEY, key.hashCode(), job -> matches(job) && test.test(job));
+  }
+
   private Optional<Found> newest(Partition partition, List<Subscription> groups, long from) {
     long first = Math.max(from, JobSearch.firstStored(partition, groups));
-    return finder.newestFrom(partition, first, Kind.KEY, key.hashCode(), this::matches);
+    return search(partition, first, any -> true);
   }
 
   private boolean matches(Message message) {

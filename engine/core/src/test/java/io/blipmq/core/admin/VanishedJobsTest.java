@@ -56,6 +56,16 @@ final class VanishedJobsTest extends JobsFixture {
     return found;
   }
 
+  @Test
+  void aKeyNamesTheJobThatWasPublishedLastEvenIfAnEarlierOneCameDueAfterIt() {
+    enqueue(job("old").key("k").delayMillis(5_000));
+    engine.advance(Duration.ofSeconds(1));
+    String last = enqueue(job("new").key("k"));
+    engine.advance(Duration.ofSeconds(10));
+
+    assertThat(newest("k")).hasValue(last);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"id", "number", "key"})
   void aCanceledDelayedJobReadsDroppedAsSoonAsItsWaiterIsWoken(String by) {

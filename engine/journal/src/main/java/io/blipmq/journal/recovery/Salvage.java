@@ -77,7 +77,7 @@ public final class Salvage {
               Math.max(0, (content > from ? content : size) - from),
               content > from || size < from
                   ? "the last record is incomplete and was cut off, which is normal after a crash;"
-                        + " after a clean stop, it means that the last records are lost"
+                      + " after a clean stop, it means that the last records are lost"
                   : "the journal ends in zeros, which is normal after a crash; after a clean stop,"
                       + " it means that the last records are lost");
     }
