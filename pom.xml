@@ -55,7 +55,7 @@
     <module>examples</module>
     <module>verification/compatibility</module>
     <module>verification/system-tests</module>
-    <module>verification/stress</module>
+    <module>verification/campaigns/stress</module>
     <module>verification/fuzz</module>
     <module>verification/benchmarks</module>
   </modules>

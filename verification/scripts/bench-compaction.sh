@@ -10,4 +10,4 @@
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 
-program stress io.blipmq.stress.CompactionBenchmark "$broker_jar" "${2:-${TMPDIR:-/tmp}}" "${1:-1024}"
+program campaigns/stress io.blipmq.stress.CompactionBenchmark "$broker_jar" "${2:-${TMPDIR:-/tmp}}" "${1:-1024}"

@@ -41,8 +41,8 @@ build() {
 
 program() {
   local module=$root/verification/$1 class=$2
+  build "$1"
   shift 2
-  build "${module##*/}"
   # shellcheck disable=SC2086 # several options
   "$java" -ea ${PROGRAM_JAVA_OPTS:--Xmx1g} --sun-misc-unsafe-memory-access=allow \
     --enable-native-access=ALL-UNNAMED -cp "$module/target/classes:$module/target/lib/*" "$class" "$@"

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
-/** The Java worker of {@code verification/workers}, where handlers.py describes the jobs. */
+/** The Java worker of {@code verification/campaigns/workers}; handlers.py describes the jobs. */
 final class ContractWorker {
   private ContractWorker() {}
 

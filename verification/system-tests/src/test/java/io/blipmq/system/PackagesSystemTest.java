@@ -219,7 +219,7 @@ final class PackagesSystemTest {
     expectSuccess(start("node", "", "node_modules/.bin/tsc", "--noCheck"));
     Stream<String> command =
         Stream.concat(Stream.of(pythonWith("celery"), "contract.py"), Stream.of(options));
-    expectSuccess(start("../verification/workers", "", command.toArray(String[]::new)));
+    expectSuccess(start("../verification/campaigns/workers", "", command.toArray(String[]::new)));
   }
 
   private void runNodeTests() throws IOException, InterruptedException {

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Opens many event streams, each with its own token, on a running broker on this machine.
 
-    BLIPMQ_API_KEY=KEY verification/scripts/token-crowd.py PORT [CONNECTIONS]
+    BLIPMQ_API_KEY=KEY verification/campaigns/token-crowd.py PORT [CONNECTIONS]
 
 The key must be allowed to add keys. Exits with 0 if each of the 5,000 streams gets exactly its own
 retained and live message, no token reads its neighbor's topics, and a revocation ends all streams.

@@ -4,16 +4,16 @@
 # node has its own network namespace, a small disk and a certificate; nothing is visible outside of
 # this script. --delay holds each packet between two nodes for so long, in each direction.
 #
-#   verification/scripts/cluster-faults.sh [--delay MILLISECONDS] [all | FAULT,FAULT,... [times [seed]]]
+#   verification/campaigns/cluster-faults.sh [--delay MILLISECONDS] [all | FAULT,FAULT,... [times [seed]]]
 #
 # Requires root, 3 GB of memory for the disks, and Debian's iproute2, nftables, openssl, python3 and
 # libfaketime.
 # Exits with 0 if all checks pass. Otherwise, exits with 1 and prints where the nodes' logs are.
 # shellcheck source=verification/scripts/programs.sh
-source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../scripts/programs.sh"
 
 if [[ ${1:-} != --inside ]]; then
-  build stress
+  build campaigns/stress
   folder=$(mktemp -d -t cluster-faults.XXXXXX)
   unshare --net --mount "${BASH_SOURCE[0]}" --inside "$folder" "$@"
   exec rm -r "$folder"
@@ -68,10 +68,10 @@ if ((delay > 0)); then
   for i in 1 2 3; do
     ip -n "n$i" route add 10.78.0.0/25 via 10.78.0.254
   done
-  "$root/verification/scripts/cluster-delay.py" delay "$delay" &
+  "$root/verification/campaigns/cluster-delay.py" delay "$delay" &
   trap 'kill $!' EXIT
 fi
 
 PROGRAM_JAVA_OPTS='-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1'
-program stress io.blipmq.stress.ClusterKillLoop "$broker_jar" "$folder" namespaces \
+program campaigns/stress io.blipmq.stress.ClusterKillLoop "$broker_jar" "$folder" namespaces \
   "${1:-all}" "${2:-1}" "${3:-$RANDOM}"

@@ -8,12 +8,12 @@
     <groupId>io.blipmq</groupId>
     <artifactId>blipmq-parent</artifactId>
     <version>1.1.0</version>
-    <relativePath>../../pom.xml</relativePath>
+    <relativePath>../../../pom.xml</relativePath>
   </parent>
 
   <artifactId>blipmq-stress</artifactId>
   <name>BlipMQ stress programs</name>
-  <description>Programs that put a real broker under load; run by verification/scripts, no part of the product.</description>
+  <description>Programs that put a real broker under load; run by the scripts in verification/campaigns, no part of the product.</description>
 
   <properties>
     <main.release>${java.release}</main.release>

@@ -8,11 +8,11 @@
 #
 # Four kills in five wait for a compaction. Every 20 rounds, it restores and checks a backup.
 #
-#   verification/scripts/kill-loop.sh [rounds [seed]]        200 rounds unless told otherwise
+#   verification/campaigns/kill-loop.sh [rounds [seed]]        200 rounds unless told otherwise
 #
 # Ends with 0 if every promise was kept; else with 1, and the journal is left where it says.
 # shellcheck source=verification/scripts/programs.sh
-source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../scripts/programs.sh"
 
 PROGRAM_JAVA_OPTS='-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1'
-program stress io.blipmq.stress.KillLoop "$broker_jar" "${1:-200}" ${2+"$2"}
+program campaigns/stress io.blipmq.stress.KillLoop "$broker_jar" "${1:-200}" ${2+"$2"}

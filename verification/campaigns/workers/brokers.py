@@ -12,7 +12,7 @@ from pathlib import Path
 from blipmq import Client
 from relay import HOST
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 LAUNCHER = os.environ.get("BLIPMQ_LAUNCHER", str(ROOT / "blipmq"))
 KEY = "contract-key"
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a household on a new broker on this machine, then fills the broker until it refuses.
 
-    verification/scripts/household.py PORT
+    verification/campaigns/household.py PORT
 
 200 devices keep 5,000 retained messages up to date while a controller reads them all. Then come
 large messages that nobody reads, and new retained topics without end. Exits with 0 if the household

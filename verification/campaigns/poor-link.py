@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs gateways on a poor link, and checks what reaches the other side.
 
-    verification/scripts/poor-link.py [--minutes 10] [--seed 1]
+    verification/campaigns/poor-link.py [--minutes 10] [--seed 1]
 
 Each gateway forwards readings at QoS 1 and QoS 0, retained states and pictures of 200 kB. Its link
 carries 40 kbit/s and is cut about once a minute, and the gateway is killed twice. Three BlipMQ

@@ -2,7 +2,7 @@
 # Pushes values of 1 KB to one Redis list of a broker with a heap of 128 MB, kills the broker with
 # SIGKILL, starts it again, and checks that all of them come out in order.
 #
-#   verification/scripts/redis-backlog.sh [megabytes] [queue|stack]     default: 5120 queue
+#   verification/campaigns/redis-backlog.sh [megabytes] [queue|stack]     default: 5120 queue
 #
 # Needs valkey-cli, and that much free space in TMPDIR.
 set -euo pipefail

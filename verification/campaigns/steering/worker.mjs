@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { Queue } from '../../clients/node/dist/index.js';
+import { Queue } from '../../../clients/node/dist/index.js';
 
 const [addresses, port, name] = process.argv.slice(2);
 

@@ -4,7 +4,7 @@ import { execSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Queue } from '../../clients/node/dist/index.js';
+import { Queue } from '../../../clients/node/dist/index.js';
 
 const { QUEUE, CONCURRENCY, TIMEOUT, ON_STUCK, CERTIFICATE, KEY_FILE } = process.env;
 

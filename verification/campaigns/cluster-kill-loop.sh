@@ -7,23 +7,23 @@
 # Without --delay, each kill waits for a compaction, every fifth leader returns empty and copies a
 # snapshot, and every tenth round restores and checks a backup.
 #
-#   verification/scripts/cluster-kill-loop.sh [--delay MILLISECONDS] [rounds [seed]]
+#   verification/campaigns/cluster-kill-loop.sh [--delay MILLISECONDS] [rounds [seed]]
 #
 # 200 rounds unless told otherwise. With --delay, it runs in the network of cluster-faults.sh and
 # requires the same, and every tenth leader returns at another address.
 #
 # Ends with 0 if every promise was kept; else with 1, and the journals are left where it says.
 # shellcheck source=verification/scripts/programs.sh
-source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../scripts/programs.sh"
 
 if [[ ${1:-} == --delay ]]; then
   ten=$(printf 'LEADER_KILLED,%.0s' {1..9})LEADER_MOVED
-  exec "$root/verification/scripts/cluster-faults.sh" --delay "$2" "$ten" \
+  exec "$root/verification/campaigns/cluster-faults.sh" --delay "$2" "$ten" \
     $(((${3:-200} + 9) / 10)) "${4:-$RANDOM}"
 fi
 
 folder=$(mktemp -d -t cluster-kill-loop.XXXXXX)
 PROGRAM_JAVA_OPTS='-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1'
-program stress io.blipmq.stress.ClusterKillLoop "$broker_jar" "$folder" loopback \
+program campaigns/stress io.blipmq.stress.ClusterKillLoop "$broker_jar" "$folder" loopback \
   LEADER_KILLED "${1:-200}" "${2:-$RANDOM}"
 rm -r "$folder"

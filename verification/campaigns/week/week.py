@@ -15,7 +15,7 @@ from pathlib import Path
 import audit
 
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
+ROOT = HERE.parents[2]
 
 
 def folder(text: str) -> Path:

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from blipmq import Client
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 HOST = "127.0.0.1"
 
 
