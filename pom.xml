@@ -37,6 +37,7 @@
     <module>verification/testkit</module>
     <module>engine/core</module>
     <module>engine/journal</module>
+    <module>engine/simulation</module>
     <module>engine/cluster</module>
     <module>engine/ratis</module>
     <module>edge/wire</module>

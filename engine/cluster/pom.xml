@@ -32,7 +32,7 @@
   </dependencies>
 
   <profiles>
-    <!-- The journal's tests, unless there are none: ./blipmq builds with -Dmaven.test.skip=true. -->
+    <!-- The engine's simulation, unless there are no tests: ./blipmq builds with -Dmaven.test.skip=true. -->
     <profile>
       <id>simulation</id>
       <activation>
@@ -44,6 +44,13 @@
         <dependency>
           <groupId>io.blipmq</groupId>
           <artifactId>blipmq-journal</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.blipmq</groupId>
+          <artifactId>blipmq-simulation</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
           <scope>test</scope>

@@ -35,7 +35,7 @@
 
   <build>
     <plugins>
-      <!-- The cluster is simulated on the same disks. -->
+      <!-- The simulations of the engine and the cluster use the simulated disk of these tests. -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
