@@ -58,8 +58,12 @@ final class ClusterFormat {
     return Math.max(used, reported.orElse(newCluster ? FormatLevel.NEWEST : FormatLevel.OLDEST));
   }
 
-  /** Returns whether every member can read a record as it is. Once true, it stays true. */
-  synchronized boolean supports(LogRecord record) {
+  /**
+   * Raises the format level for good to that of a record, if every member can read that level.
+   *
+   * @return whether the record can be written as it is; once true, it stays true
+   */
+  synchronized boolean tryRaiseLevelFor(LogRecord record) {
     int needed = FormatLevel.of(record);
     used = needed <= level() ? Math.max(used, needed) : used;
     return needed <= used;

@@ -224,7 +224,7 @@ final class ClusterLog implements MessageLog {
 
   @Override
   public boolean supports(LogRecord record) {
-    return format.supports(record);
+    return format.tryRaiseLevelFor(record);
   }
 
   @Override
