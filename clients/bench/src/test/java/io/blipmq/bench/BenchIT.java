@@ -14,10 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class BenchIT {
-  private final RunningBroker broker;
+  private final BenchedBroker broker;
 
   BenchIT() throws IOException {
-    broker = new RunningBroker();
+    broker = new BenchedBroker();
   }
 
   @AfterEach
@@ -99,7 +99,7 @@ final class BenchIT {
   @Test
   void whatTheBrokerRefusesIsNoLostConnection() {
     for (int qos = 0; qos <= 1; qos++) {
-      Plan.Shape shape = new Plan.Shape(2, 1, 1, RunningBroker.LARGEST_MESSAGE + 1, qos);
+      Plan.Shape shape = new Plan.Shape(2, 1, 1, BenchedBroker.LARGEST_MESSAGE + 1, qos);
       assertThatThrownBy(() -> Bench.run(PlanTest.plan(broker.uri("blip"), shape, 100, 1), _ -> {}))
           .isInstanceOf(BlipException.TooLarge.class)
           .hasMessageContaining("max_message_size_bytes");

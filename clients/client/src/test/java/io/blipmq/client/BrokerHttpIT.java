@@ -34,7 +34,7 @@ final class BrokerHttpIT {
 
   @Test
   void sendsWithAndWithoutABody() throws IOException {
-    try (RunningBroker broker = RunningBroker.inMemory()) {
+    try (LoopbackBroker broker = LoopbackBroker.inMemory()) {
       ConnectOptions to = ConnectOptions.to("localhost:" + broker.port());
       assertThat(send(to, "PUT", TOPIC, Optional.of("{\"partitions\":3}")))
           .contains("\"partitions\":3");
@@ -47,7 +47,7 @@ final class BrokerHttpIT {
   void encrypts(@TempDir Path folder) throws IOException {
     CertificateFiles files = CertificateFiles.make(folder, "a.example", "EC");
     var tls = new TlsConfig(List.of(files.certificate()), List.of(files.key()), Optional.empty());
-    try (RunningBroker broker = RunningBroker.withTls(tls)) {
+    try (LoopbackBroker broker = LoopbackBroker.withTls(tls)) {
       ConnectOptions to = ConnectOptions.to("blips://127.0.0.1:" + broker.port());
       assertThat(
               send(

@@ -29,12 +29,12 @@ import org.junit.jupiter.api.Test;
 final class BrokerIT {
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  private RunningBroker broker;
+  private LoopbackBroker broker;
   private BlipMQ client;
 
   @BeforeEach
   void start() {
-    broker = RunningBroker.inMemory();
+    broker = LoopbackBroker.inMemory();
     client = broker.connect();
   }
 

@@ -39,8 +39,8 @@ final class FailoverIT {
 
   @Test
   void goesOnWithTheNextBroker() throws InterruptedException {
-    RunningBroker first = RunningBroker.inMemory();
-    try (RunningBroker second = RunningBroker.inMemory();
+    LoopbackBroker first = LoopbackBroker.inMemory();
+    try (LoopbackBroker second = LoopbackBroker.inMemory();
         BlipMQ client =
             BlipMQ.connect("blip://127.0.0.1:" + first.port() + ",127.0.0.1:" + second.port());
         Consumer consumer = client.subscribe("t", SubscribeOptions.group("g"))) {
@@ -60,8 +60,8 @@ final class FailoverIT {
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "binds 127.0.0.2")
   void triesEveryAddressOfAName() throws InterruptedException {
-    RunningBroker first = RunningBroker.on("127.0.0.1", 0);
-    try (RunningBroker second = RunningBroker.on("127.0.0.2", first.port());
+    LoopbackBroker first = LoopbackBroker.on("127.0.0.1", 0);
+    try (LoopbackBroker second = LoopbackBroker.on("127.0.0.2", first.port());
         BlipMQ client = BlipMQ.connect("two.example:" + first.port())) {
       client.topic("t").publish("to the first");
       first.close();
@@ -78,7 +78,7 @@ final class FailoverIT {
     try (ScriptedPeer peer = ScriptedPeer.open()) {
       gone = peer.address();
     }
-    try (RunningBroker broker = RunningBroker.inMemory()) {
+    try (LoopbackBroker broker = LoopbackBroker.inMemory()) {
       ConnectOptions options = ConnectOptions.to(gone + ",127.0.0.1:" + broker.port());
       try (BlipMQ client = BlipMQ.connect(options)) {
         client.topic("t").publish("a");
@@ -93,7 +93,7 @@ final class FailoverIT {
 
   @Test
   void goesWhereAFollowerSends() throws InterruptedException {
-    try (RunningBroker leader = RunningBroker.inMemory();
+    try (LoopbackBroker leader = LoopbackBroker.inMemory();
         ScriptedPeer follower = ScriptedPeer.open()) {
       var refusing = inBackground(() -> refuse(follower.accept(), "127.0.0.1:" + leader.port()));
       try (BlipMQ client = BlipMQ.connect(follower.options())) {
@@ -105,7 +105,7 @@ final class FailoverIT {
 
   @Test
   void sendsAgainWhatADeposedLeaderRefuses() throws InterruptedException {
-    try (RunningBroker leader = RunningBroker.inMemory();
+    try (LoopbackBroker leader = LoopbackBroker.inMemory();
         ScriptedPeer deposed = ScriptedPeer.open()) {
       var connected = deposed.connect();
       try (BlipMQ client = connected.client()) {
@@ -120,7 +120,7 @@ final class FailoverIT {
 
   @Test
   void asksTheLeaderWhatADeposedOneRefuses() throws InterruptedException {
-    try (RunningBroker leader = RunningBroker.inMemory();
+    try (LoopbackBroker leader = LoopbackBroker.inMemory();
         ScriptedPeer deposed = ScriptedPeer.open()) {
       var connected = deposed.connect();
       try (BlipMQ client = connected.client()) {

@@ -29,14 +29,14 @@ final class InterruptIT {
   private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
 
   @TempDir Path folder;
-  private @Nullable RunningBroker server;
+  private @Nullable LoopbackBroker server;
 
   private BlipMQ open(boolean remote) {
     if (!remote) {
       return BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("journal")));
     }
     if (server == null) {
-      server = RunningBroker.journaled(folder.resolve("journal"));
+      server = LoopbackBroker.journaled(folder.resolve("journal"));
     }
     return server.connect();
   }

@@ -30,13 +30,13 @@ final class KeptLeasesIT {
       SubscribeOptions.group("g").forJobs().withAckDeadline(Duration.ofHours(1));
 
   @TempDir Path folder;
-  private RunningBroker broker;
+  private LoopbackBroker broker;
   private CuttingProxy proxy;
   private BlipMQ client;
 
   @BeforeEach
   void start() {
-    broker = RunningBroker.journaled(folder);
+    broker = LoopbackBroker.journaled(folder);
     proxy = new CuttingProxy(broker.port());
     client = BlipMQ.connect(ConnectOptions.to(proxy.address()));
   }
@@ -52,7 +52,7 @@ final class KeptLeasesIT {
   private void restart() {
     proxy.target(0);
     broker.close();
-    broker = RunningBroker.journaled(folder);
+    broker = LoopbackBroker.journaled(folder);
   }
 
   private void reconnect() {

@@ -118,7 +118,7 @@ final class ReconnectIT {
   @Test
   void tellsItsListenerOfEachChangeOnce() {
     List<Class<?>> events = new CopyOnWriteArrayList<>();
-    try (RunningBroker broker = RunningBroker.inMemory();
+    try (LoopbackBroker broker = LoopbackBroker.inMemory();
         CuttingProxy proxy = new CuttingProxy(0)) {
       ConnectOptions options =
           ConnectOptions.to(proxy.address()).withListener(event -> events.add(event.getClass()));
@@ -142,7 +142,7 @@ final class ReconnectIT {
 
   @Test
   void reconnectsAlthoughItsListenerThrows() throws InterruptedException {
-    try (RunningBroker broker = RunningBroker.inMemory();
+    try (LoopbackBroker broker = LoopbackBroker.inMemory();
         CuttingProxy proxy = new CuttingProxy(broker.port())) {
       AtomicInteger events = new AtomicInteger();
       ConnectOptions options =
@@ -165,7 +165,7 @@ final class ReconnectIT {
     long seed = Seeds.choose();
     System.out.println("ReconnectIT seed " + seed);
     Random random = new Random(seed);
-    try (RunningBroker broker = RunningBroker.inMemory();
+    try (LoopbackBroker broker = LoopbackBroker.inMemory();
         CuttingProxy proxy = new CuttingProxy(broker.port());
         BlipMQ client = BlipMQ.connect(ConnectOptions.to(proxy.address()))) {
       run(
@@ -179,7 +179,7 @@ final class ReconnectIT {
 
   @Test
   void losesAndDoublesNothingWhenTheBrokerIsStartedAgain() {
-    RunningBroker[] broker = {RunningBroker.journaled(folder)};
+    LoopbackBroker[] broker = {LoopbackBroker.journaled(folder)};
     try (CuttingProxy proxy = new CuttingProxy(broker[0].port());
         BlipMQ client = BlipMQ.connect(ConnectOptions.to(proxy.address()))) {
       run(
@@ -188,7 +188,7 @@ final class ReconnectIT {
             proxy.target(0);
             proxy.cut();
             broker[0].close();
-            broker[0] = RunningBroker.journaled(folder);
+            broker[0] = LoopbackBroker.journaled(folder);
             proxy.target(broker[0].port());
           });
     } finally {
@@ -198,14 +198,14 @@ final class ReconnectIT {
 
   @Test
   void carriesOnAfterABrokerThatWentDownProperly() throws InterruptedException {
-    RunningBroker broker = RunningBroker.journaled(folder);
+    LoopbackBroker broker = LoopbackBroker.journaled(folder);
     try (CuttingProxy proxy = new CuttingProxy(broker.port());
         BlipMQ client = BlipMQ.connect(ConnectOptions.to(proxy.address()))) {
       Topic topic = client.topic("t");
       topic.publish("before");
       broker.close();
       var waits = topic.publishAsync(Message.of("after"));
-      broker = RunningBroker.journaled(folder);
+      broker = LoopbackBroker.journaled(folder);
       proxy.target(broker.port());
       assertThat(waits.join().offset()).isEqualTo(1);
       assertThat(client.topics().describe("t").published()).isEqualTo(2);

@@ -7,11 +7,11 @@ import org.junit.jupiter.api.BeforeEach;
 
 /** What the API promises, kept over a socket. */
 final class RemoteContractsIT extends ApiContracts {
-  private RunningBroker broker;
+  private LoopbackBroker broker;
 
   @BeforeEach
   void startBroker() {
-    broker = RunningBroker.inMemory();
+    broker = LoopbackBroker.inMemory();
   }
 
   @AfterEach

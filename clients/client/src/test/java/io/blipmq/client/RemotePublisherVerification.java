@@ -7,11 +7,11 @@ import org.testng.annotations.AfterClass;
 
 /** Run by {@link ReactiveStreamsIT}. */
 public final class RemotePublisherVerification extends PublisherVerification {
-  private @Nullable RunningBroker broker;
+  private @Nullable LoopbackBroker broker;
 
   @Override
   BlipMQ open() {
-    broker = RunningBroker.inMemory();
+    broker = LoopbackBroker.inMemory();
     return broker.connect();
   }
 

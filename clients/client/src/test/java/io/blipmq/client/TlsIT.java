@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class TlsIT {
   @TempDir Path folder;
 
-  private static ConnectOptions to(RunningBroker broker, String host, TlsOptions tls) {
+  private static ConnectOptions to(LoopbackBroker broker, String host, TlsOptions tls) {
     return ConnectOptions.to("blips://" + host + ":" + broker.port())
         .withConnectTimeout(Duration.ofSeconds(2))
         .withTls(tls);
@@ -40,7 +40,7 @@ final class TlsIT {
   void publishesAndReceives() throws Exception {
     TlsConfig server = tls("a.example", "EC");
     TlsOptions tls = TlsOptions.defaults().withTrust(server.certificates().getFirst());
-    try (RunningBroker broker = RunningBroker.withTls(server);
+    try (LoopbackBroker broker = LoopbackBroker.withTls(server);
         BlipMQ client =
             BlipMQ.connect(
                 to(broker, "127.0.0.1", tls).withConnectTimeout(Duration.ofSeconds(20)));
@@ -62,7 +62,7 @@ final class TlsIT {
             server.certificates(), server.keys(), Optional.of(own.certificates().getFirst()));
     TlsOptions without = TlsOptions.defaults().withTrust(server.certificates().getFirst());
     TlsOptions with = without.withCertificate(own.certificates().getFirst(), own.keys().getFirst());
-    try (RunningBroker broker = RunningBroker.withTls(strict)) {
+    try (LoopbackBroker broker = LoopbackBroker.withTls(strict)) {
       assertThatThrownBy(() -> BlipMQ.connect(to(broker, "127.0.0.1", without)))
           .isInstanceOf(BlipException.Disconnected.class);
       BlipMQ.connect(to(broker, "127.0.0.1", with).withConnectTimeout(Duration.ofSeconds(20)))
@@ -77,8 +77,8 @@ final class TlsIT {
     Path certificate = Files.copy(old.certificates().getFirst(), folder.resolve("own.pem"));
     Path key = Files.copy(old.keys().getFirst(), folder.resolve("own.key"));
     TlsOptions tls = TlsOptions.defaults().withTrust(certificate).withCertificate(certificate, key);
-    try (RunningBroker before = RunningBroker.withTls(old);
-        RunningBroker after = RunningBroker.withTls(renewed);
+    try (LoopbackBroker before = LoopbackBroker.withTls(old);
+        LoopbackBroker after = LoopbackBroker.withTls(renewed);
         CuttingProxy proxy = new CuttingProxy(before.port())) {
       ConnectOptions options =
           ConnectOptions.to("blips://" + proxy.address())
@@ -117,8 +117,8 @@ final class TlsIT {
         Files.writeString(
             folder.resolve("saved.pem"), pem.replace("\n", "\r\n"), StandardCharsets.UTF_16);
     TlsOptions tls = TlsOptions.defaults().withTrust(saved).withCertificate(saved, saved);
-    try (RunningBroker broker =
-            RunningBroker.withTls(
+    try (LoopbackBroker broker =
+            LoopbackBroker.withTls(
                 new TlsConfig(both.certificates(), both.keys(), Optional.of(certificate)));
         BlipMQ client =
             BlipMQ.connect(
@@ -131,7 +131,7 @@ final class TlsIT {
   void refusesWhomItDoesNotTrustAndOtherNames() {
     TlsConfig server = tls("a.example", "EC");
     TlsOptions tls = TlsOptions.defaults().withTrust(server.certificates().getFirst());
-    try (RunningBroker broker = RunningBroker.withTls(server)) {
+    try (LoopbackBroker broker = LoopbackBroker.withTls(server)) {
       assertThatThrownBy(() -> BlipMQ.connect(to(broker, "127.0.0.1", TlsOptions.defaults())))
           .isInstanceOf(BlipException.Disconnected.class)
           .hasMessageContaining("the TLS handshake with 127.0.0.1");
@@ -143,7 +143,7 @@ final class TlsIT {
 
   @Test
   void saysWhyThereIsNoTlsWithABrokerWithoutIt() {
-    try (RunningBroker broker = RunningBroker.inMemory()) {
+    try (LoopbackBroker broker = LoopbackBroker.inMemory()) {
       assertThatThrownBy(() -> BlipMQ.connect(to(broker, "127.0.0.1", TlsOptions.defaults())))
           .isInstanceOf(BlipException.Disconnected.class)
           .hasMessageContaining("the TLS handshake with 127.0.0.1")

@@ -33,7 +33,7 @@ final class OtherLanguageIT {
             new Order("bob", 123_456, Collections.nCopies(400, "a pair of shoes")));
     List<Format<Order>> formats = formats();
     int count = sent.size() * formats.size();
-    try (Daemon daemon = Daemon.inMemory();
+    try (InProcessServer daemon = InProcessServer.inMemory();
         BlipMQ blip = daemon.connect();
         TypedConsumer<Order> answers = blip.topic("to-java", Codec.json(Order.class)).subscribe()) {
       Process python = start(daemon.server().port(), count);

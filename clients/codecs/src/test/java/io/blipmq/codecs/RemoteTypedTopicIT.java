@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Typed topics of the daemon, and of a broker that moves there. */
 final class RemoteTypedTopicIT extends TypedTopicContract {
-  private final Daemon daemon = Daemon.inMemory();
+  private final InProcessServer daemon = InProcessServer.inMemory();
 
   @Override
   BlipMQ open() {
@@ -87,7 +87,7 @@ final class RemoteTypedTopicIT extends TypedTopicContract {
       embedded.topic("orders", format).publish(Order.of("ann"));
       embedded.topic("orders", Codec.json(Order.class)).publish(Order.of("bob"));
     }
-    try (Daemon journaled = Daemon.journaled(folder);
+    try (InProcessServer journaled = InProcessServer.journaled(folder);
         BlipMQ remote = journaled.connect();
         TypedConsumer<Order> reader =
             remote.topic("orders", Codec.json(Order.class)).subscribe(billing)) {

@@ -70,7 +70,7 @@ final class ConnectionIT {
   @Test
   void startsWithoutTheBrokerAndListensWheneverItComes() {
     int port = Ports.reserve();
-    RunningBroker.applicationFor(port)
+    QuickRetryBroker.applicationFor(port)
         .withBean(Worker.class, Worker::new)
         .run(context -> {
           assertThat(health(context).getStatus()).isEqualTo(Status.DOWN);
@@ -80,13 +80,13 @@ final class ConnectionIT {
               .contains("nothing listens on 127.0.0.1:" + port, "blipmq.url")
               .doesNotContain("--addr");
           var early = context.getBean(BlipMQ.class).topic("jobs").publishAsync(Message.of("early"));
-          try (RunningBroker _ = new RunningBroker(port)) {
+          try (QuickRetryBroker _ = new QuickRetryBroker(port)) {
             assertThat(got.take()).isEqualTo("early");
             early.join();
             awaitHealth(context, Status.UP);
           }
           awaitHealth(context, Status.DOWN);
-          try (RunningBroker again = new RunningBroker(port);
+          try (QuickRetryBroker again = new QuickRetryBroker(port);
               BlipMQ client = again.connect()) {
             client.topic("jobs").publish("late");
             assertThat(got.take()).isEqualTo("late");
@@ -96,7 +96,7 @@ final class ConnectionIT {
 
   @Test
   void stopsWithoutEverHavingHadABrokerAndWithoutActuator() {
-    RunningBroker.applicationFor(Ports.reserve())
+    QuickRetryBroker.applicationFor(Ports.reserve())
         .withClassLoader(new FilteredClassLoader("org.springframework.boot.health"))
         .withBean(Worker.class, Worker::new)
         .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(BlipHealth.class));
@@ -112,9 +112,9 @@ final class ConnectionIT {
   void aRefusedListenerStopsTheStartOrElseMakesTheApplicationUnhealthy() {
     int port = Ports.reserve();
     ApplicationContextRunner application =
-        RunningBroker.applicationFor(port).withBean(WrongFilter.class);
+        QuickRetryBroker.applicationFor(port).withBean(WrongFilter.class);
     application.run(late -> {
-      try (RunningBroker _ = new RunningBroker(port)) {
+      try (QuickRetryBroker _ = new QuickRetryBroker(port)) {
         await()
             .atMost(LONG)
             .until(() -> health(late).getDetails().toString().contains("WrongFilter.work"));
@@ -142,10 +142,10 @@ final class ConnectionIT {
             return Optional.of(Principal.ANYONE).filter(anyone -> apiKey.equals("right"));
           }
         };
-    try (RunningBroker broker = new RunningBroker(RunningBroker.on(0), keys)) {
+    try (QuickRetryBroker broker = new QuickRetryBroker(QuickRetryBroker.on(0), keys)) {
       assertWorks(broker.application().withPropertyValues("blipmq.api-key=right"));
       assertWorks(
-          RunningBroker.applicationFor(Ports.reserve())
+          QuickRetryBroker.applicationFor(Ports.reserve())
               .withBean(Details.class, () -> new Details("127.0.0.1:" + broker.port(), "right")));
       broker
           .application()
@@ -165,7 +165,8 @@ final class ConnectionIT {
     TlsConfig tls =
         new TlsConfig(
             List.of(server.certificate()), List.of(server.key()), Optional.of(own.certificate()));
-    try (var broker = new RunningBroker(RunningBroker.on(0).withTls(tls), Authenticator.OPEN)) {
+    try (var broker =
+        new QuickRetryBroker(QuickRetryBroker.on(0).withTls(tls), Authenticator.OPEN)) {
       assertWorks(
           broker
               .application()
@@ -201,7 +202,7 @@ final class ConnectionIT {
             "blipmq.ssl.bundle=unknown",
             "blipmq.ssl.trust-certificate=missing.pem")) {
       String[] parts = property.split("=", 2);
-      RunningBroker.applicationFor(Ports.reserve())
+      QuickRetryBroker.applicationFor(Ports.reserve())
           .withPropertyValues(property)
           .run(context ->
               assertThat(context)

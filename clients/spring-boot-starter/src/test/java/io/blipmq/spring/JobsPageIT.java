@@ -31,7 +31,7 @@ final class JobsPageIT {
   private static final Path PAGE = Path.of("../../docs/jobs.md");
   private static final String CLASS_PATH = System.getProperty("java.class.path");
 
-  private final List<RunningBroker> brokers = new ArrayList<>();
+  private final List<QuickRetryBroker> brokers = new ArrayList<>();
   private final List<Worker> workers = new ArrayList<>();
 
   @TempDir private Path folder;
@@ -48,7 +48,7 @@ final class JobsPageIT {
       worker.process().destroyForcibly().waitFor();
       worker.client().close();
     }
-    brokers.forEach(RunningBroker::close);
+    brokers.forEach(QuickRetryBroker::close);
   }
 
   @Test
@@ -88,7 +88,7 @@ final class JobsPageIT {
 
   /** Starts the program in that kind of block, with a job that it cannot do. */
   private void start(String kind, String name) throws IOException, InterruptedException {
-    RunningBroker broker = new RunningBroker(0);
+    QuickRetryBroker broker = new QuickRetryBroker(0);
     brokers.add(broker);
     String address = "127.0.0.1:" + broker.port();
     Matcher block =

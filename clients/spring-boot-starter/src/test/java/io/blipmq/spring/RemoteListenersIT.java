@@ -44,9 +44,9 @@ final class RemoteListenersIT {
 
   private final AtomicLong nanos = new AtomicLong(1);
   private final CapturedLog log = new CapturedLog();
-  private final RunningBroker broker =
-      new RunningBroker(
-          RunningBroker.on(0),
+  private final QuickRetryBroker broker =
+      new QuickRetryBroker(
+          QuickRetryBroker.on(0),
           Authenticator.OPEN,
           new Environment(nanos::get, InstantSource.system(), new Random(1), true));
   private final BlipMQ client = broker.connect();

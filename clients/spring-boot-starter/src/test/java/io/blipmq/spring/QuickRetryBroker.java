@@ -20,7 +20,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 /** The real broker and gateway in this process, with a short ack deadline and backoff. */
-final class RunningBroker implements AutoCloseable {
+final class QuickRetryBroker implements AutoCloseable {
   private static final GroupSettings DEFAULTS =
       GroupSettings.unchanged()
           .withAckDeadline(Duration.ofMillis(200))
@@ -29,15 +29,15 @@ final class RunningBroker implements AutoCloseable {
   private final Broker broker;
   private final Gateway gateway;
 
-  RunningBroker(int port) {
+  QuickRetryBroker(int port) {
     this(on(port), Authenticator.OPEN);
   }
 
-  RunningBroker(GatewayConfig config, Authenticator keys) {
+  QuickRetryBroker(GatewayConfig config, Authenticator keys) {
     this(config, keys, Environment.system());
   }
 
-  RunningBroker(GatewayConfig config, Authenticator keys, Environment environment) {
+  QuickRetryBroker(GatewayConfig config, Authenticator keys, Environment environment) {
     BrokerConfig usual = BrokerConfig.defaults(64 << 20);
     broker =
         Broker.open(

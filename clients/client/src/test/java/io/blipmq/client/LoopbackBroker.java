@@ -22,15 +22,15 @@ import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
 
 /** The real broker with its real gateway, in this process. */
-final class RunningBroker implements AutoCloseable {
+final class LoopbackBroker implements AutoCloseable {
   private final Broker broker;
   private final Gateway gateway;
 
-  private RunningBroker(Optional<MessageLog> log) {
+  private LoopbackBroker(Optional<MessageLog> log) {
     this(log, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), config -> config);
   }
 
-  private RunningBroker(
+  private LoopbackBroker(
       Optional<MessageLog> log, InetSocketAddress address, UnaryOperator<GatewayConfig> configure) {
     broker = Broker.open(BrokerConfig.defaults(256 << 20), log, Environment.system());
     try {
@@ -41,25 +41,26 @@ final class RunningBroker implements AutoCloseable {
     }
   }
 
-  static RunningBroker inMemory() {
-    return new RunningBroker(Optional.empty());
+  static LoopbackBroker inMemory() {
+    return new LoopbackBroker(Optional.empty());
   }
 
   /** One in memory, on that address. */
-  static RunningBroker on(String host, int port) {
-    return new RunningBroker(Optional.empty(), new InetSocketAddress(host, port), config -> config);
+  static LoopbackBroker on(String host, int port) {
+    return new LoopbackBroker(
+        Optional.empty(), new InetSocketAddress(host, port), config -> config);
   }
 
-  static RunningBroker journaled(Path folder) {
-    return new RunningBroker(
+  static LoopbackBroker journaled(Path folder) {
+    return new LoopbackBroker(
         Optional.of(
             new JournalProvider()
                 .open(folder.toString(), new FsyncPolicy.EveryN(64), OptionalLong.empty())));
   }
 
   /** One that speaks TLS too. */
-  static RunningBroker withTls(TlsConfig tls) {
-    return new RunningBroker(
+  static LoopbackBroker withTls(TlsConfig tls) {
+    return new LoopbackBroker(
         Optional.empty(),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
         config -> config.withTls(tls));

@@ -11,21 +11,22 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The daemon in this process, on a free port, without HTTP. */
-record Daemon(BlipServer server) implements AutoCloseable {
-  static Daemon inMemory() {
+record InProcessServer(BlipServer server) implements AutoCloseable {
+  static InProcessServer inMemory() {
     return start(Map.of("wal.enabled", "false"));
   }
 
-  static Daemon journaled(Path folder) {
+  static InProcessServer journaled(Path folder) {
     return start(Map.of("wal.path", folder.toString()));
   }
 
-  private static Daemon start(Map<String, String> options) {
+  private static InProcessServer start(Map<String, String> options) {
     Map<String, String> all = new HashMap<>(options);
     all.put("server.port", "0");
     all.put("metrics.enabled", "false");
     try {
-      return new Daemon(BlipServer.start(ServerConfig.load(Optional.empty(), Map.of(), all)));
+      return new InProcessServer(
+          BlipServer.start(ServerConfig.load(Optional.empty(), Map.of(), all)));
     } catch (ConfigException | StartFailedException e) {
       throw new IllegalStateException(e);
     }

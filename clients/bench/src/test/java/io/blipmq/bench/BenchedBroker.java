@@ -14,7 +14,7 @@ import java.net.URI;
 import java.util.Optional;
 
 /** The real broker with its real gateway, in this process, in memory. */
-final class RunningBroker implements AutoCloseable {
+final class BenchedBroker implements AutoCloseable {
   static final int LARGEST_MESSAGE = 1 << 20;
 
   private final Broker broker =
@@ -24,7 +24,7 @@ final class RunningBroker implements AutoCloseable {
           Environment.system());
   private final Gateway gateway;
 
-  RunningBroker() throws IOException {
+  BenchedBroker() throws IOException {
     var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     gateway =
         Gateway.start(GatewayConfig.on(anyPort).withEventLoops(1), broker, Authenticator.OPEN);
