@@ -21,7 +21,6 @@ import random
 import re
 import shutil
 import socket
-import subprocess
 import sys
 import tempfile
 import threading
@@ -31,8 +30,9 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-HOST = "127.0.0.1"
-LAUNCHER = Path(__file__).resolve().parents[2] / "blipmq"
+sys.path.append(str(Path(__file__).resolve().parents[1] / "scripts"))
+from broker_process import HOST, BrokerProcess, Process, reserve_port
+
 BYTES_PER_SECOND = 5_000
 PICTURE_BYTES = 200_000
 PICTURE_SECONDS = 150
@@ -56,11 +56,6 @@ def until(seconds: float, condition: Callable[[], bool]) -> bool:
     while not (met := condition()) and time.monotonic() < end:
         time.sleep(0.5)
     return met
-
-
-def free_port() -> int:
-    with socket.create_server((HOST, 0)) as probe:
-        return int(probe.getsockname()[1])
 
 
 def text(value: str) -> bytes:
@@ -167,18 +162,16 @@ class Link:
 class Broker:
     """A process of BlipMQ or mosquitto, which forwards site/# to the URL if it has one."""
 
-    def __init__(self, kind: str, folder: Path, url: str = "") -> None:
-        self.kind, self.folder, self.port, self.metrics_port = kind, folder, free_port(), free_port()
-        self.process: subprocess.Popen[bytes] | None = None
-        self.retired = False
-        folder.mkdir(parents=True)
-        file = folder / ("blipmq.toml" if kind == "blipmq" else "mosquitto.conf")
+    def __init__(self, stack: contextlib.ExitStack, kind: str, folder: Path, url: str = "") -> None:
+        self.kind, self.retired = kind, False
+        self.process: Process
         if kind == "blipmq":
-            self.command = [str(LAUNCHER), "start", "--config", str(file)]
-            settings = f'[server]\nbind_addr = "{HOST}"\nport = {self.port}\n[metrics]\nport = {self.metrics_port}\n'
             bridge = f'[[connectors.bridge]]\nname = "up"\nurl = "{url}"\nout = ["site/#"]\n'
+            self.process = broker = BrokerProcess(stack, folder, bridge if url else "")
+            self.port, self.metrics_port = broker.port, broker.metrics_port
         else:
-            self.command = [shutil.which("mosquitto") or "/usr/sbin/mosquitto", "-c", str(file)]
+            self.port, file = reserve_port(stack), folder / "mosquitto.conf"
+            folder.mkdir(parents=True)
             settings = (
                 f"user {folder.owner()}\nlistener {self.port} {HOST}\nallow_anonymous true\nmax_queued_messages 0\n"
                 f"set_tcp_nodelay true\npersistence true\npersistence_location {folder}/\nautosave_interval 1\n"
@@ -187,25 +180,18 @@ class Broker:
                 f"connection up\naddress {url.partition('://')[2]}\ntopic site/# out 1\ncleansession false\n"
                 "notifications false\nrestart_timeout 1\n"
             )
-        file.write_text(settings + (bridge if url else ""))
+            file.write_text(settings + (bridge if url else ""))
+            command = [shutil.which("mosquitto") or "/usr/sbin/mosquitto", "-c", str(file)]
+            self.process = Process(stack, folder, command, {})
+        stack.callback(self.retire)
 
     def start(self) -> None:
         if self.retired:
             raise RuntimeError("the run has been abandoned")
-        log, sign = self.folder / "log", "event=started" if self.kind == "blipmq" else " running"
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("BLIPMQ_")}
-        with log.open("ab") as output:
-            starts = log.read_text().count(sign)
-            self.process = subprocess.Popen(
-                self.command, cwd=self.folder, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
-            )
-        if not until(120, lambda: log.read_text().count(sign) > starts):
-            raise RuntimeError(f"{self.kind} did not start; see {log}")
+        self.process.start("event=started" if self.kind == "blipmq" else " running")
 
-    def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
+    def retire(self) -> None:
+        self.retired = True
 
     def dropped(self) -> int:
         """Returns the drops that the bridge and its group have counted since the start."""
@@ -233,12 +219,12 @@ class Broker:
 class Run:
     """One gateway, its link and its other side. A payload begins with its number."""
 
-    def __init__(self, route: tuple[str, str, str], folder: Path, seed: int) -> None:
+    def __init__(self, stack: contextlib.ExitStack, route: tuple[str, str, str], folder: Path, seed: int) -> None:
         self.name = f"{route[0]} -> {route[1]}://{route[2]}"
         self.random = random.Random(seed)
-        self.cloud = Broker(route[2], folder / "cloud")
+        self.cloud = Broker(stack, route[2], folder / "cloud")
         self.link = Link(self.cloud.port)
-        self.gateway = Broker(route[0], folder / "gateway", f"{route[1]}://{HOST}:{self.link.port}")
+        self.gateway = Broker(stack, route[0], folder / "gateway", f"{route[1]}://{HOST}:{self.link.port}")
         self.number = self.payload_bytes = self.cuts = 0
         self.sure: dict[str, list[int]] = {}
         self.arrived: dict[str, list[int]] = {}
@@ -288,7 +274,7 @@ class Run:
             # In a run of ten minutes, the first kill comes during a picture.
             if second in (seconds * 3 // 10, seconds * 7 // 10):
                 self.counted.append(self.gateway.dropped())
-                self.gateway.kill()
+                self.gateway.process.stop(kill=True)
                 self.gateway.start()
                 self.once.append({})
                 device = Client(self.gateway.port)
@@ -339,19 +325,16 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     folder = Path(tempfile.mkdtemp(prefix="poor-link-"))
-    runs = [Run(route, folder / "-".join(route), options.seed) for route in ROUTES]
+    for name in [name for name in os.environ if name.startswith("BLIPMQ_")]:
+        del os.environ[name]
 
     def whole(run: Run) -> tuple[str, list[str]]:
         run.play(int(options.minutes * 60))
         return run.judge()
 
-    threads = ThreadPoolExecutor(len(runs))
-    try:
-        results = list(threads.map(whole, runs))
-    finally:
-        for broker in (each for run in runs for each in (run.gateway, run.cloud)):
-            broker.retired = True
-            broker.kill()
+    with contextlib.ExitStack() as stack:
+        runs = [Run(stack, route, folder / "-".join(route), options.seed) for route in ROUTES]
+        results = list(ThreadPoolExecutor(len(runs)).map(whole, runs))
     failed = False
     for run, (figures, broken) in zip(runs, results, strict=True):
         judged = run.gateway.kind == "blipmq"

@@ -6,18 +6,20 @@ import http.client
 import json
 import os
 import re
-import shutil
-import socket
 import subprocess
 import sys
 import tempfile
 import time
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 from urllib.request import urlopen
 
-REPOSITORY = Path(__file__).resolve().parents[3]
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+from broker_process import ROOT, BrokerProcess, check, form_cluster
+
+REPOSITORY = ROOT
 KEEP_RESULT = {"blip-keep-result": "true"}
 Json = dict[str, Any]
 
@@ -26,62 +28,39 @@ class Refused(Exception):
     """The broker has answered with an error."""
 
 
-def check(condition: object, fault: str) -> None:
-    if not condition:
-        sys.exit(f"WRONG: {fault}")
-
-
-class Broker:
+class Broker(BrokerProcess):
     """Runs while its `with` block does. An empty `heap` means the default."""
 
     def __init__(self, heap: str = "", config: str = "", checkout: Path = REPOSITORY) -> None:
-        self.launcher = checkout / "blipmq"
-        self.folder = Path(tempfile.mkdtemp(prefix="blipmq-bench-"))
-        (self.folder / "blipmq.toml").write_text(config)
-        with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
-            self.port, self.metrics_port = first.getsockname()[1], second.getsockname()[1]
-        self.address = f"127.0.0.1:{self.port}"
-        self.environment = {
-            **os.environ,
-            "BIND_ADDR": "127.0.0.1",
-            "METRICS_ADDR": "127.0.0.1",
-            "BLIPMQ_PORT": str(self.port),
-            "BLIPMQ_METRICS_PORT": str(self.metrics_port),
-            "BLIPMQ_WAL_DIRECTORY": str(self.folder / "wal"),
-            **({"BLIPMQ_HEAP": heap} if heap else {}),
-        }
+        self.launcher = checkout.resolve() / "blipmq"
+        self._stack = ExitStack()
+        folder = Path(self._stack.enter_context(tempfile.TemporaryDirectory(prefix="blipmq-bench-")))
+        super().__init__(self._stack, folder, config, self.launcher, **({"BLIPMQ_HEAP": heap} if heap else {}))
+
+    @staticmethod
+    def launch_cluster(stack: ExitStack, checkout: Path) -> list[Broker]:
+        """Starts three nodes without waiting for them. They run until the stack closes."""
+        nodes = [stack.push(Broker(checkout=checkout)) for _ in range(3)]
+        form_cluster(stack, nodes)
+        for node in nodes:
+            node.launch()
+        return nodes
 
     def __enter__(self) -> Broker:  # noqa: PYI034 (Self needs Python 3.11)
-        self.start_seconds = self.start()
+        with ExitStack() as failed:
+            failed.push(self)
+            self.start_seconds = self.start()
+            failed.pop_all()
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.stop(kill=True)
-        shutil.rmtree(self.folder)
+        self._stack.close()
 
-    def start(self) -> float:
-        """Returns how many seconds the start took."""
-        began, log = time.monotonic(), self.folder / "log"
-        self.launch()
-        while "event=started" not in log.read_text():
-            check(self.process.poll() is None, f"the broker did not start: {log.read_text()[-500:]}")
-            time.sleep(0.005)
+    def start(self, sign: str = "event=started") -> float:
+        seconds = super().start(sign)
         self.connection = http.client.HTTPConnection(self.address, timeout=120)
         self.used = time.monotonic()
-        return self.used - began
-
-    def launch(self) -> None:
-        """Starts the process without waiting for it."""
-        command = [self.launcher, "start", "--config", "blipmq.toml"]
-        with (self.folder / "log").open("w") as out:
-            self.process = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=out, stderr=out)
-
-    def stop(self, kill: bool) -> None:
-        if kill:
-            self.process.kill()
-        else:
-            self.process.terminate()
-        self.process.wait()
+        return seconds
 
     def cpu_seconds(self) -> float:
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()

@@ -9,7 +9,6 @@ from __future__ import annotations
 import argparse
 import json
 import os
-import shutil
 import socket
 import statistics
 import subprocess
@@ -51,13 +50,7 @@ def has_formed(node: Broker) -> bool:
 
 def start_blipmq(stack: ExitStack, checkout: Path) -> str:
     """Returns the addresses. The first node founds the cluster, and leads it."""
-    members = ",".join(f"n{index}=127.0.0.1:{port}" for index, port in enumerate(free_ports(3)))
-    nodes = [Broker(checkout=checkout) for _ in range(3)]
-    for index, node in enumerate(nodes):
-        node.environment.update(BLIPMQ_CLUSTER_NODES=members, BLIPMQ_CLUSTER_NODE=f"n{index}")
-        stack.callback(shutil.rmtree, node.folder)
-        node.launch()
-        stack.callback(node.stop, kill=True)
+    nodes = Broker.launch_cluster(stack, checkout)
     for node in nodes:
         await_port(node.metrics_port)
     deadline = time.monotonic() + 120

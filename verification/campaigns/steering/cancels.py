@@ -3,13 +3,18 @@
 
 import argparse
 import random
+import sys
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
+from pathlib import Path
 
 from blipmq import Job, JobHandle, Queue
-from nodes import Nodes, check
+from nodes import Nodes
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+from broker_process import check
 
 BATCH = 20
 

@@ -14,7 +14,10 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from blipmq import Queue
-from nodes import HOST, ROOT, Nodes, check, spawn
+from nodes import Nodes
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+from broker_process import HOST, ROOT, Process, check
 
 HERE = Path(__file__).resolve().parent
 RATE = 10
@@ -60,7 +63,7 @@ class Call(socketserver.StreamRequestHandler):
 def start_workers(stack: ExitStack, nodes: Nodes, service: Service, queue: Queue) -> None:
     """Returns once each worker has run a job."""
     jars = ":".join(map(str, (ROOT / "clients/cli/target/blipmq").rglob("*.jar")))
-    java = str(Path(f"/proc/{nodes.processes[0].pid}/exe").resolve())
+    java = str(Path(f"/proc/{nodes.brokers[0].process.pid}/exe").resolve())
     commands = {
         "java": [java, "-XX:TieredStopAtLevel=1", "-cp", jars, str(HERE / "Worker.java")],
         "python": [sys.executable, "-B", str(HERE / "worker.py")],
@@ -69,12 +72,14 @@ def start_workers(stack: ExitStack, nodes: Nodes, service: Service, queue: Queue
     target = [",".join(nodes.addresses), str(service.server_address[1])]
     settings = {"PYTHONPATH": str(ROOT / "clients/python/src")}
     workers = [
-        spawn(stack, [*command, *target, f"{language}{number}"], nodes.folder, settings)
+        Process(stack, nodes.folder, [*command, *target, f"{language}{number}"], settings)
         for language, command in commands.items()
         for number in (1, 2)
     ]
+    for worker in workers:
+        worker.launch()
     while len(service.workers) < len(workers):
-        check(all(worker.poll() is None for worker in workers), (nodes.folder / "log").read_text())
+        check(all(worker.process.poll() is None for worker in workers), (nodes.folder / "log").read_text())
         for job in queue.enqueue_many([0.5] * 24):
             job.wait(120)
 

@@ -7,15 +7,17 @@ import http.client
 import json
 import os
 import signal
-import socket
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from shop.ledger import Entry, expect, record
 
-HOST = "127.0.0.1"
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+from broker_process import HOST, BrokerProcess, form_cluster
+
 API_KEY = "the-key-of-the-shop"
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
 
@@ -86,26 +88,18 @@ class Brokers:
     """One broker, or the nodes of a cluster."""
 
     def __init__(self, count: int, launcher: Path, journal_bytes: int) -> None:
-        # Bound sockets that never listen keep other programs from being given a dead node's ports.
-        self.reserved = [socket.socket() for _ in range(3 * count)]
-        for holder in self.reserved:
-            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            holder.bind((HOST, 0))
-        ports = [holder.getsockname()[1] for holder in self.reserved]
-        self.ports, self.metrics_ports = ports[0::3], ports[1::3]
-        self.address = ",".join(f"{HOST}:{port}" for port in self.ports)
-        members = json.dumps([f"n{index}={HOST}:{port}" for index, port in enumerate(ports[2::3])])
-        self.nodes = []
-        for index in range(count):
-            name = f"n{index}"
-            Path(f"{name}.toml").write_text(
-                f"[server]\nport = {self.ports[index]}\n[metrics]\nport = {self.metrics_ports[index]}\n"
-                f'[auth]\nallowed_api_keys = ["{API_KEY}"]\n'
-                f'[wal]\ndirectory = "{name}.wal"\nmax_bytes = {journal_bytes}\n'
-                f"segment_size_bytes = {journal_bytes // 16}\n"
-                + (f'[cluster]\nnode = "{name}"\nnodes = {members}\n' if count > 1 else "")
-            )
-            self.nodes.append(Process(name, [str(launcher), "start", "--config", f"{name}.toml"], BLIPMQ_HEAP="256m"))
+        self._reservations = contextlib.ExitStack()
+        config = (
+            f'[auth]\nallowed_api_keys = ["{API_KEY}"]\n'
+            f"[wal]\nmax_bytes = {journal_bytes}\nsegment_size_bytes = {journal_bytes // 16}\n"
+        )
+        brokers = [BrokerProcess(self._reservations, Path(f"n{index}"), config, launcher) for index in range(count)]
+        form_cluster(self._reservations, brokers)
+        self.ports = [broker.port for broker in brokers]
+        self.metrics_ports = [broker.metrics_port for broker in brokers]
+        self.address = ",".join(broker.address for broker in brokers)
+        # Like the workers, the nodes run as processes that the ledger knows.
+        self.nodes = [Process(each.folder.name, each.command, **each.settings, BLIPMQ_HEAP="256m") for each in brokers]
 
     def await_ready(self) -> None:
         if not eventually(lambda: all(request(port, "GET", "/readyz")[0] == 200 for port in self.metrics_ports), 180):

@@ -15,11 +15,12 @@ from pathlib import Path
 
 from blipmq import JobHandle, Queue
 from blipmq._client import path, transport_of
-from brokers import KEY, ROOT, Brokers
+from brokers import KEY, Brokers
 from handlers import celery_app
 from relay import Relay
 
 HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
 PATIENCE = 60
 # Celery imports its parts on first use, which fails if two threads do so at once.
 CELERY_LOCK = threading.Lock()
