@@ -22,7 +22,9 @@ def worker_command(broker: Broker, language: str) -> list[object]:
     if language == "java":
         jars = ":".join(map(str, (REPOSITORY / "clients/cli/target/blipmq").rglob("*.jar")))
         return [broker.java(), "-XX:TieredStopAtLevel=1", "-cp", jars, HERE / "Worker.java"]
-    return ["node", HERE / "worker.mjs"] if language == "node" else [sys.executable, "-B", HERE / "worker.py"]
+    if language == "node":
+        return ["node", HERE / "full-broker-worker.mjs"]
+    return [sys.executable, "-B", HERE / "worker.py"]
 
 
 def fill(broker: Broker) -> list[str]:

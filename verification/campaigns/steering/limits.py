@@ -67,7 +67,7 @@ def start_workers(stack: ExitStack, nodes: Nodes, service: Service, queue: Queue
     commands = {
         "java": [java, "-XX:TieredStopAtLevel=1", "-cp", jars, str(HERE / "Worker.java")],
         "python": [sys.executable, "-B", str(HERE / "worker.py")],
-        "node": ["node", str(HERE / "worker.mjs")],
+        "node": ["node", str(HERE / "limits-worker.mjs")],
     }
     target = [",".join(nodes.addresses), str(service.server_address[1])]
     settings = {"PYTHONPATH": str(ROOT / "clients/python/src")}

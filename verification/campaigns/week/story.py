@@ -56,7 +56,7 @@ class Story:
         java = [str(options.jdk / "bin/java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"]
         self.workers = [
             Process("python", PYTHON_WORKER, SHOP_QUEUES=queues),
-            Process("node", ["node", "shop/worker.mjs"], SHOP_QUEUES=queues),
+            Process("node", ["node", "shop/shop-worker.mjs"], SHOP_QUEUES=queues),
             Process("java", [*java, "-cp", "shop:broker/lib/*", "Worker"], SHOP_QUEUES=queues.replace("invoices ", "")),
             Process("celery", ["celery-python", "-m", "celery", "-A", "shop.reports", "worker", "-c", "3"]),
         ]

@@ -1,4 +1,4 @@
-"""The Python workers of the contract. `worker.mjs` and `ContractWorker.java` have the same actions.
+"""The Python workers of the contract. `contract-worker.mjs` and `ContractWorker.java` have the same actions.
 
 A job is the text ACTION-NUMBER. Only its first run does the action; a later one just succeeds.
 """

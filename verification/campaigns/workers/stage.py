@@ -31,7 +31,9 @@ def command(kind: str) -> list[str]:
         java = os.path.join(os.environ["JAVA_HOME"], "bin", "java")
         classes = f"{ROOT}/verification/system-tests/target/test-classes:{ROOT}/clients/cli/target/blipmq/lib/*"
         return [java, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classes, "io.blipmq.system.ContractWorker"]
-    return ["node", str(HERE / "worker.mjs")] if kind == "node" else [sys.executable, str(HERE / "handlers.py"), kind]
+    if kind == "node":
+        return ["node", str(HERE / "contract-worker.mjs")]
+    return [sys.executable, str(HERE / "handlers.py"), kind]
 
 
 class Stage:

@@ -1,4 +1,4 @@
-"""The Python worker. worker.mjs and Worker.java treat a job in the same way.
+"""The Python worker. shop-worker.mjs and Worker.java treat a job in the same way.
 
 A job is the text "NAME NEEDS MILLIS PADDING". It takes MILLIS, and fails while the file down/NEEDS exists.
 It is rejected while the file invalid/NEEDS exists.

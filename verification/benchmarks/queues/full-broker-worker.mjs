@@ -1,4 +1,4 @@
-// The Node.js worker of full_broker.py: node worker.mjs ADDRESS RESULT_CHARACTERS
+// The Node.js worker of full_broker.py: node full-broker-worker.mjs ADDRESS RESULT_CHARACTERS
 
 import { Queue } from '../../../clients/node/dist/index.js';
 

@@ -1,4 +1,4 @@
-// The Node.js worker of limits.py: node worker.mjs ADDRESSES SERVICE_PORT NAME
+// The Node.js worker of limits.py: node limits-worker.mjs ADDRESSES SERVICE_PORT NAME
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
