@@ -4,7 +4,6 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Explainer;
-import io.blipmq.core.explain.Report;
 import io.blipmq.gateway.connection.BufferMemory;
 import io.blipmq.gateway.connection.ConnectionCheck;
 import io.blipmq.gateway.connection.Connections;
@@ -50,7 +49,6 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -173,11 +171,6 @@ public final class Gateway implements AutoCloseable {
     Protocols protocols = Protocols.all(config, List.of());
     return start(config, protocols, () -> broker, authenticator, false, transport)
         .explaining(broker.explainer());
-  }
-
-  /** Sets a function that revises each report of the HTTP route {@code explain}. */
-  public void reviseReports(UnaryOperator<Report> revision) {
-    services.reportRevision().set(revision);
   }
 
   /** Adds the checks of connections to the broker's explainer. */

@@ -127,7 +127,7 @@ final class RunningBroker implements BlipServer.Serving {
         process.pages().console(encrypted, gateway.port());
       }
       broker.explainer().add(connectors);
-      gateway.reviseReports(new ConnectorReports(broker, connectors::owners));
+      broker.explainer().revise(new ConnectorReports(broker, connectors::owners));
       opened.keep();
       return new RunningBroker(config, keys, broker, gateway, connectors);
     }

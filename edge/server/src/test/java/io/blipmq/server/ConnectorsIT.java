@@ -188,7 +188,10 @@ final class ConnectorsIT {
           .atMost(LONG)
           .until(() ->
               server.broker().explainer().group("t", "webhook-crm").findings().stream()
-                  .anyMatch(one -> one.code().equals("group-without-consumers")));
+                      .filter(
+                          one -> one.code().matches("webhook-paused|group-waiting-for-connector"))
+                      .count()
+                  == 2);
 
       JsonNode group = client.get("explain?topic=t&group=webhook-crm");
       assertThat(group.findValuesAsString("code"))
@@ -204,6 +207,8 @@ final class ConnectorsIT {
       assertThat(client.get("explain?topic=t&group=other").findValuesAsString("code"))
           .containsExactly("group-without-consumers");
       assertThat(client.get("connectors").toString()).contains("\"warnings\":[\"paused\"]");
+      assertThat(server.broker().admin().explain("t", "webhook-crm").toString())
+          .contains("webhook-paused", "group-waiting-for-connector");
     } finally {
       receiver.stop(0);
     }

@@ -3,7 +3,6 @@ package io.blipmq.gateway.connection;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.Broker;
-import io.blipmq.core.explain.Report;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -12,9 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /**
  * The parts of a gateway that every protocol uses.
@@ -24,7 +21,6 @@ import java.util.function.UnaryOperator;
  * @param connections all connections of the gateway
  * @param serverName the name that the server reports to clients
  * @param goingDown true once new publishes and subscriptions are refused
- * @param reportRevision revises a report of {@code explain} with facts that the engine lacks
  */
 public record GatewayServices(
     Supplier<Broker> startedBroker,
@@ -34,31 +30,7 @@ public record GatewayServices(
     BufferMemory buffers,
     Connections connections,
     String serverName,
-    AtomicBoolean goingDown,
-    AtomicReference<UnaryOperator<Report>> reportRevision) {
-
-  /** Creates services that leave reports unchanged. */
-  // style: takes the components of the record
-  public GatewayServices(
-      Supplier<Broker> startedBroker,
-      Authenticator authenticator,
-      Limits limits,
-      GatewayStats stats,
-      BufferMemory buffers,
-      Connections connections,
-      String serverName,
-      AtomicBoolean goingDown) {
-    this(
-        startedBroker,
-        authenticator,
-        limits,
-        stats,
-        buffers,
-        connections,
-        serverName,
-        goingDown,
-        new AtomicReference<>(UnaryOperator.identity()));
-  }
+    AtomicBoolean goingDown) {
 
   /** The error text for clients during a shutdown. */
   public static final String SHUTTING_DOWN = "the server is shutting down; connect again later";
@@ -170,14 +142,6 @@ public record GatewayServices(
 
   private GatewayServices with(Authenticator other) {
     return new GatewayServices(
-        startedBroker,
-        other,
-        limits,
-        stats,
-        buffers,
-        connections,
-        serverName,
-        goingDown,
-        reportRevision);
+        startedBroker, other, limits, stats, buffers, connections, serverName, goingDown);
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Runs the checks, and explains topics, groups and messages. Any thread; every method except {@link
@@ -23,6 +24,7 @@ public final class Explainer {
   private final MessageFinder finder;
   private final Waiters waiters;
   private final List<Check> checks;
+  private volatile UnaryOperator<Report> revision = UnaryOperator.identity();
   private volatile Function<String, List<Finding>> segments =
       file -> {
         throw new BlipException.InvalidRequest("this broker has no journal segments");
@@ -69,9 +71,14 @@ public final class Explainer {
     checks.remove(check);
   }
 
+  /** Sets a function that revises the reports on groups with facts that the engine lacks. */
+  public void revise(UnaryOperator<Report> revision) {
+    this.revision = revision;
+  }
+
   /** Runs all checks. */
   public Report broker() {
-    return Report.of(checks);
+    return revision.apply(Report.of(checks));
   }
 
   /**
@@ -90,7 +97,7 @@ public final class Explainer {
     for (Subscription subscription : readers(found)) {
       findings.add(new GroupExplainer(engine, subscription).explain().getFirst());
     }
-    return Report.of("topic", findings);
+    return revision.apply(Report.of("topic", findings));
   }
 
   /**
@@ -100,7 +107,8 @@ public final class Explainer {
    * @throws BlipException.SubscriptionNotFound if there is no such group
    */
   public Report group(String topic, String group) {
-    return Report.of("group", new GroupExplainer(engine, find(topic, group)).explain());
+    return revision.apply(
+        Report.of("group", new GroupExplainer(engine, find(topic, group)).explain()));
   }
 
   /**
@@ -119,8 +127,8 @@ public final class Explainer {
     var message =
         new MessageExplainer(
             engine, finder, MessageExplainer.partition(topic, partition), offset, showsKeys);
-    return Report.of(
-        "message", message.explain(named.map(List::of).orElseGet(() -> readers(topic))));
+    return revision.apply(
+        Report.of("message", message.explain(named.map(List::of).orElseGet(() -> readers(topic)))));
   }
 
   /** Sets the function that explains segments; the engine does not know the log's files. */

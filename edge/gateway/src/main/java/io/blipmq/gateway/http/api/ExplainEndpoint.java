@@ -20,8 +20,7 @@ final class ExplainEndpoint {
   private ExplainEndpoint() {}
 
   static void handle(Exchange exchange) {
-    Function<Explainer, Report> question =
-        question(exchange).andThen(exchange.services().reportRevision().get());
+    Function<Explainer, Report> question = question(exchange);
     Explainer explainer = exchange.services().broker().explainer();
     exchange.answerSlowly(() ->
         Response.json(
