@@ -208,7 +208,7 @@ final class ConnectorsIT {
           .containsExactly("group-without-consumers");
       assertThat(client.get("connectors").toString()).contains("\"warnings\":[\"paused\"]");
       assertThat(server.broker().admin().explain("t", "webhook-crm").toString())
-          .contains("webhook-paused", "group-waiting-for-connector");
+          .contains("is waiting for the webhook crm");
     } finally {
       receiver.stop(0);
     }
