@@ -24,7 +24,7 @@ final class FilterTarget implements Target {
     List<byte[]> seeds =
         new ArrayList<>(
             repository.literals(
-                "engine/core/src/test/java/io/blipmq/core/GroupFilterTest.java",
+                "engine/core/src/test/java/io/blipmq/core/delivery/GroupFilterTest.java",
                 "engine/core/src/test/java/io/blipmq/core/PublishAndSubscribeTest.java",
                 "edge/gateway/src/test/java/io/blipmq/gateway/mqtt/EngineFiltersTest.java"));
     seeds.add("key != 'it''s' && header.kind ^= 'order.'".getBytes(UTF_8));
