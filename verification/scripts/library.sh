@@ -58,7 +58,7 @@ source_of() {
     sed "s/localhost:7878/127.0.0.1:$port/" >"$work/$1"
 }
 
-# project <name> <page> ...: a Maven project with the dependencies of these pages
+# project <name> <page> ...: a Maven project with the dependencies of these pages, and those in $more
 project() {
   local name=$1
   shift
@@ -76,6 +76,7 @@ project() {
   $(versions docs/library.md)
   <dependencies>
     $(for page in "$@"; do dependencies "$page"; done)
+    ${more:-}
   </dependencies>
   <build>
     <plugins>
@@ -89,9 +90,8 @@ project() {
 END
 }
 
-project shop docs/library.md docs/testing.md
-sed -i 's|^  <dependencies>$|&<dependency><groupId>io.blipmq</groupId><artifactId>blipmq-client</artifactId></dependency>|' \
-  "$work/shop/pom.xml"
+more='<dependency><groupId>io.blipmq</groupId><artifactId>blipmq-client</artifactId></dependency>' \
+  project shop docs/library.md docs/testing.md
 source_of shop/src/main/java/shop/Chat.java README.md
 source_of shop/src/main/java/shop/FirstJob.java docs/jobs.md
 source_of shop/src/main/java/shop/FirstBill.java docs/library.md
