@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.Plural;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -368,6 +369,15 @@ public final class Message {
      */
     public Builder dedupId(String id) {
       return header(DEDUP_ID, id);
+    }
+
+    /**
+     * Makes the message its topic's retained value, which a {@linkplain
+     * SubscribeOptions#withRetained new subscriber} can get first. An empty payload clears the
+     * value.
+     */
+    public Builder retained() {
+      return header(BrokerTables.RETAIN, "1");
     }
 
     /**

@@ -45,6 +45,26 @@ public sealed interface StartPosition {
    */
   record LastCommitted() implements StartPosition {}
 
+  /** Returns the position of the oldest message that the topic still has. */
+  static StartPosition earliest() {
+    return new Earliest();
+  }
+
+  /** Returns the end of the topic. */
+  static StartPosition latest() {
+    return new Latest();
+  }
+
+  /** Returns the position of an {@linkplain Offset offset}. */
+  static StartPosition at(long offset) {
+    return new Offset(offset);
+  }
+
+  /** Returns the position of the first message created at or after a time. */
+  static StartPosition at(Instant time) {
+    return new Time(time);
+  }
+
   /**
    * Parses a position: {@code earliest}, {@code latest}, {@code committed}, an offset such as
    * {@code offset:5}, or {@code time:} followed by a time that {@link Units#time(String, ZoneId)}

@@ -48,6 +48,9 @@ public final class SubscribeOptions {
   private long limit = NO_LIMIT;
   private List<Integer> partitions = List.of();
   private boolean forJobs;
+  private boolean retained;
+  private boolean publicationOrder;
+  private @Nullable GapListener gapListener;
 
   private SubscribeOptions() {}
 
@@ -263,6 +266,55 @@ public final class SubscribeOptions {
     return copy;
   }
 
+  /**
+   * Sets the listener that is told when this subscriber has missed messages, or may have. Without
+   * one, a gap is logged as a warning.
+   *
+   * @throws BlipException.InvalidRequest if these options have a group
+   */
+  public SubscribeOptions withGapListener(GapListener listener) {
+    SubscribeOptions copy = copyWithoutGroup("a gap listener");
+    copy.gapListener = listener;
+    return copy;
+  }
+
+  /**
+   * Delivers the retained value of each matching topic first, and then new messages. After a gap,
+   * the retained values are delivered again.
+   *
+   * @throws BlipException.InvalidRequest if these options have a group
+   */
+  public SubscribeOptions withRetained() {
+    SubscribeOptions copy = copyWithoutGroup("starting with retained values");
+    copy.retained = true;
+    return copy;
+  }
+
+  /**
+   * Makes a group on a pattern deliver its messages in the order of their publication, across all
+   * topics. The order holds for first deliveries, not for retries.
+   */
+  public SubscribeOptions withPublicationOrder() {
+    SubscribeOptions copy = copy();
+    copy.publicationOrder = true;
+    return copy;
+  }
+
+  /** Returns the listener for gaps, or empty if there is none. */
+  public Optional<GapListener> gapListener() {
+    return Optional.ofNullable(gapListener);
+  }
+
+  /** Returns whether {@link #withRetained} was called. */
+  public boolean hasRetained() {
+    return retained;
+  }
+
+  /** Returns whether {@link #withPublicationOrder} was called. */
+  public boolean hasPublicationOrder() {
+    return publicationOrder;
+  }
+
   /** Returns whether {@link #forJobs} was called. */
   public boolean isForJobs() {
     return forJobs;
@@ -345,6 +397,14 @@ public final class SubscribeOptions {
     return partitions;
   }
 
+  private SubscribeOptions copyWithoutGroup(String what) {
+    if (group != null) {
+      throw new BlipException.InvalidRequest(
+          what + " is for subscribers without a group; use SubscribeOptions.unnamed()");
+    }
+    return copy();
+  }
+
   private SubscribeOptions copy() {
     SubscribeOptions copy = new SubscribeOptions();
     copy.group = group;
@@ -362,6 +422,9 @@ public final class SubscribeOptions {
     copy.filter = filter;
     copy.limit = limit;
     copy.forJobs = forJobs;
+    copy.retained = retained;
+    copy.publicationOrder = publicationOrder;
+    copy.gapListener = gapListener;
     copy.partitions = partitions;
     return copy;
   }
