@@ -51,6 +51,7 @@ final class UsageTest {
         "pub --kye k a|unknown option '--kye'; see: blipmq pub --help",
         "seek a --gruop g --to latest|unknown option '--gruop'; did you mean --group",
         "sub a --count 0|--count is 0; use 1 or more",
+        "sub a --retained --group g|omit --retained or --group",
         "sub a --prefetch 0|--prefetch is 0; use 1 or more",
         "sub a --partitions 0,1024|partition 1024; use 0 to 1023",
         "sub a --wait -1s|'-1s' is not a duration",

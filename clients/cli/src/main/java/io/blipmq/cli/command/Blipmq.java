@@ -1,5 +1,6 @@
 package io.blipmq.cli.command;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.TlsOptions;
@@ -50,6 +51,9 @@ public final class Blipmq implements Runnable {
 
   /** The reconnect limit for commands that send a single request. */
   public static final Duration SHORT = Duration.ofSeconds(5);
+
+  /** A time limit that no process reaches, and that deadlines in nanoseconds can still hold. */
+  public static final Duration UNLIMITED = Duration.ofDays(36_500);
 
   private final Shell shell;
   private final Function<ConnectOptions, BlipMQ> connector;
@@ -220,9 +224,35 @@ public final class Blipmq implements Runnable {
    * @param reconnectLimit how long to try to restore a lost connection
    */
   public BlipMQ connect(Duration reconnectLimit) {
+    return connect(connectTimeout, reconnectLimit);
+  }
+
+  /** Connects however long it takes, with a warning after {@code --connect-timeout}. */
+  public BlipMQ connectWithoutLimit() {
+    try {
+      return connect(UNLIMITED);
+    } catch (BlipException.Disconnected e) {
+      if (shell.interruption().requested()) {
+        throw e;
+      }
+      warn(e.getMessage() + "; still trying");
+      return connect(UNLIMITED, UNLIMITED);
+    }
+  }
+
+  private BlipMQ connect(Duration timeout, Duration reconnectLimit) {
     shell.interruption().listen();
-    notices = new ConnectionNotices(this, connectTimeout, reconnectLimit);
-    return connector.apply(options().withReconnectLimit(reconnectLimit).withListener(notices));
+    notices = new ConnectionNotices(this, timeout, reconnectLimit);
+    return connector.apply(
+        options()
+            .withConnectTimeout(timeout)
+            .withReconnectLimit(reconnectLimit)
+            .withListener(notices));
+  }
+
+  /** Returns false while the client is trying to restore its connection. */
+  public boolean isConnected() {
+    return notices == null || !notices.isLost();
   }
 
   /** Returns the address of the node that the client is connected to. */

@@ -15,6 +15,7 @@ final class ConnectionNotices implements Consumer<ConnectionEvent> {
   private final Duration connectTimeout;
   private final Duration reconnectLimit;
   private boolean everConnected;
+  private volatile boolean lost;
   private volatile String connected;
 
   ConnectionNotices(Blipmq blipmq, Duration connectTimeout, Duration reconnectLimit) {
@@ -29,8 +30,14 @@ final class ConnectionNotices implements Consumer<ConnectionEvent> {
     return connected;
   }
 
+  /** Returns whether the connection is down. Any thread. */
+  boolean isLost() {
+    return lost;
+  }
+
   @Override
   public void accept(ConnectionEvent event) {
+    lost = event instanceof ConnectionEvent.Disconnected;
     switch (event) {
       case ConnectionEvent.Connected(String address) -> {
         if (everConnected) {
@@ -40,10 +47,10 @@ final class ConnectionNotices implements Consumer<ConnectionEvent> {
         connected = address;
       }
       case ConnectionEvent.Disconnected(String address, String why) when everConnected ->
-          say("lost " + address + ": " + why + "; trying again for " + words(reconnectLimit));
+          say("lost " + address + ": " + why + "; trying again" + limit(reconnectLimit));
       case ConnectionEvent.Disconnected _ ->
           blipmq.tell(
-              "not connected to " + blipmq.address() + " yet; trying for " + words(connectTimeout));
+              "not connected to " + blipmq.address() + " yet; trying" + limit(connectTimeout));
     }
   }
 
@@ -56,7 +63,7 @@ final class ConnectionNotices implements Consumer<ConnectionEvent> {
     }
   }
 
-  private static String words(Duration span) {
-    return Units.text(span);
+  private static String limit(Duration span) {
+    return span.equals(Blipmq.UNLIMITED) ? "" : " for " + Units.text(span);
   }
 }

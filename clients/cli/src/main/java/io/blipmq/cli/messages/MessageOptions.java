@@ -51,6 +51,11 @@ final class MessageOptions {
   private @Nullable Instant at;
 
   @Option(
+      names = "--retain",
+      description = "Keep it as the topic's current value; an empty message clears the value.")
+  private boolean retain;
+
+  @Option(
       names = "--dedup-id",
       paramLabel = "ID",
       preprocessor = Converters.Literal.class,
@@ -79,6 +84,9 @@ final class MessageOptions {
         throw new CommandException(ExitCode.USAGE, "use --at or --delay, not both");
       }
       builder.deliverAt(at);
+    }
+    if (retain) {
+      builder.retained();
     }
     if (dedupId != null) {
       if (qos == 0) {

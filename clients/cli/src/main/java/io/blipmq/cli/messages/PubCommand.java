@@ -50,6 +50,7 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  blipmq pub news/today 'It works.'",
       "  blipmq pub orders -k 4711 -H kind=created '{\"id\":4711}'",
+      "  blipmq pub flags/dark-mode on --retain",
       "  date | blipmq pub clock -",
       "  blipmq pub log --lines /var/log/syslog",
       "  blipmq pub orders --lines --text from-windows.csv",

@@ -52,6 +52,9 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
     if (positions.isEmpty() && !TopicName.isPattern(pattern)) {
       return "topic " + pattern + " does not exist yet; waiting for its first message";
     }
+    if (options.hasRetained()) {
+      return "current values first, then new messages";
+    }
     if (options.group().isEmpty()
         && options.start().orElse(LATEST) instanceof StartPosition.Latest) {
       return "waiting for new messages; --from earliest shows older ones";

@@ -36,7 +36,8 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Without --group, the command prints new messages, or starts at the position",
-      "given by --from.",
+      "given by --from. After a lost connection, it continues where it was, and warns",
+      "on standard error if it may have missed messages.",
       "",
       "With --group, the broker remembers how far the group has read. A new group",
       "starts at the earliest message that the topic still has, or at --from; the next",
@@ -55,6 +56,7 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  blipmq sub news/today",
       "  blipmq sub 'news/#' --from earliest --format json | jq .payload",
+      "  blipmq sub 'flags/#' --retained",
       "  blipmq sub orders --group billing",
       "  blipmq sub orders --group billing --count 100 --wait 5s",
       "  blipmq sub orders --from time:2026-01-31T10:00:00Z",
@@ -85,7 +87,7 @@ public final class SubCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = Converters.Seconds.class,
       description = "Stop when no message has arrived for this long, for example 5s.")
-  private Duration idleTimeout = FOR_EVER;
+  private Duration idleTimeout = Blipmq.UNLIMITED;
 
   @Option(
       names = "--group",
@@ -103,6 +105,16 @@ public final class SubCommand implements Callable<Integer> {
         "offset:N or time:T, as in the examples."
       })
   private @Nullable StartPosition from;
+
+  @Option(
+      names = "--retained",
+      description = "Print each topic's current value (see pub --retain) first, then changes.")
+  private boolean retained;
+
+  @Option(
+      names = "--publication-order",
+      description = "With --group on a pattern: keep the order of publication across topics.")
+  private boolean publicationOrder;
 
   @Option(
       names = "--format",
@@ -158,6 +170,9 @@ public final class SubCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(RECONNECT_LIMIT);
         Consumer consumer = subscribe(broker, options)) {
       printed = print(consumer, options);
+      if (printed < count && !shell.interruption().requested() && !blipmq.isConnected()) {
+        blipmq.warn("the wait ended while the broker was unreachable; it may have more messages");
+      }
     } catch (BlipException e) {
       if (shell.interruption().requested()) {
         return end(0); // while it was connecting
@@ -190,11 +205,13 @@ public final class SubCommand implements Callable<Integer> {
   }
 
   private Consumer subscribe(BlipMQ broker, SubscribeOptions options) {
+    SubscribeOptions warning =
+        group == null ? options.withGapListener(gap -> blipmq.warn(gap.toString())) : options;
     if (!blipmq.talkative()) {
-      return broker.subscribe(pattern, options);
+      return broker.subscribe(pattern, warning);
     }
     String notice = StartNotice.of(broker, pattern, options);
-    Consumer consumer = broker.subscribe(pattern, options);
+    Consumer consumer = broker.subscribe(pattern, warning);
     blipmq.tell("connected to " + blipmq.connectedTo() + ": " + notice);
     return consumer;
   }
@@ -226,6 +243,9 @@ public final class SubCommand implements Callable<Integer> {
     if (prefetch != null && prefetch < 1) {
       throw usage("--prefetch is " + prefetch + "; use 1 or more");
     }
+    if (retained && group != null) {
+      throw usage("a group continues from its own position; omit --retained or --group");
+    }
     SubscribeOptions options =
         (group == null ? SubscribeOptions.unnamed() : SubscribeOptions.group(group))
             .withQos(QoS.of(qos))
@@ -236,6 +256,12 @@ public final class SubCommand implements Callable<Integer> {
     }
     if (!filter.isEmpty()) {
       options = options.withFilter(filter);
+    }
+    if (retained) {
+      options = options.withRetained();
+    }
+    if (publicationOrder) {
+      options = options.withPublicationOrder();
     }
     return from == null ? options : options.from(from);
   }
