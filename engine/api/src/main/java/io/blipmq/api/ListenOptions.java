@@ -13,6 +13,8 @@ import java.util.function.BiConsumer;
 public record ListenOptions(
     int concurrency, Order order, BiConsumer<? super Delivery, ? super Throwable> onFailure) {
 
+  private static final BiConsumer<Delivery, Throwable> UNCAUGHT = ListenOptions::report;
+
   /** Determines which deliveries are handled sequentially. */
   public enum Order {
     /** No ordering: deliveries are started in order, but may overtake one another. */
@@ -40,8 +42,7 @@ public record ListenOptions(
    * thread's uncaught exception handler, which prints them by default.
    */
   public static ListenOptions inTurn() {
-    return new ListenOptions(
-        1, Order.NONE, (delivery, thrown) -> UncaughtExceptions.report(thrown));
+    return new ListenOptions(1, Order.NONE, UNCAUGHT);
   }
 
   /**
@@ -65,5 +66,14 @@ public record ListenOptions(
   /** Sets the callback that receives exceptions thrown by the listener. */
   public ListenOptions withFailures(BiConsumer<? super Delivery, ? super Throwable> told) {
     return new ListenOptions(concurrency, order, told);
+  }
+
+  /** Returns whether the program has asked to handle failures itself. */
+  boolean handlesFailures() {
+    return !onFailure.equals(UNCAUGHT);
+  }
+
+  private static void report(Delivery ignored, Throwable thrown) {
+    UncaughtExceptions.report(thrown);
   }
 }

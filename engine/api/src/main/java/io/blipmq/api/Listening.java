@@ -2,6 +2,7 @@ package io.blipmq.api;
 
 import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.api.spi.Logger;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -31,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * stops.
  */
 public final class Listening implements AutoCloseable {
+  private static final Logger LOG = Logger.of(Listening.class);
+
   private static final int MAX_WAITING = 64;
 
   /** Limits how often the ack deadlines of waiting deliveries are restarted. */
@@ -61,6 +65,11 @@ public final class Listening implements AutoCloseable {
   private final Set<Runnable> confirmations = ConcurrentHashMap.newKeySet();
 
   private final AtomicInteger declared = new AtomicInteger();
+  private final AtomicBoolean reported = new AtomicBoolean();
+
+  /** Whether the program has asked for {@link #ended}, and so learns of a failure there. */
+  private volatile boolean watched;
+
   private volatile boolean closing;
   private int running;
   private int waiting;
@@ -102,8 +111,12 @@ public final class Listening implements AutoCloseable {
    * Returns a future that completes when the listener has stopped and its last call has returned.
    * It completes normally if this listener, its consumer or the broker was closed. Otherwise it
    * fails with the cause, such as {@link BlipException.TopicNotFound} if the topic was deleted.
+   *
+   * <p>That cause is also logged. It goes to the uncaught exception handler too, unless this method
+   * has been called or {@link ListenOptions#withFailures} is set.
    */
   public CompletableFuture<Void> ended() {
+    watched = true;
     return ended.copy();
   }
 
@@ -192,7 +205,11 @@ public final class Listening implements AutoCloseable {
     declare(Duration.ZERO, 0);
     if (reason == null) {
       ended.complete(null);
-    } else {
+    } else if (reported.compareAndSet(false, true)) {
+      LOG.warn("listener_ended reason={}", UncaughtExceptions.describe(reason));
+      if (!watched && !options.handlesFailures()) {
+        UncaughtExceptions.report(reason);
+      }
       ended.completeExceptionally(reason);
     }
   }

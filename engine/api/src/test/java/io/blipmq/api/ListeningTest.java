@@ -17,6 +17,7 @@ final class ListeningTest {
   private final Queue<Delivery> deliveries = new ArrayDeque<>();
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final List<String> events = new ArrayList<>();
+  private CompletableFuture<Delivery> awaited = new CompletableFuture<>();
 
   @Test
   void aJobThatStartsWhileItsExtensionIsOnTheWayDoesNotKeepTheExtension() {
@@ -32,6 +33,36 @@ final class ListeningTest {
     runTasks();
 
     assertThat(events).containsExactly("run 0", "extend", "restart", "run 1");
+  }
+
+  @Test
+  void aConsumerThatFailsIsReportedAsUncaughtUnlessTheProgramAskedToBeTold() {
+    var lost = new BlipException.Disconnected("gone");
+    ListenOptions handled = ListenOptions.inTurn().withFailures((_, _) -> {});
+
+    assertThat(uncaughtAfter(lost, ListenOptions.concurrent(2), false)).containsExactly(lost);
+    assertThat(uncaughtAfter(lost, ListenOptions.inTurn(), true)).isEmpty();
+    assertThat(uncaughtAfter(lost, handled, false)).isEmpty();
+    assertThat(uncaughtAfter(new BlipException.Closed("closed"), ListenOptions.inTurn(), false))
+        .isEmpty();
+  }
+
+  private List<Throwable> uncaughtAfter(BlipException end, ListenOptions options, boolean watched) {
+    List<Throwable> uncaught = new ArrayList<>();
+    Thread.currentThread().setUncaughtExceptionHandler((_, thrown) -> uncaught.add(thrown));
+    try {
+      awaited = new CompletableFuture<>();
+      Listening listening =
+          Listening.start(consumerWhoseExtensionIsSlow(), tasks::add, options, _ -> {});
+      if (watched) {
+        assertThat(listening.ended()).isNotDone();
+      }
+      awaited.completeExceptionally(end);
+      assertThat(listening.ended()).isDone();
+    } finally {
+      Thread.currentThread().setUncaughtExceptionHandler(null);
+    }
+    return uncaught;
   }
 
   private void runTasks() {
@@ -52,7 +83,7 @@ final class ListeningTest {
                   case "cancelSignals" -> new CancelSignals(_ -> true);
                   case "receiveAsync" ->
                       deliveries.isEmpty()
-                          ? new CompletableFuture<>()
+                          ? awaited
                           : CompletableFuture.completedFuture(deliveries.remove());
                   case "extend" -> {
                     runTasks();
