@@ -95,6 +95,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   /** The number of spin-wait hints between two polls. */
   private int pause = MIN_PAUSE;
 
+  /** How many deliveries the listeners handle at a time. Guarded by this object's monitor. */
+  private long concurrency;
+
   /** How many more deliveries the consumer's limit allows. */
   private long left;
 
@@ -560,8 +563,15 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   }
 
   @Override
-  public void extendUpTo(Duration limit) {
-    consumer.extendUpTo(limit);
+  public synchronized void addConcurrency(int deliveries) {
+    concurrency += deliveries;
+  }
+
+  @Override
+  public synchronized void extendUpTo(Duration limit) {
+    if (!limit.isZero() || concurrency == 0) {
+      consumer.extendUpTo(limit);
+    }
   }
 
   @Override
