@@ -262,12 +262,13 @@ final class Attachment {
     }
     long now = session.nanoTime();
     int buffered = inbox.size();
+    Inbox.Style style = inbox.style();
     boolean stale =
-        prefetch != null && !releasing && prefetch.isStale(buffered, inbox.style(), now);
-    if (stale) {
-      releasing = true;
-      inbox.hold();
-    }
+        prefetch != null
+            && !releasing
+            && prefetch.isStale(buffered, style, now)
+            && inbox.holdForRelease(style);
+    releasing |= stale;
     inbox.tellNextStart();
     reportStarts();
     if (now - reportedNanos >= HEARTBEAT_NANOS && !extendUpTo.isZero()) {
@@ -320,8 +321,25 @@ final class Attachment {
         });
   }
 
-  /** Asks the broker to extend the deadlines of started deliveries, also after a reconnect. */
-  void extendUpTo(Duration limit) {
+  /** Fetches the released deliveries again, and completes the future when they have arrived. */
+  void refill(CompletableFuture<Void> done) {
+    Connection to = connection;
+    if (to == null || prefetch == null) {
+      done.complete(null);
+      return;
+    }
+    prefetch.reopen();
+    flush();
+    // The deliveries can follow the first PONG, and the credit waits for a release under way.
+    to.afterRoundTrips(releasing ? 3 : 2, () -> done.complete(null));
+  }
+
+  /**
+   * Asks the broker to extend the deadlines of started deliveries, also after a reconnect. Zero
+   * turns that off once the last listener has ended.
+   */
+  void extendUpTo(Duration asked) {
+    Duration limit = asked.isZero() && concurrency > 0 ? extendUpTo : asked;
     extendUpTo = limit;
     Connection to = connection;
     if (to == null || !attached || ended) {

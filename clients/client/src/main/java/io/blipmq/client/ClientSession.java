@@ -136,9 +136,13 @@ final class ClientSession implements ConnectionListener {
     return timing.after(loop, delayNanos, task);
   }
 
+  boolean mayWait() {
+    return !loop.inEventLoop();
+  }
+
   /** Throws if called on the event loop, which must not wait for itself. Any thread. */
   void checkMayWait() {
-    if (loop.inEventLoop()) {
+    if (!mayWait()) {
       throw new IllegalStateException(
           "a callback must not wait: it runs on the thread that delivers the response;"
               + " use the asynchronous method, or another thread");

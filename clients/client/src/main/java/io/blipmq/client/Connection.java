@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -249,6 +250,18 @@ final class Connection extends ChannelInboundHandlerAdapter {
   void ping() {
     send(++lastRequest, new ClientFrame.Ping());
     flush();
+  }
+
+  /** Runs a task after that many PINGs in a row, or as soon as the connection is lost. */
+  void afterRoundTrips(int count, Runnable task) {
+    if (count == 0) {
+      task.run();
+      return;
+    }
+    var answer = new CompletableFuture<Void>();
+    ask(new ClientFrame.Ping(), new PendingRequests.Reply(answer, 0));
+    flush();
+    var ignored = answer.whenComplete((done, failure) -> afterRoundTrips(count - 1, task));
   }
 
   private void pong(long id) {

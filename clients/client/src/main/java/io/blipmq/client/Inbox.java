@@ -53,6 +53,10 @@ final class Inbox {
   /** The total number of deliveries that blocked receivers want. */
   private long demand;
 
+  /** Whether deliveries returned to the broker before the application began to read. */
+  private boolean releasedUnread;
+
+  private volatile boolean begun;
   private boolean ranDry;
   private int shortBatch;
   private Style style = Style.UNKNOWN;
@@ -121,6 +125,43 @@ final class Inbox {
     lock.lock();
     try {
       return style;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Holds the inbox for a release, unless the style has changed since it was found stale. Event
+   * loop.
+   */
+  boolean holdForRelease(Style staleAs) {
+    lock.lock();
+    try {
+      if (style != staleAs) {
+        return false;
+      }
+      holds++;
+      releasedUnread |= style == Style.UNKNOWN;
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Notes that the application begins to read with this timeout. Returns whether it has to fetch
+   * the released deliveries first, because it would not wait long enough to find them.
+   */
+  boolean beginsTooLate(long timeoutNanos) {
+    if (begun) {
+      return false;
+    }
+    lock.lock();
+    try {
+      begun = true;
+      boolean first = style == Style.UNKNOWN;
+      style = first ? Style.WAITS : style;
+      return first && releasedUnread && timeoutNanos < PATIENT_NANOS;
     } finally {
       lock.unlock();
     }

@@ -8,11 +8,12 @@ package io.blipmq.client;
  * When a delivery has waited for {@value #STALE_MILLIS} ms, the buffered deliveries return to the
  * broker and the window shrinks to zero. So a slow worker holds only its current work, and a fast
  * one a full window. A program that does not wait for messages keeps its inbox, or it would never
- * find any.
+ * find any. One that has not begun to read gives its inbox back after a second.
  */
 final class Prefetch {
   private static final int STALE_MILLIS = 100;
   private static final long STALE_NANOS = STALE_MILLIS * 1_000_000L;
+  private static final long UNREAD_NANOS = 1_000_000_000;
   private static final long QUICK_NANOS = STALE_NANOS / 4;
   private static final long RATE_PERIOD_NANOS = 1_000_000_000;
   private static final int FIRST_WINDOW = 32;
@@ -36,6 +37,11 @@ final class Prefetch {
   Prefetch(int max) {
     this.max = max;
     this.window = Math.min(max, FIRST_WINDOW);
+  }
+
+  /** Restores the first window, for a program that begins to read late. */
+  void reopen() {
+    window = Math.max(window, Math.min(max, FIRST_WINDOW));
   }
 
   void arrived(int count, long now) {
@@ -75,7 +81,13 @@ final class Prefetch {
       markedNanos = now;
       return false;
     }
-    if (style != Inbox.Style.WAITS || now - markedNanos < STALE_NANOS) {
+    boolean stale =
+        switch (style) {
+          case WAITS -> now - markedNanos >= STALE_NANOS;
+          case UNKNOWN -> now - markedNanos >= UNREAD_NANOS;
+          case POLLS, PICKS -> false;
+        };
+    if (!stale) {
       return false;
     }
     window = 0;

@@ -134,7 +134,6 @@ final class PublishLane {
   synchronized @Nullable PublishFrame take(boolean evenOpen) {
     PublishFrame first = frames.peekFirst();
     if (first == null) {
-      watched = false;
       return null;
     }
     if (first == open) {
@@ -174,6 +173,12 @@ final class PublishLane {
   /** Refuses further publishes. Queued frames stay. */
   synchronized void refuse(BlipException reason) {
     refusal = reason;
+  }
+
+  /** Returns whether frames are left; if not, the next publisher wakes the loop. Event loop. */
+  synchronized boolean staysWatched() {
+    watched = !frames.isEmpty();
+    return watched;
   }
 
   synchronized boolean isEmpty() {

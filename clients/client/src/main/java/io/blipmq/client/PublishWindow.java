@@ -104,7 +104,7 @@ final class PublishWindow {
       wrote = true;
     }
     waiting.remove(lane);
-    if (!lane.isEmpty()) {
+    if (lane.staysWatched()) {
       waiting.add(lane);
       expireBy(lane.earliestDeadline(Long.MAX_VALUE / 2 + timing.nanoTime()));
     }

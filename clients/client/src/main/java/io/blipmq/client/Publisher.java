@@ -7,9 +7,7 @@ import io.blipmq.wire.MessageEncoder;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
@@ -47,9 +45,8 @@ final class Publisher {
   private final Timing timing;
   private final ClientConfig config;
   private final SendQuota quota;
-  private final RandomGenerator random;
   private final PublishWindow window;
-  private final Map<String, PublishLane> lanes = new ConcurrentHashMap<>();
+  private final PublishLanes lanes;
   private final Queue<PublishLane> wakened = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private final String noRoomNow;
@@ -62,7 +59,8 @@ final class Publisher {
     this.timing = timing;
     this.config = config;
     this.quota = quota;
-    this.random = random;
+    lanes =
+        new PublishLanes(name -> new PublishLane(this, name, random.nextLong(1, Long.MAX_VALUE)));
     window = new PublishWindow(loop, timing, config, quota);
     noRoomNow =
         "the buffer of "
@@ -93,9 +91,7 @@ final class Publisher {
   }
 
   PublishLane lane(String topic) {
-    PublishLane lane =
-        lanes.computeIfAbsent(
-            topic, name -> new PublishLane(this, name, random.nextLong(1, Long.MAX_VALUE)));
+    PublishLane lane = lanes.of(topic);
     BlipException reason = refusal;
     if (reason != null) {
       lane.refuse(reason);
@@ -200,7 +196,7 @@ final class Publisher {
   /** Refuses further publishes; pending ones continue. Any thread. */
   void refuse(BlipException reason) {
     refusal = reason;
-    lanes.values().forEach(lane -> lane.refuse(reason));
+    lanes.all().forEach(lane -> lane.refuse(reason));
     quota.close();
   }
 
@@ -208,7 +204,7 @@ final class Publisher {
   void fail(BlipException reason) {
     refuse(reason);
     List<PublishFrame> unsent = new ArrayList<>();
-    for (PublishLane lane : lanes.values()) {
+    for (PublishLane lane : lanes.all()) {
       for (PublishFrame frame = lane.take(true); frame != null; frame = lane.take(true)) {
         unsent.add(frame);
       }
@@ -218,6 +214,6 @@ final class Publisher {
 
   /** Returns whether no publish is pending. Event loop. */
   boolean isIdle() {
-    return window.isEmpty() && lanes.values().stream().allMatch(PublishLane::isEmpty);
+    return window.isEmpty() && lanes.all().stream().allMatch(PublishLane::isEmpty);
   }
 }

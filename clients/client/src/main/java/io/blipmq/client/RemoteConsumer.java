@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -91,7 +92,19 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     return inbox.takeMatching(wanted, waiting(timeout));
   }
 
-  private long waiting(Duration timeout) {
+  /** Prepares a blocking receive, and returns its timeout in nanoseconds. */
+  private long waiting(Duration timeout) throws InterruptedException {
+    long nanos = nanos(timeout);
+    if (inbox.beginsTooLate(nanos)) {
+      var filled = new CompletableFuture<Void>();
+      if (clientSession.execute(() -> attachment.refill(filled)) && clientSession.mayWait()) {
+        Replies.await(filled.completeOnTimeout(null, 1, TimeUnit.SECONDS));
+      }
+    }
+    return nanos;
+  }
+
+  private long nanos(Duration timeout) {
     if (timeout.isNegative() || timeout.isZero()) {
       return 0;
     }

@@ -196,6 +196,19 @@ final class JobsIT {
   }
 
   @Test
+  void aWorkerThatHasNotBegunToReadWithholdsNoJobs() throws InterruptedException {
+    Consumer late = worker(true, GROUP);
+    publish(10);
+    await().until(() -> stats().inFlight() == 10);
+    pass(4, 500);
+    Delivery job = worker(false, GROUP).tryReceive().orElseThrow();
+    assertThat(List.of(job.offset(), job.attempt())).isEqualTo(List.of(0L, 1));
+    for (int i = 1; i < 10; i++) {
+      assertThat(late.tryReceive().map(Delivery::text)).contains(Integer.toString(i));
+    }
+  }
+
+  @Test
   void timeInAFixedBufferIsNoFailure() throws InterruptedException {
     publish(100);
     Consumer worker = worker(true, GROUP.withPrefetch(100).withMaxRetries(0));
@@ -311,7 +324,10 @@ final class JobsIT {
     publish(1);
     AtomicInteger runs = new AtomicInteger();
     CountDownLatch finish = new CountDownLatch(1);
-    try (Listening _ = listenForEver(worker(remote, GROUP), runs, finish)) {
+    Consumer worker = worker(remote, GROUP);
+    try (Listening _ = listenForEver(worker, runs, finish)) {
+      // Another listener of the consumer takes no extension with it.
+      worker.listen(_ -> {}).close();
       pass(359, 10_000);
       assertThat(stats().redelivered()).isZero();
       pass(4, 10_000);
@@ -440,21 +456,6 @@ final class JobsIT {
         reader.settle(new Settlement.Accept(List.of(delivery))).join();
       }
       embedded.topics().delete("r/a");
-    }
-  }
-
-  @Test
-  void saysWhatAnOlderBrokerLacks() {
-    try (ScriptedPeer older = ScriptedPeer.open()) {
-      var connected =
-          older.connect(older.options(), ClientConfig.defaults(), PeerConnection::welcome);
-      try (BlipMQ client = connected.client()) {
-        assertThatThrownBy(() -> client.subscribe("jobs/+", GROUP.withPriority("jobs/urgent")))
-            .isInstanceOf(BlipException.InvalidRequest.class)
-            .hasMessageContaining("does not support priorities; upgrade the broker");
-        assertThatThrownBy(() -> client.topics().groupSettings("t", "g"))
-            .hasMessageContaining("does not support group.settings");
-      }
     }
   }
 

@@ -26,6 +26,17 @@ import org.junit.jupiter.api.Test;
 
 final class PublishIT {
   @Test
+  void sendsAMessageAfterABatchThatFilledTheSocket() throws Exception {
+    try (LoopbackBroker broker = LoopbackBroker.inMemory();
+        BlipMQ client = broker.connect()) {
+      var topic = client.topic("t");
+      List<Message> large = java.util.Collections.nCopies(4, Message.of(new byte[500_000]));
+      topic.publishBatch(large).join();
+      assertThat(topic.publishAsync(Message.of("small"))).succeedsWithin(Duration.ofSeconds(20));
+    }
+  }
+
+  @Test
   void completesWithWhatTheBrokerConfirmed() {
     try (ScriptedPeer peer = ScriptedPeer.open()) {
       var connected = peer.connect();
