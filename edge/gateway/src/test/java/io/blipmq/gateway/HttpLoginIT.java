@@ -55,6 +55,26 @@ final class HttpLoginIT {
   }
 
   @Test
+  void theBasicAuthenticationOfASiteDoesNotHideTheLogin() {
+    String request =
+        """
+        GET /api/v1/stats HTTP/1.1\r
+        Host: x\r
+        Cookie: blipmq=ada\r
+        Authorization: Basic YTpi\r
+        \r
+        """;
+    logins.add("ada");
+    try (RawHttp page = RawHttp.connect(server.port()).send(request)) {
+      assertThat(page.head()).contains("200 OK");
+    }
+    logins.remove("ada");
+    try (RawHttp page = RawHttp.connect(server.port()).send(request)) {
+      assertThat(page.until("}")).contains("the login has expired");
+    }
+  }
+
+  @Test
   void aLogoutEndsTheStreamsAndWaitsOfThatLoginAndOfNoOther() throws IOException {
     try (RawHttp busy = get(MESSAGES, EVENTS, "ada");
         RawHttp quiet = get("/api/v1/topics/quiet/messages", EVENTS, "ada");

@@ -96,12 +96,22 @@ final class TokensIT {
         server.advance(Duration.ofSeconds(2));
       }
       assertThat(events.read()).isEqualTo(-1);
-      assertThat(lines.next()).startsWith("close");
+      assertThat(lines.next()).isEqualTo("close 1000");
+      assertThat(lines.closeReason()).isEqualTo(revoked ? "key-revoked" : "token-expired");
       mqtt.expectClosed();
       assertThat(refusal(token)).contains(revoked ? "revoked" : "expired at");
       await().until(() -> count("key-revoked") + count("token-expired") == 3);
       assertThat(count(revoked ? "key-revoked" : "token-expired")).isEqualTo(3);
     }
+  }
+
+  @Test
+  void theBasicAuthenticationOfASiteDoesNotHideTheToken() {
+    String[] basic = {"Authorization", "Basic YTpi"};
+    String query = "?wait=0&access_token=" + token;
+    http.get(OWN + query, basic).expect(200);
+    http.get(TOPICS + "u%2F2/messages" + query, basic).expect(403);
+    http.get(OWN + query, bearer("wrong")).expect(401);
   }
 
   @Test

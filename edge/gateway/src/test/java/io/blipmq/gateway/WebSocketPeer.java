@@ -20,6 +20,7 @@ final class WebSocketPeer implements WebSocket.Listener, AutoCloseable {
 
   private final HttpClient client = HttpClient.newHttpClient();
   private final BlockingQueue<String> received = new LinkedBlockingQueue<>();
+  private volatile String closeReason = "";
   private final StringBuilder begun = new StringBuilder();
 
   @SuppressWarnings("NullAway.Init")
@@ -42,6 +43,10 @@ final class WebSocketPeer implements WebSocket.Listener, AutoCloseable {
       peer.client.shutdownNow();
       throw e;
     }
+  }
+
+  String closeReason() {
+    return closeReason;
   }
 
   WebSocket socket() {
@@ -101,6 +106,7 @@ final class WebSocketPeer implements WebSocket.Listener, AutoCloseable {
 
   @Override
   public @Nullable CompletionStage<?> onClose(WebSocket from, int code, String reason) {
+    closeReason = reason;
     received.add("close " + code);
     return null;
   }

@@ -271,6 +271,11 @@ public final class ClientConnection {
     return why != null && why.cause() == Cause.CONNECTION_LOST;
   }
 
+  /** Returns why the connection is being closed; empty if no cause is known. */
+  public Optional<Cause> closingCause() {
+    return Optional.ofNullable(ending.get()).map(Ending::cause);
+  }
+
   /** Returns why the connection is being held back; empty if it is not. */
   public Optional<String> waiting() {
     ReadGate reads = gate;

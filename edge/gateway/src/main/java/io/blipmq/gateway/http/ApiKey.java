@@ -51,13 +51,14 @@ public final class ApiKey {
   }
 
   /**
-   * Returns the key from the header or, for reads where browsers cannot set one, from the query.
+   * Returns the key from the header or, for reads where browsers cannot set one, from the query. A
+   * header of another scheme belongs to a proxy, such as the Basic authentication of a site.
    */
   private static Optional<String> of(HttpRequest head, Query query) {
-    if (head.headers().contains(HttpHeaderNames.AUTHORIZATION)) {
-      return bearer(head.headers());
-    }
-    return head.method().equals(HttpMethod.GET) ? query.text(Query.ACCESS_TOKEN) : Optional.empty();
+    Optional<String> key = bearer(head.headers());
+    return key.isEmpty() && head.method().equals(HttpMethod.GET)
+        ? query.text(Query.ACCESS_TOKEN)
+        : key;
   }
 
   private static Optional<String> bearer(HttpHeaders headers) {

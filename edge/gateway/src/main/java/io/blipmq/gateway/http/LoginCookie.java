@@ -42,7 +42,7 @@ public final class LoginCookie {
 
   /** Returns the cookie's value, unless the request has an API key header, which wins. */
   static Optional<String> used(HttpHeaders headers) {
-    return headers.contains(HttpHeaderNames.AUTHORIZATION) ? Optional.empty() : of(headers);
+    return ApiKey.isInHeader(headers) ? Optional.empty() : of(headers);
   }
 
   /** Browsers share cookies between the ports of a host, so the port is in the name. */

@@ -142,8 +142,21 @@ abstract class Bridge extends ChannelDuplexHandler {
     if (closing || !ctx.channel().isActive()) {
       var ignored = ctx.close(promise);
     } else {
-      sayGoodbye(ctx, WebSocketCloseStatus.NORMAL_CLOSURE, promise);
+      sayGoodbye(ctx, normalClosure(ctx), promise);
     }
+  }
+
+  /**
+   * Names the end of a credential as the reason, so that a page knows to get a new one. The code is
+   * 1000 and not 1008, because programs may depend on it.
+   */
+  private static WebSocketCloseStatus normalClosure(ChannelHandlerContext ctx) {
+    WebSocketCloseStatus normal = WebSocketCloseStatus.NORMAL_CLOSURE;
+    return ClientConnection.of(ctx.channel())
+        .closingCause()
+        .filter(cause -> cause == Cause.TOKEN_EXPIRED || cause == Cause.KEY_REVOKED)
+        .map(cause -> new WebSocketCloseStatus(normal.code(), cause.code()))
+        .orElse(normal);
   }
 
   /** Sends a close frame, and closes when the peer answers or the time is up. */
