@@ -214,9 +214,9 @@ final class AckDeadlines extends Timeout {
     }
     consumer.wasOverdue = true;
     if (consumer.isLostAtDeadline()) {
-      unacked.cursor.redeliveries.fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
+      unacked.cursor.redeliveries().fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
     } else {
-      unacked.cursor.redeliveries.fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
+      unacked.cursor.redeliveries().fail(unacked, DeadLetters.Cause.DEADLINE, "", -1);
     }
   }
 }

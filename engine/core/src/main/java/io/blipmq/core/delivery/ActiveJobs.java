@@ -92,7 +92,7 @@ public record ActiveJobs(Subscription group) {
     }
     NavigableSet<Long> offsets = new TreeSet<>();
     cursor
-        .taken
+        .taken()
         .deliveredInAnyOrder()
         .filter(one -> (one.state == EntryState.IN_FLIGHT) == (state == State.RUNNING))
         .forEach(one -> offsets.add(one.offset));
@@ -103,7 +103,7 @@ public record ActiveJobs(Subscription group) {
   }
 
   private Entry entry(Cursor cursor, long offset) {
-    UnackedMessage unacked = cursor.taken.find(offset);
+    UnackedMessage unacked = cursor.taken().find(offset);
     Message message = unacked == null ? null : unacked.message;
     MessageStatus located = new MessageLocator(cursor, offset, message).locate();
     if (located instanceof MessageStatus.InFlight held) {

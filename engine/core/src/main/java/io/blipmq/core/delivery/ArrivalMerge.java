@@ -140,9 +140,10 @@ final class ArrivalMerge {
       return;
     }
     Cursor cursor = head.cursor;
-    boolean redelivers = cursor.pending.hasMore() || cursor.subscription.journal().isRecovering();
+    boolean redelivers = cursor.pending().hasMore() || cursor.subscription.journal().isRecovering();
     long next = redelivers ? 0 : cursor.backlog().readableArrival();
-    head.readable = redelivers || (next != BacklogPosition.UNREADABLE && !cursor.pending.isFull());
+    head.readable =
+        redelivers || (next != BacklogPosition.UNREADABLE && !cursor.pending().isFull());
     move(head, next == BacklogPosition.UNREADABLE ? cursor.backlog().awaitArrival() : next);
     if (next != BacklogPosition.UNREADABLE && !redelivers && heads.first() != head) {
       cursor.backlog().shelveIfCrowded();

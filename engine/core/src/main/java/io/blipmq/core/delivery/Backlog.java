@@ -31,7 +31,7 @@ public final class Backlog extends BacklogPosition {
     int count = 0;
     for (; count < max && ahead.before(visible); ahead.offset++) {
       Message message = ahead.message();
-      if (message == null || cursor.recovery.awaitsHolder(ahead.offset)) {
+      if (message == null || cursor.recovery().awaitsHolder(ahead.offset)) {
         break;
       }
       if (DropRules.of(cursor, ahead.offset, message, ahead.deadlineNanos()) == null
@@ -62,16 +62,16 @@ public final class Backlog extends BacklogPosition {
         cursor.passOverGap(walker.offset, ++walker.offset);
         continue;
       }
-      boolean ahead = cursor.outOfTurn.isAhead(walker.offset);
+      boolean ahead = cursor.outOfTurn().isAhead(walker.offset);
       Outcome unwanted = ahead ? null : whyUnwanted(message, expired);
-      if (unwanted != null && (message == null || !cursor.recovery.awaitsHolder(walker.offset))) {
+      if (unwanted != null && (message == null || !cursor.recovery().awaitsHolder(walker.offset))) {
         cursor.passOver(walker.offset++, unwanted);
         continue;
       }
       if (ahead
           || message == null
-          || cursor.redeliveries.restore(walker.offset, message, deadline)) {
-        if (cursor.taken.isDeferred(walker.offset++)) {
+          || cursor.redeliveries().restore(walker.offset, message, deadline)) {
+        if (cursor.taken().isDeferred(walker.offset++)) {
           continue;
         }
         break;
@@ -81,7 +81,7 @@ public final class Backlog extends BacklogPosition {
           subscription.admission.admit(
               DeliveryAdmission.Source.BACKLOG, cursor, message, null, consumer);
       if (refusal == Refusal.KEY_BUSY) {
-        cursor.pending.park(walker.offset++, message, deadline);
+        cursor.pending().park(walker.offset++, message, deadline);
         continue;
       }
       if (refusal != null || !sink.accept(cursor, walker.offset, 1, qos, message)) {
@@ -91,14 +91,14 @@ public final class Backlog extends BacklogPosition {
       consumer.role.took(message.size(), qos);
       subscription.admission.delivered();
       if (qos == QoS.AT_LEAST_ONCE) {
-        cursor.taken.deliveredFirst(walker.offset, message, deadline, consumer);
+        cursor.taken().deliveredFirst(walker.offset, message, deadline, consumer);
       } else {
         cursor.end(walker.offset, walker.offset + 1, Outcome.ACKNOWLEDGED);
       }
       walker.offset++;
       taken++;
     }
-    cursor.counters.countDelivered(taken);
+    cursor.counters().countDelivered(taken);
     commit();
     return taken;
   }
@@ -144,9 +144,9 @@ public final class Backlog extends BacklogPosition {
         cursor.isPassive() && readsLog() ? partition.firstKept() : partition.retentionFloor();
     if (position() < floor) {
       // The retention does not end a running job.
-      retire(Math.min(floor, cursor.recovery.nextAwaitingHolder()));
+      retire(Math.min(floor, cursor.recovery().nextAwaitingHolder()));
     }
-    cursor.pending.retire(floor);
+    cursor.pending().retire(floor);
     SubscriptionSettings settings = subscription.settings();
     Chunk memory = chunk();
     if (settings.holdsPublishersBack() || memory == null) {
@@ -154,7 +154,7 @@ public final class Backlog extends BacklogPosition {
     }
     int capacity = settings.capacity();
     long visible = partition.visible();
-    if (visible - position() + cursor.taken.held.size() <= capacity
+    if (visible - position() + cursor.taken().held.size() <= capacity
         || partition.droppable() - memory.droppableBefore() <= capacity) {
       return;
     }
@@ -183,7 +183,7 @@ public final class Backlog extends BacklogPosition {
     while (standsBefore(floor)) {
       Message message = walker.message();
       if (whyGone(message) == null) {
-        cursor.counters.countDropped(DropReason.MEMORY, 1);
+        cursor.counters().countDropped(DropReason.MEMORY, 1);
       }
       cursor.passOver(walker.offset++, Outcome.MEMORY);
     }
@@ -198,7 +198,7 @@ public final class Backlog extends BacklogPosition {
       Message message = walker.message();
       long deadline = walker.deadlineNanos();
       if (message != null
-          && (deadline == 0 || now < deadline || cursor.recovery.awaitsHolder(walker.offset))) {
+          && (deadline == 0 || now < deadline || cursor.recovery().awaitsHolder(walker.offset))) {
         break;
       }
       Outcome outcome = message == null ? Outcome.MEMORY : whyEnded(message);
@@ -215,7 +215,7 @@ public final class Backlog extends BacklogPosition {
     }
     if (walker.offset < floor) {
       long from = walker.offset;
-      for (UnackedMessage delivered : cursor.outOfTurn.between(from, floor)) {
+      for (UnackedMessage delivered : cursor.outOfTurn().between(from, floor)) {
         retire(from, delivered.offset);
         from = delivered.offset + 1;
       }
@@ -228,7 +228,7 @@ public final class Backlog extends BacklogPosition {
   private void retire(long from, long to) {
     if (from < to) {
       if (readsLog()) {
-        cursor.counters.countDropped(DropReason.RETENTION, to - from);
+        cursor.counters().countDropped(DropReason.RETENTION, to - from);
       }
       cursor.end(from, to, Outcome.RETENTION);
     }
@@ -243,16 +243,18 @@ public final class Backlog extends BacklogPosition {
     while (standsBefore(target)) {
       Message message = walker.message();
       Outcome gone = whyGone(message);
-      if (cursor.outOfTurn.isAhead(walker.offset)) {
+      if (cursor.outOfTurn().isAhead(walker.offset)) {
         walker.offset++;
       } else if (gone != null) {
         cursor.passOver(walker.offset++, gone);
       } else if (!partition.droppable(Objects.requireNonNull(message))) {
         break;
-      } else if (cursor.taken.held.size() < mostHeld) {
-        cursor.taken.move(
-            cursor.taken.enter(walker.offset, message, walker.deadlineNanos(), null),
-            EntryState.HELD);
+      } else if (cursor.taken().held.size() < mostHeld) {
+        cursor
+            .taken()
+            .move(
+                cursor.taken().enter(walker.offset, message, walker.deadlineNanos(), null),
+                EntryState.HELD);
         walker.offset++;
       } else {
         cursor.passOver(walker.offset++, Outcome.CAPACITY);

@@ -50,7 +50,7 @@ public abstract class BacklogPosition {
 
   /** Returns whether a purged message must still be read, to restore its lease. */
   boolean needsPurged() {
-    return cursor.recovery.nextAwaitingHolder() < partition.purged();
+    return cursor.recovery().nextAwaitingHolder() < partition.purged();
   }
 
   /** Returns whether the messages are read from the log, and not from memory. */
@@ -272,7 +272,7 @@ public abstract class BacklogPosition {
     }
     chunk = memory;
     position = walker.offset;
-    cursor.outOfTurn.reached(position);
+    cursor.outOfTurn().reached(position);
     if (partition.publishersWait()) {
       subscription.lock.later(roomMade);
     }

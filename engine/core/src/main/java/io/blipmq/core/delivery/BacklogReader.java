@@ -202,7 +202,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     }
     if (!failing) {
       failing = true;
-      cursor.counters.logUnreadable(next, reason);
+      cursor.counters().logUnreadable(next, reason);
     }
     services.timers().schedule(this, services.nanos() + RETRY_NANOS);
   }

@@ -266,7 +266,7 @@ final class ConnectedConsumer implements ConsumerRole {
     List<UnackedMessage> buffer = inFlight.all();
     buffer.removeIf(unacked -> unacked.started);
     buffer.forEach(unacked -> unacked.release(untouched));
-    buffer.forEach(unacked -> unacked.cursor.redeliveries.giveBackIfInFlight(unacked));
+    buffer.forEach(unacked -> unacked.cursor.redeliveries().giveBackIfInFlight(unacked));
   }
 
   /** Whether deliveries may go into {@link InFlightRuns}: none needs its own timer or record. */
@@ -307,7 +307,7 @@ final class ConnectedConsumer implements ConsumerRole {
   }
 
   void cursorGone(Cursor cursor) {
-    if (inFlight.reported && cursor.counters.delivered > 0) {
+    if (inFlight.reported && cursor.counters().delivered > 0) {
       revoke(cursor, Revocation.GONE);
     }
   }

@@ -207,7 +207,7 @@ public final class ConsumerState implements AutoCloseable {
   public boolean isInFlight(String topic, int partition, long offset, int attempt) {
     return subscription.lock.call(() -> {
       Cursor cursor = subscription.cursor(topic, partition);
-      return cursor != null && cursor.taken.isInFlight(this, offset, attempt);
+      return cursor != null && cursor.taken().isInFlight(this, offset, attempt);
     });
   }
 
@@ -375,7 +375,7 @@ public final class ConsumerState implements AutoCloseable {
   }
 
   private int dispose(@Nullable Cursor cursor, long from, long to, Disposition how) {
-    return cursor == null ? 0 : cursor.dispositions.dispose(this, from, to, how);
+    return cursor == null ? 0 : cursor.dispositions().dispose(this, from, to, how);
   }
 
   /** Logs late acknowledgements. A cumulative one names no offsets, and so misses none. */
@@ -514,9 +514,9 @@ public final class ConsumerState implements AutoCloseable {
     all.sort(Comparator.comparingLong(unacked -> lost ? -unacked.offset : unacked.offset));
     for (UnackedMessage unacked : all) {
       if (lost) {
-        unacked.cursor.redeliveries.fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
+        unacked.cursor.redeliveries().fail(unacked, DeadLetters.Cause.WORKER_LOST, "", 0);
       } else {
-        unacked.cursor.redeliveries.giveBackIfInFlight(unacked);
+        unacked.cursor.redeliveries().giveBackIfInFlight(unacked);
       }
     }
     assert inFlight.size() == 0 : "a consumer has left with messages in flight";

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
+// style: the one face of a cursor, for its parts and for the partition
 /**
  * A subscription's position in one partition: its unread, unsettled and settled messages. Guarded
  * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
@@ -28,14 +29,14 @@ import org.jspecify.annotations.Nullable;
 public final class Cursor extends PartitionReader {
 
   final Subscription subscription;
-  final CursorCounters counters;
-  final UnackedMessages taken;
-  final SettlementLedger ledger;
-  final PendingMessages pending;
-  final Redeliveries redeliveries;
-  final OutOfTurnMessages outOfTurn;
-  final Dispositions dispositions;
-  final CursorRecovery recovery = new CursorRecovery(this);
+  private final CursorCounters counters;
+  private final UnackedMessages taken;
+  private final SettlementLedger ledger;
+  private final PendingMessages pending;
+  private final Redeliveries redeliveries;
+  private final OutOfTurnMessages outOfTurn;
+  private final Dispositions dispositions;
+  private final CursorRecovery recovery = new CursorRecovery(this);
 
   /** Null until an attempt or a delivery is stored. */
   @Nullable AttemptTable attempts;
@@ -136,6 +137,38 @@ public final class Cursor extends PartitionReader {
 
   public Backlog backlog() {
     return backlog;
+  }
+
+  CursorCounters counters() {
+    return counters;
+  }
+
+  UnackedMessages taken() {
+    return taken;
+  }
+
+  SettlementLedger ledger() {
+    return ledger;
+  }
+
+  PendingMessages pending() {
+    return pending;
+  }
+
+  Redeliveries redeliveries() {
+    return redeliveries;
+  }
+
+  OutOfTurnMessages outOfTurn() {
+    return outOfTurn;
+  }
+
+  Dispositions dispositions() {
+    return dispositions;
+  }
+
+  CursorRecovery recovery() {
+    return recovery;
   }
 
   SettledOffsets settled() {

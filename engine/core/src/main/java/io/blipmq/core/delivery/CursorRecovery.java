@@ -35,7 +35,7 @@ final class CursorRecovery {
     }
 
     cursor.start = placed ? record.floor() : Math.min(cursor.start, record.floor());
-    cursor.recoveredEnd = cursor.ledger.recover(record, cursor.partition().visible());
+    cursor.recoveredEnd = cursor.ledger().recover(record, cursor.partition().visible());
 
     cursor.settledTo = cursor.settled().floor();
     cursor.partition().skipTo(cursor.recoveredEnd);

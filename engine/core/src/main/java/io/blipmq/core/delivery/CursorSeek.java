@@ -89,7 +89,7 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
     if (subscription.attempts() != null) {
       cursor.requireAttempts().sought();
     }
-    cursor.ledger.restart(readPosition.offset());
+    cursor.ledger().restart(readPosition.offset());
     backlog.moveTo(readPosition);
 
     cursor.settledTo = readPosition.offset();
@@ -103,18 +103,19 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
   /** Records the outcomes of a seek. Settled messages before the history stay settled. */
   private void skipBefore(long offset) {
     if (!cursor.keepsSettled) {
-      cursor.taken.delivered().stream()
+      cursor.taken().delivered().stream()
           .filter(one -> one.offset < offset)
-          .forEach(one -> cursor.ledger.outcomes.set(one.offset, one.offset + 1, Outcome.SKIPPED));
-      cursor.taken.settleBefore(offset, true, Outcome.SKIPPED);
+          .forEach(
+              one -> cursor.ledger().outcomes.set(one.offset, one.offset + 1, Outcome.SKIPPED));
+      cursor.taken().settleBefore(offset, true, Outcome.SKIPPED);
     }
     cursor.end(Math.min(offset, cursor.trackedFrom()), offset, Outcome.SKIPPED);
-    cursor.ledger.outcomes.clearFrom(Math.max(offset, partition.firstKept()));
+    cursor.ledger().outcomes.clearFrom(Math.max(offset, partition.firstKept()));
   }
 
   /** Returns all unsettled deliveries to the queue. */
   void takeBack() {
-    cursor.redeliveries.takeBack();
+    cursor.redeliveries().takeBack();
     subscription.look(cursor);
   }
 }

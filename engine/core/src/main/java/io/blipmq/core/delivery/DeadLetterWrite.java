@@ -44,7 +44,7 @@ record DeadLetterWrite(UnackedMessage entry, CompletableFuture<Void> stored)
 
   @Override
   public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-    entry.cursor.subscription.lock.run(() -> entry.cursor.redeliveries.deadLetterStored(entry));
+    entry.cursor.subscription.lock.run(() -> entry.cursor.redeliveries().deadLetterStored(entry));
     stored.complete(null);
   }
 
@@ -57,7 +57,7 @@ record DeadLetterWrite(UnackedMessage entry, CompletableFuture<Void> stored)
         entry.cursor.subscription.name(),
         entry.offset,
         message);
-    entry.cursor.subscription.lock.run(() -> entry.cursor.redeliveries.deadLetterRefused(entry));
+    entry.cursor.subscription.lock.run(() -> entry.cursor.redeliveries().deadLetterRefused(entry));
     stored.completeExceptionally(
         BlipException.of(
             code,

@@ -102,7 +102,7 @@ final class DeferredMessages extends Timeout {
   /** Replaces an entry that is pending in its lane with a position. */
   void park(UnackedMessage unacked) {
     String key = Objects.requireNonNull(unacked.lane).key;
-    cursor.taken.move(unacked, EntryState.DEFERRED);
+    cursor.taken().move(unacked, EntryState.DEFERRED);
     park(key, unacked.offset);
   }
 
@@ -111,7 +111,7 @@ final class DeferredMessages extends Timeout {
     long dueNanos = unacked.waitEndNanos();
     KeyLanes.Lane lane = unacked.lane;
     Attempts retry = unacked.attempts();
-    cursor.taken.move(unacked, EntryState.DEFERRED);
+    cursor.taken().move(unacked, EntryState.DEFERRED);
 
     positions.add(retry.offset);
     retries.add(retry, dueNanos, unacked.expiresBy(unacked.ackDeadlineNanos));
@@ -119,7 +119,7 @@ final class DeferredMessages extends Timeout {
       retry.key(lane.key);
       lanes.countDeferredWait(lane, 1);
       for (UnackedMessage behind : lanes.pending(lane).reversed()) {
-        if (cursor.taken.mayDefer(behind)) {
+        if (cursor.taken().mayDefer(behind)) {
           park(behind);
         }
       }
@@ -191,7 +191,7 @@ final class DeferredMessages extends Timeout {
         if (row.overdue()) {
           subscription.failureLog().lateAcknowledgement(true);
         }
-        cursor.counters.countAcknowledged(1);
+        cursor.counters().countAcknowledged(1);
         end(row.offset, row.offset + 1, Outcome.ACKNOWLEDGED);
         done++;
       }
@@ -228,7 +228,7 @@ final class DeferredMessages extends Timeout {
   @Override
   protected void fire() {
     subscription.lock.run(() -> {
-      if (cursor.taken.deferred() == this) {
+      if (cursor.taken().deferred() == this) {
         advance(subscription.services().nanos());
       }
     });
@@ -251,7 +251,7 @@ final class DeferredMessages extends Timeout {
   void advance(long nanos) {
     long now = subscription.services().nanos();
     for (Attempts row = retries.expired(now); row != null; row = retries.expired(now)) {
-      cursor.counters.countPassedOver(Outcome.EXPIRED);
+      cursor.counters().countPassedOver(Outcome.EXPIRED);
       end(row.offset, row.offset + 1, Outcome.EXPIRED);
     }
     retries.advance(nanos);
@@ -275,7 +275,7 @@ final class DeferredMessages extends Timeout {
   }
 
   private boolean hasRoom() {
-    int ready = cursor.pending.ready();
+    int ready = cursor.pending().ready();
     return ready == 0 ? memory.mayReadBack() : ready < limit(MAX_READY) && memory.mayReadAhead();
   }
 
@@ -339,8 +339,9 @@ final class DeferredMessages extends Timeout {
       if (lane != null) {
         lanes.trim(lane, this::isParked);
       }
-      cursor.taken.move(
-          cursor.taken.enter(offset, message, deadlineNanos, row), EntryState.PENDING);
+      cursor
+          .taken()
+          .move(cursor.taken().enter(offset, message, deadlineNanos, row), EntryState.PENDING);
     }
   }
 

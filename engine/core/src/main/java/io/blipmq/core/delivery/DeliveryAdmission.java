@@ -121,7 +121,7 @@ final class DeliveryAdmission {
     int left = MAX_INSPECTED;
     for (Cursor cursor : subscription.cursors()) {
       int ended = countEnded(cursor, left);
-      if (!cursor.taken.haveAllEnded() || ended < cursor.backlog().count()) {
+      if (!cursor.taken().haveAllEnded() || ended < cursor.backlog().count()) {
         return false;
       }
       left -= ended;
@@ -166,15 +166,15 @@ final class DeliveryAdmission {
 
   /** Checks whether a cursor may hold another message. */
   @Nullable Refusal ofReading(Cursor cursor) {
-    if (cursor.taken.memory.isBeyondShare()) {
+    if (cursor.taken().memory.isBeyondShare()) {
       return Refusal.MEMORY;
     }
-    return cursor.pending.isAtKeyLimit() ? Refusal.KEY_LIMIT : null;
+    return cursor.pending().isAtKeyLimit() ? Refusal.KEY_LIMIT : null;
   }
 
   private @Nullable Refusal ofUnread(Cursor cursor, Message message, ConsumerState consumer) {
     String key = subscription.laneKey(message);
-    if (key != null && !cursor.pending.passes(key, consumer)) {
+    if (key != null && !cursor.pending().passes(key, consumer)) {
       return Objects.requireNonNullElse(ofReading(cursor), Refusal.KEY_BUSY);
     }
     return message.qos().min(consumer.qos) == QoS.AT_LEAST_ONCE ? ofReading(cursor) : null;
@@ -212,7 +212,7 @@ final class DeliveryAdmission {
   }
 
   private Refusal ofIdle(Cursor cursor) {
-    DeferredMessages deferred = cursor.taken.deferred();
+    DeferredMessages deferred = cursor.taken().deferred();
     if (deferred != null && (deferred.isReading() || deferred.hasDue())) {
       return deferred.isReading() ? Refusal.JOURNAL : Refusal.MEMORY;
     }
@@ -223,10 +223,10 @@ final class DeliveryAdmission {
   }
 
   private static Refusal ofWaiting(Cursor cursor) {
-    if (cursor.pending.behindKeys() > 0) {
+    if (cursor.pending().behindKeys() > 0) {
       return Refusal.KEY_BUSY;
     }
-    return cursor.taken.hasRetries() ? Refusal.BACKOFF : Refusal.EMPTY;
+    return cursor.taken().hasRetries() ? Refusal.BACKOFF : Refusal.EMPTY;
   }
 
   /** Returns why none of these consumers gets a message; null too if there is only no consumer. */
@@ -255,10 +255,10 @@ final class DeliveryAdmission {
     Refusal found = Refusal.EMPTY;
     int left = MAX_INSPECTED;
     for (Cursor cursor : subscription.cursors()) {
-      DeferredMessages deferred = cursor.taken.deferred();
-      int unread = cursor.backlog().countEndedOr(one -> cursor.taken.lane(one) != null, left);
+      DeferredMessages deferred = cursor.taken().deferred();
+      int unread = cursor.backlog().countEndedOr(one -> cursor.taken().lane(one) != null, left);
       if (unread < cursor.backlog().count()
-          || cursor.pending.hasMore()
+          || cursor.pending().hasMore()
           || (deferred != null && (deferred.isReading() || deferred.hasDue()))) {
         return null;
       }

@@ -118,7 +118,7 @@ final class DeliveryGate implements RecordedListener {
     }
     cancelling = true;
     try {
-      all.forEach(unacked -> unacked.cursor.redeliveries.giveBackIfInFlight(unacked));
+      all.forEach(unacked -> unacked.cursor.redeliveries().giveBackIfInFlight(unacked));
     } finally {
       cancelling = false;
     }

@@ -128,7 +128,7 @@ final class Dispatcher extends Timeout {
     }
     if (!holder.owed.isEmpty()) {
       // A returned message may already have been redelivered with the rest of its key.
-      holder.owed.removeIf(cursor -> !cursor.pending.hasOwned(holder));
+      holder.owed.removeIf(cursor -> !cursor.pending().hasOwned(holder));
     }
     if (taken < max && (isHalted() || (holder.owed.isEmpty() && !isReadyFor(poller)))) {
       enlist(poller);
@@ -226,7 +226,7 @@ final class Dispatcher extends Timeout {
    * wakes it. Every change to a cursor's position or messages must end here.
    */
   void look(Cursor cursor) {
-    cursor.taken.readDeferred();
+    cursor.taken().readDeferred();
     if (merge != null) {
       merge.look(cursor);
       tellNext();

@@ -19,7 +19,7 @@ final class Dispositions {
   Dispositions(Cursor cursor) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
-    this.taken = cursor.taken;
+    this.taken = cursor.taken();
   }
 
   /** Applies an action to a consumer's deliveries in an inclusive range; returns their number. */
@@ -52,21 +52,22 @@ final class Dispositions {
       }
       case Disposition.Retry retry -> {
         subscription.answered();
-        cursor.redeliveries.fail(
-            unacked, DeadLetters.Cause.FAILED, retry.reason(), nanos(retry.delayMillis()));
+        cursor
+            .redeliveries()
+            .fail(unacked, DeadLetters.Cause.FAILED, retry.reason(), nanos(retry.delayMillis()));
       }
       case Disposition.Postpone later ->
-          cursor.redeliveries.postpone(unacked, nanos(later.delayMillis()));
+          cursor.redeliveries().postpone(unacked, nanos(later.delayMillis()));
       case Disposition.GiveBack back -> {
         unacked.release(back.untouched());
-        cursor.redeliveries.giveBackIfInFlight(unacked);
+        cursor.redeliveries().giveBackIfInFlight(unacked);
       }
       case Disposition.Reject reject -> {
         subscription.answered();
         subscription.stalls.failed();
         unacked.attemptEnded();
         taken.move(unacked, EntryState.RETURNED, true);
-        cursor.redeliveries.bury(unacked, DeadLetters.Cause.REJECTED, reject.reason(), consumer);
+        cursor.redeliveries().bury(unacked, DeadLetters.Cause.REJECTED, reject.reason(), consumer);
       }
       case Disposition.Start start -> {
         if (start.endsExtension()) {
@@ -113,7 +114,7 @@ final class Dispositions {
   }
 
   private void accept(UnackedMessage unacked) {
-    cursor.counters.countAcknowledged(1);
+    cursor.counters().countAcknowledged(1);
     taken.settle(unacked, Outcome.ACKNOWLEDGED, true);
   }
 

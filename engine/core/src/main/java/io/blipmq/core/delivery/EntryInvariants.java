@@ -29,7 +29,7 @@ final class EntryInvariants {
   /** Throws {@link AssertionError} for a misplaced entry. */
   void check(Subscription subscription) {
     for (Cursor cursor : subscription.cursors()) {
-      UnackedMessages taken = cursor.taken;
+      UnackedMessages taken = cursor.taken();
       taken.unsettled.stream().forEach(entry -> note(entry, Place.DELIVERED));
       taken.undelivered.stream().forEach(entry -> note(entry, Place.UNDELIVERED));
       taken.held.forEach(entry -> note(entry, Place.HELD));
@@ -37,7 +37,7 @@ final class EntryInvariants {
           .filter(entry -> entry.state != EntryState.SETTLED)
           .forEach(entry -> note(entry, Place.RETURNED));
       taken.lanes.forEach(this::note);
-      cursor.outOfTurn.between(0, Long.MAX_VALUE).forEach(entry -> note(entry, Place.AHEAD));
+      cursor.outOfTurn().between(0, Long.MAX_VALUE).forEach(entry -> note(entry, Place.AHEAD));
     }
     for (ConsumerState consumer : subscription.consumers.all()) {
       for (UnackedMessage entry : consumer.inFlight.entries()) {
@@ -47,7 +47,7 @@ final class EntryInvariants {
     }
     subscription.suspects.waiting.forEach(entry -> note(entry, Place.SUSPECTS));
     found.forEach((entry, places) -> {
-      if (entry.cursor.taken.isDeferred(entry.offset)) {
+      if (entry.cursor.taken().isDeferred(entry.offset)) {
         places.add(Place.POSITIONS);
       }
       if (subscription.services().timers().isScheduled(entry)) {

@@ -168,7 +168,7 @@ final class InFlightRuns {
       newest = newest == run ? previous : newest;
     }
     consumer.connection.runAccepted(count);
-    run.cursor.taken.runAccepted(run.from - count, run.from, bytes);
+    run.cursor.taken().runAccepted(run.from - count, run.from, bytes);
     return empty ? previous : run;
   }
 
@@ -208,7 +208,7 @@ final class InFlightRuns {
         unacked.started = run.started;
         unacked.sinceNanos = run.sinceNanos;
         unacked.ackDeadlineNanos = run.checkNanos;
-        run.cursor.taken.move(unacked, EntryState.IN_FLIGHT);
+        run.cursor.taken().move(unacked, EntryState.IN_FLIGHT);
       }
     }
   }

@@ -16,7 +16,7 @@ public record JobControl(Cursor cursor, long offset) {
       throw new BlipException.Conflict(
           "a member of the cluster cannot store canceled jobs; upgrade all members first");
     }
-    UnackedMessage entry = cursor.taken.findDelivered(offset);
+    UnackedMessage entry = cursor.taken().findDelivered(offset);
     if (entry != null && entry.state == EntryState.DEAD) {
       return Cancellation.ENDED;
     }
@@ -27,7 +27,7 @@ public record JobControl(Cursor cursor, long offset) {
       row.delivered(entry.attempt);
       inFlight = true;
     }
-    if (row != null && (inFlight || cursor.recovery.isLeasedUnread(offset))) {
+    if (row != null && (inFlight || cursor.recovery().isLeasedUnread(offset))) {
       row.cancel();
       if (store != null) {
         cursor.requireAttempts().storeHeld(row);
@@ -40,7 +40,7 @@ public record JobControl(Cursor cursor, long offset) {
     if (new RangeSettlement(cursor).discard(offset, offset + 1, Outcome.CANCELED) == 0) {
       return Cancellation.ENDED;
     }
-    boolean recorded = group.keepsLeases() && offset >= cursor.recovery.recordedFrom;
+    boolean recorded = group.keepsLeases() && offset >= cursor.recovery().recordedFrom;
     return recorded && entry == null && row == null
         ? Cancellation.NOT_STARTED
         : Cancellation.MAY_HAVE_STARTED;
@@ -48,20 +48,20 @@ public record JobControl(Cursor cursor, long offset) {
 
   /** Returns whether the message was canceled while a worker held it. */
   public boolean isCanceled() {
-    UnackedMessage entry = cursor.taken.findDelivered(offset);
+    UnackedMessage entry = cursor.taken().findDelivered(offset);
     Attempts row = entry == null ? cursor.storedAttempts(offset) : entry.history;
     return row != null && row.canceled();
   }
 
   /** Ends the message's backoff; returns false if it has none. */
   public boolean retryNow() {
-    if (cursor.taken.isDeferred(offset)) {
-      return cursor.taken.requireDeferred().retryNow(offset);
+    if (cursor.taken().isDeferred(offset)) {
+      return cursor.taken().requireDeferred().retryNow(offset);
     }
-    UnackedMessage entry = cursor.taken.findDelivered(offset);
+    UnackedMessage entry = cursor.taken().findDelivered(offset);
     if (entry != null && entry.state == EntryState.BACKOFF) {
       entry.storeWait(0);
-      cursor.taken.requeue(entry);
+      cursor.taken().requeue(entry);
       return true;
     }
     // After a restart, the cursor may not have reached the message yet.

@@ -189,7 +189,7 @@ public final class KeptLeases {
 
   private void enter(Place place, @Nullable Message message) {
     if (message != null && isLive(place.cursor())) {
-      place.cursor().outOfTurn.restoreAhead(place.offset(), message);
+      place.cursor().outOfTurn().restoreAhead(place.offset(), message);
     }
   }
 
@@ -214,7 +214,7 @@ public final class KeptLeases {
     Set<LeaseOwner> former = new HashSet<>();
     for (Running one : running) {
       Cursor cursor = subscription.cursor(one.topic(), one.partition());
-      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(one.offset());
+      UnackedMessage unacked = cursor == null ? null : cursor.taken().findDelivered(one.offset());
       Lease lease = unacked == null ? null : unacked.lease;
       if (consumer.ended == null
           && unacked != null
@@ -223,7 +223,7 @@ public final class KeptLeases {
           && lease.owner.leases.terms().peer().equals(DeliveryRecorder.CONNECTIONS)) {
         former.add(lease.owner);
         long due = lease.owner.consumer.inFlight.dueNanos(unacked);
-        unacked.cursor.taken.transfer(unacked, consumer);
+        unacked.cursor.taken().transfer(unacked, consumer);
         unacked.started = true;
         unacked.extendedToNanos = due;
         subscription.deliveries.extended(unacked);
@@ -263,10 +263,10 @@ public final class KeptLeases {
     if (!claim.acknowledges()
         && subscription.keepsLeases()
         && subscription.admission.isAtRunningLimit()
-        && !cursor.recovery.isLeasedUnread(offset)) {
+        && !cursor.recovery().isLeasedUnread(offset)) {
       return false;
     }
-    UnackedMessage unacked = cursor.taken.findDelivered(offset);
+    UnackedMessage unacked = cursor.taken().findDelivered(offset);
     if (unacked == null) {
       return !cursor.isSettled(offset);
     }

@@ -214,9 +214,10 @@ final class KeyLanes {
       pending(lane).forEach(one -> visitor.accept(one, EntryInvariants.Place.LANE_PENDING));
       lane.inFlight.forEach(one -> visitor.accept(one, EntryInvariants.Place.LANE_IN_FLIGHT));
       for (long offset : lane.waits) {
-        if (!cursor.taken.isDeferred(offset)) {
+        if (!cursor.taken().isDeferred(offset)) {
           visitor.accept(
-              Objects.requireNonNull(cursor.taken.unsettled.get(offset), "a key waits for nothing"),
+              Objects.requireNonNull(
+                  cursor.taken().unsettled.get(offset), "a key waits for nothing"),
               EntryInvariants.Place.LANE_WAITS);
         }
       }
@@ -273,7 +274,7 @@ final class KeyLanes {
     ConsumerState owner = lane.owner;
     if (lane.firstParked() < lane.headOffset()) {
       unread.put(lane.firstParked(), lane);
-      cursor.taken.readDeferred();
+      cursor.taken().readDeferred();
     } else if (lane.head != null && owner == null) {
       free.add(lane);
     } else if (lane.head != null && owner != null && pipelines()) {

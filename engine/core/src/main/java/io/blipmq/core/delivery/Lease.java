@@ -36,7 +36,7 @@ public final class Lease {
     this.cursor = cursor;
     this.offset = offset;
     this.attempt = attempt;
-    this.failures = attempt > 1 ? cursor.taken.failures(offset) : 0;
+    this.failures = attempt > 1 ? cursor.taken().failures(offset) : 0;
     this.message = message;
     this.generation = cursor.generation(offset);
   }

@@ -42,7 +42,7 @@ public record LeaseClaim(
     int identity = digested ? digest(message) : (int) message.createdMillis();
     short leasesAgo = (short) (identity + cursor.generation(offset) - tag);
     Attempts row = cursor.storedAttempts(offset);
-    return cursor.recovery.predatesStart(offset)
+    return cursor.recovery().predatesStart(offset)
         && (leasesAgo == 0 || (acknowledges && row != null && row.hasExpired(leasesAgo)));
   }
 }

@@ -88,7 +88,7 @@ final class LeaseOwner implements ConsumerRole {
 
   @Nullable Lease takeAt(Cursor cursor, long offset, Message message) {
     List<Lease> taken = new ArrayList<>(1);
-    if (!cursor.outOfTurn.takeAt(offset, message, consumer, sink(lease -> true, taken))) {
+    if (!cursor.outOfTurn().takeAt(offset, message, consumer, sink(lease -> true, taken))) {
       return null;
     }
     consumer.subscription.services().tally().delivered(1);
@@ -102,7 +102,7 @@ final class LeaseOwner implements ConsumerRole {
     next =
         new Lease(
             this, cursor, unacked.offset, unacked.attempt, QoS.AT_LEAST_ONCE, unacked.message);
-    cursor.taken.markInFlight(unacked, consumer);
+    cursor.taken().markInFlight(unacked, consumer);
   }
 
   static Predicate<Lease> wanted(Leases.Filter filter) {
@@ -127,7 +127,7 @@ final class LeaseOwner implements ConsumerRole {
     used = true;
     next = lease;
     lease.owner = this;
-    unacked.cursor.taken.transfer(unacked, consumer);
+    unacked.cursor.taken().transfer(unacked, consumer);
   }
 
   @Override

@@ -315,7 +315,7 @@ public final class Leases {
             unacked != null
                 && unacked.state != EntryState.SETTLED
                 && (unacked.state == EntryState.DEFERRED
-                        ? lease.cursor.taken.deliveries(lease.offset())
+                        ? lease.cursor.taken().deliveries(lease.offset())
                         : unacked.attempt)
                     == lease.attempt();
         done += latest ? dispose(lease, Disposition.ACCEPT) : 0;
@@ -328,7 +328,7 @@ public final class Leases {
   public boolean holds(Partition partition, LeaseClaim claim) {
     return subscription.lock.call(() -> {
       Cursor cursor = subscription.cursor(partition);
-      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(claim.offset());
+      UnackedMessage unacked = cursor == null ? null : cursor.taken().findDelivered(claim.offset());
       return unacked != null && claim.holds(unacked.cursor, unacked.message);
     });
   }
@@ -347,9 +347,11 @@ public final class Leases {
       }
       boolean done =
           (last != null
-                  && cursor.dispositions.dispose(last.consumer, offset, offset, Disposition.ACCEPT)
+                  && cursor
+                          .dispositions()
+                          .dispose(last.consumer, offset, offset, Disposition.ACCEPT)
                       > 0)
-              || (expired && cursor.dispositions.acceptLate(offset));
+              || (expired && cursor.dispositions().acceptLate(offset));
       if (expired && !done) {
         subscription.failureLog().lateAcknowledgement(false);
       }
@@ -410,8 +412,10 @@ public final class Leases {
   }
 
   private static int dispose(Lease lease, Disposition how) {
-    return lease.cursor.dispositions.dispose(
-        lease.owner.consumer, lease.offset(), lease.offset(), how);
+    return lease
+        .cursor
+        .dispositions()
+        .dispose(lease.owner.consumer, lease.offset(), lease.offset(), how);
   }
 
   // ---- listing
@@ -425,7 +429,7 @@ public final class Leases {
   public @Nullable Lease find(Partition partition, long offset, String owner) {
     return subscription.lock.call(() -> {
       Cursor cursor = subscription.cursor(partition);
-      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(offset);
+      UnackedMessage unacked = cursor == null ? null : cursor.taken().findDelivered(offset);
       Lease lease = unacked == null ? null : unacked.lease;
       return lease != null && lease.owner == owners.get(owner) ? lease : null;
     });

@@ -27,20 +27,20 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
       return status;
     }
     // The group drops an ended message only when it comes to it.
-    UnackedMessage unacked = cursor.taken.find(offset);
+    UnackedMessage unacked = cursor.taken().find(offset);
     Outcome ended = unacked == null ? DropRules.of(cursor, offset, message) : DropRules.of(unacked);
     return ended == null ? status : new MessageStatus.Passed(ended);
   }
 
   private MessageStatus find() {
-    UnackedMessage unacked = cursor.taken.find(offset);
+    UnackedMessage unacked = cursor.taken().find(offset);
     if (unacked != null && unacked.state != EntryState.SETTLED) {
       return taken(unacked);
     }
     if (cursor.isSettled(offset)) {
       return settled();
     }
-    if (cursor.taken.isDeferred(offset)) {
+    if (cursor.taken().isDeferred(offset)) {
       return deferred();
     }
     Attempts restored = cursor.storedAttempts(offset);
@@ -85,14 +85,14 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
 
   private MessageStatus deferred() {
     Attempts row = cursor.storedAttempts(offset);
-    RetrySchedule retries = Objects.requireNonNull(cursor.taken.deferred()).retries();
+    RetrySchedule retries = Objects.requireNonNull(cursor.taken().deferred()).retries();
     if (row != null && row.isScheduled() && !retries.isDue(row)) {
       long left = Math.max(0, row.dueNanos() - cursor.subscription.services().nanos());
       return new MessageStatus.Waiting(
           row.deliveries(), retries.isExpiring(row) ? storedWait(row) : Duration.ofNanos(left));
     }
     return pending(
-        message == null ? null : cursor.taken.lane(message),
+        message == null ? null : cursor.taken().lane(message),
         row == null ? 0 : row.deliveries(),
         row);
   }
@@ -100,7 +100,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
   private MessageStatus pending(
       KeyLanes.@Nullable Lane lane, int deliveries, @Nullable Attempts history) {
     if (lane != null && lane.firstOffset() < offset) {
-      UnackedMessage first = cursor.taken.findDelivered(lane.firstOffset());
+      UnackedMessage first = cursor.taken().findDelivered(lane.firstOffset());
       String holder =
           first != null && first.state == EntryState.IN_FLIGHT ? peer(first.consumer) : "";
       return new MessageStatus.BehindKey(

@@ -27,7 +27,7 @@ final class OutOfTurnMessages {
   OutOfTurnMessages(Cursor cursor) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
-    this.taken = cursor.taken;
+    this.taken = cursor.taken();
   }
 
   /**
@@ -50,7 +50,7 @@ final class OutOfTurnMessages {
     if (!available) {
       return false;
     }
-    if (unacked == null && unread && cursor.recovery.awaitsHolder(offset)) {
+    if (unacked == null && unread && cursor.recovery().awaitsHolder(offset)) {
       // Neither its TTL nor a new filter ends a running job.
       unacked = enterAhead(offset, message);
       if (unacked.state == EntryState.IN_FLIGHT) {
@@ -59,7 +59,7 @@ final class OutOfTurnMessages {
     }
     Outcome ended = unacked == null ? DropRules.of(cursor, offset, message) : DropRules.of(unacked);
     if (ended != null) {
-      cursor.counters.countPassedOver(ended);
+      cursor.counters().countPassedOver(ended);
       new RangeSettlement(cursor).discard(offset, offset + 1, ended);
       return false;
     }
@@ -73,7 +73,7 @@ final class OutOfTurnMessages {
       unacked = enterAhead(offset, message);
     }
     boolean sent =
-        unacked.state != EntryState.IN_FLIGHT && cursor.pending.offer(unacked, consumer, sink);
+        unacked.state != EntryState.IN_FLIGHT && cursor.pending().offer(unacked, consumer, sink);
     assert sent || !position : "a position was removed but not delivered: " + offset;
     return sent;
   }

@@ -22,7 +22,7 @@ final class PendingMessages {
   PendingMessages(Cursor cursor) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
-    this.taken = cursor.taken;
+    this.taken = cursor.taken();
     this.lanes = taken.lanes;
   }
 
@@ -173,10 +173,10 @@ final class PendingMessages {
     if (unacked.released) {
       subscription.consumers.deliveredAgain();
     } else {
-      cursor.counters.countDelivered(1);
+      cursor.counters().countDelivered(1);
     }
     if (unacked.attempt > 0 && !unacked.released) {
-      cursor.counters.redelivered++;
+      cursor.counters().redelivered++;
     }
     unacked.countDelivery();
     if (qos == QoS.AT_MOST_ONCE) {

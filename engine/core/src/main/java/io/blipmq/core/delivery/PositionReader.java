@@ -146,7 +146,7 @@ final class PositionReader extends Timeout {
     if (!failing) {
       failing = true;
       cursor.subscription.dispatcher.rereads(cursor, false);
-      cursor.counters.logUnreadable(offset, reason);
+      cursor.counters().logUnreadable(offset, reason);
     }
     services.timers().schedule(this, services.nanos() + RETRY_NANOS);
   }

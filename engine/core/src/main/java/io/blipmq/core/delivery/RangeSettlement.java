@@ -17,12 +17,12 @@ public record RangeSettlement(
 
   /** Settles a range of offsets in any state; returns how many were not settled before. */
   public long discard(long from, long to, Outcome outcome) {
-    long count = cursor.taken.discard(from, to, outcome);
+    long count = cursor.taken().discard(from, to, outcome);
     long first = Math.max(from, backlog.position());
     long end = Math.min(to, partition.visible());
     while (first < end) {
       // The entries that are left end when their dead letters are stored.
-      long dead = cursor.outOfTurn.firstHeldAhead(first, end);
+      long dead = cursor.outOfTurn().firstHeldAhead(first, end);
       if (first < dead && !cursor.settled().contains(first, dead)) {
         count += cursor.settled().missing(first, dead);
         cursor.settleAhead(first, dead, outcome);
@@ -42,13 +42,13 @@ public record RangeSettlement(
     if (end == 0) {
       return;
     }
-    cursor.taken.settleBefore(end, false, Outcome.PURGED);
+    cursor.taken().settleBefore(end, false, Outcome.PURGED);
     long from = Math.min(cursor.trackedFrom(), end);
     long unread = end;
     for (long held :
         cursor.attempts == null ? List.<Long>of() : cursor.attempts.heldBetween(from, end)) {
-      if (cursor.recovery.awaitsHolder(held) || cursor.taken.findDelivered(held) != null) {
-        unread = cursor.recovery.awaitsHolder(held) ? Math.min(unread, held) : unread;
+      if (cursor.recovery().awaitsHolder(held) || cursor.taken().findDelivered(held) != null) {
+        unread = cursor.recovery().awaitsHolder(held) ? Math.min(unread, held) : unread;
         settleRange(from, held, Outcome.PURGED);
         from = held + 1;
       }
@@ -68,7 +68,7 @@ public record RangeSettlement(
     subscription.stalls.succeeded(1);
     subscription.answered();
     long end = Math.min(offset, partition.visible());
-    cursor.taken.settleBefore(end, true, Outcome.ACKNOWLEDGED);
+    cursor.taken().settleBefore(end, true, Outcome.ACKNOWLEDGED);
     settleRange(Math.min(cursor.trackedFrom(), end), end, Outcome.ACKNOWLEDGED);
     if (end > backlog.position()) {
       backlog.skipTo(end);
@@ -77,7 +77,7 @@ public record RangeSettlement(
   }
 
   private void settleRange(long from, long to, Outcome outcome) {
-    cursor.ledger.noteUnsettled(from, to, outcome);
+    cursor.ledger().noteUnsettled(from, to, outcome);
     cursor.markSettled(from, to);
   }
 }

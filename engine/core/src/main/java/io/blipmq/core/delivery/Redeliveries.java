@@ -29,7 +29,7 @@ final class Redeliveries {
   Redeliveries(Cursor cursor) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
-    this.taken = cursor.taken;
+    this.taken = cursor.taken();
     this.lanes = taken.lanes;
   }
 
@@ -176,7 +176,7 @@ final class Redeliveries {
       return;
     }
     unacked.ackDeadlineNanos = subscription.services().nanos() + delayNanos;
-    boolean readable = taken.mayDefer(unacked) && !cursor.outOfTurn.isAhead(unacked.offset);
+    boolean readable = taken.mayDefer(unacked) && !cursor.outOfTurn().isAhead(unacked.offset);
     if (readable && (delayNanos >= LONG_WAIT_NANOS || taken.memory.isCrowded())) {
       taken.requireDeferred().schedule(unacked);
       taken.resumeIfFull();
@@ -200,7 +200,7 @@ final class Redeliveries {
       taken.requeue(unacked);
       return;
     }
-    cursor.counters.deadLettered++;
+    cursor.counters().deadLettered++;
     taken.move(unacked, EntryState.DEAD);
     String why = describe(unacked, cause, detail);
     subscription.failureLog().deadLetter(cursor.topic(), unacked, cause, why);
@@ -226,7 +226,7 @@ final class Redeliveries {
   /** Keeps an entry for another attempt, because the dead-letter topic has refused it. */
   void deadLetterRefused(UnackedMessage unacked) {
     if (unacked.state == EntryState.DEAD) {
-      cursor.counters.deadLettered--;
+      cursor.counters().deadLettered--;
       // Always wait, so that a refusal cannot repeat within the same call.
       waitFor(unacked, Math.max(1, subscription.settings().retryBackoffMax().toNanos()));
     }

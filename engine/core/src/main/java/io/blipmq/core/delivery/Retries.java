@@ -17,14 +17,14 @@ public record Retries(long messages, int maxFailures, Duration next) {
     int maxFailures = 0;
     long nextNanos = Long.MAX_VALUE;
     for (Cursor cursor : cursors) {
-      DeferredMessages deferred = cursor.taken.deferred();
+      DeferredMessages deferred = cursor.taken().deferred();
       if (deferred != null && deferred.retries().failed() > 0) {
         RetrySchedule schedule = deferred.retries();
         messages += schedule.failed();
         maxFailures = Math.max(maxFailures, schedule.maxFailures());
         nextNanos = Math.min(nextNanos, Math.max(0, schedule.nextNanos() - nowNanos));
       }
-      for (UnackedMessage unacked : cursor.taken.delivered()) {
+      for (UnackedMessage unacked : cursor.taken().delivered()) {
         if (unacked.state.awaitsRetry() && unacked.failures() > 0) {
           messages++;
           maxFailures = Math.max(maxFailures, unacked.failures());

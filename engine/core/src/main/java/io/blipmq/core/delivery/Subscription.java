@@ -408,7 +408,7 @@ public final class Subscription {
   /** Counts the unsettled messages as dropped, before the subscription is ended for its memory. */
   public void countLagAsDropped() {
     lock.run(
-        () -> cursors().forEach(one -> one.counters.countDropped(DropReason.MEMORY, one.lag())));
+        () -> cursors().forEach(one -> one.counters().countDropped(DropReason.MEMORY, one.lag())));
   }
 
   /** Returns how many attempts have failed since the broker started. */

@@ -71,7 +71,7 @@ public final class SubscriptionJournal {
 
   void changed(Cursor cursor) {
     if (recorder != null) {
-      recorder.changed(cursor.ledger);
+      recorder.changed(cursor.ledger());
     }
   }
 
@@ -80,7 +80,7 @@ public final class SubscriptionJournal {
     if (recorder != null) {
       lock.run(() -> {
         if (!reading) {
-          cursors.all().forEach(cursor -> cursor.recovery.recovered());
+          cursors.all().forEach(cursor -> cursor.recovery().recovered());
         }
         recorder.pause(reading);
         if (reading && attempts != null) {
@@ -130,7 +130,7 @@ public final class SubscriptionJournal {
     lock.run(() -> {
       Cursor cursor = cursors.of(partition);
       if (cursor != null) {
-        cursor.recovery.recover(settle);
+        cursor.recovery().recover(settle);
       }
     });
   }
@@ -151,7 +151,7 @@ public final class SubscriptionJournal {
 
   /** Appends the settled offsets of each cursor to a checkpoint. */
   public void checkpoint(Consumer<LogRecord> log) {
-    lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.ledger.wholeRecord())));
+    lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.ledger().wholeRecord())));
   }
 
   /** Returns a writer of attempts for a checkpoint; see {@link AttemptStore#checkpoint}. */
@@ -174,7 +174,7 @@ public final class SubscriptionJournal {
 
   void forget(Cursor cursor) {
     if (recorder != null) {
-      recorder.forget(cursor.ledger);
+      recorder.forget(cursor.ledger());
     }
   }
 

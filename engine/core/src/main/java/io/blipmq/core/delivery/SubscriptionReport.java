@@ -27,7 +27,7 @@ public record SubscriptionReport(Subscription subscription) {
   public Map<Long, Message> heldBefore(Partition partition, long end) {
     return subscription.lock.call(() ->
         Optional.ofNullable(subscription.cursor(partition)).stream()
-            .flatMap(cursor -> cursor.taken.delivered().stream())
+            .flatMap(cursor -> cursor.taken().delivered().stream())
             .filter(one -> one.offset < end)
             .collect(Collectors.toMap(one -> one.offset, one -> one.message)));
   }
@@ -49,7 +49,7 @@ public record SubscriptionReport(Subscription subscription) {
   /** Returns the memory of the messages that have been read and not settled, in bytes. */
   public long heldBytes() {
     return subscription.lock.call(
-        () -> subscription.cursors().stream().mapToLong(one -> one.taken.heldBytes()).sum());
+        () -> subscription.cursors().stream().mapToLong(one -> one.taken().heldBytes()).sum());
   }
 
   /** Reads how an unsettled message's last failed attempt ended. Completes on any thread. */
@@ -59,7 +59,7 @@ public record SubscriptionReport(Subscription subscription) {
       if (cursor != null && cursor.attempts != null) {
         return cursor.attempts.lastFailure(offset);
       }
-      UnackedMessage unacked = cursor == null ? null : cursor.taken.findDelivered(offset);
+      UnackedMessage unacked = cursor == null ? null : cursor.taken().findDelivered(offset);
       return CompletableFuture.completedFuture(
           Optional.ofNullable(unacked).map(one -> one.failure));
     });
@@ -69,7 +69,7 @@ public record SubscriptionReport(Subscription subscription) {
   public boolean wasDelivered(Partition partition, long offset) {
     return subscription.lock.call(() -> {
       Cursor cursor = subscription.cursor(partition);
-      return cursor != null && cursor.taken.deliveries(offset) >= 0;
+      return cursor != null && cursor.taken().deliveries(offset) >= 0;
     });
   }
 
@@ -97,7 +97,7 @@ public record SubscriptionReport(Subscription subscription) {
   }
 
   private static long sum(List<Cursor> cursors, ToLongFunction<CursorCounters> counter) {
-    return cursors.stream().map(cursor -> cursor.counters).mapToLong(counter).sum();
+    return cursors.stream().map(cursor -> cursor.counters()).mapToLong(counter).sum();
   }
 
   private SubscriptionStats stats(BrokerTopic topic, List<Cursor> cursors) {

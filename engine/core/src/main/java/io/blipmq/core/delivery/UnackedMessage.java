@@ -182,7 +182,7 @@ final class UnackedMessage extends Timeout {
   protected void fire() {
     cursor.subscription.lock.run(() -> {
       if (state == EntryState.BACKOFF) {
-        cursor.taken.requeue(this);
+        cursor.taken().requeue(this);
       }
     });
   }

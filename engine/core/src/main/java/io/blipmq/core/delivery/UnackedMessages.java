@@ -181,7 +181,7 @@ final class UnackedMessages {
     }
     // A purged or canceled job may run on through a shutdown, and must then keep its lease.
     if (subscription.hasEnded() || !dropIfEnded(entry)) {
-      move(entry, cursor.outOfTurn.isAhead(entry.offset) ? EntryState.AHEAD : EntryState.PENDING);
+      move(entry, cursor.outOfTurn().isAhead(entry.offset) ? EntryState.AHEAD : EntryState.PENDING);
       subscription.look(cursor);
     }
   }
@@ -191,7 +191,7 @@ final class UnackedMessages {
     Outcome ended = DropRules.of(entry);
     if (ended != null) {
       move(entry, EntryState.UNQUEUED);
-      cursor.counters.countPassedOver(ended);
+      cursor.counters().countPassedOver(ended);
       settle(entry, ended, false);
     }
     return ended != null;
@@ -202,7 +202,7 @@ final class UnackedMessages {
     // A handler that has heard of a cancellation may return without having done its work.
     Outcome outcome = entry.isCanceled() ? Outcome.CANCELED : reported;
     move(entry, EntryState.SETTLED, byConsumer);
-    if (cursor.outOfTurn.leaveAhead(entry)) {
+    if (cursor.outOfTurn().leaveAhead(entry)) {
       cursor.settleAhead(entry.offset, entry.offset + 1, outcome);
     } else {
       cursor.end(entry.offset, entry.offset + 1, outcome);
@@ -238,7 +238,7 @@ final class UnackedMessages {
   /** Settles messages that were acknowledged in {@link InFlightRuns}. The end is exclusive. */
   void runAccepted(long from, long to, long messageBytes) {
     inRuns -= (int) (to - from);
-    cursor.counters.countAcknowledged(to - from);
+    cursor.counters().countAcknowledged(to - from);
     memory.releaseRun(to - from, messageBytes);
     cursor.end(from, to, Outcome.ACKNOWLEDGED);
     resumeIfFull();
@@ -407,7 +407,7 @@ final class UnackedMessages {
     for (long offset = from; offset < Math.min(to, cursor.position()); offset++) {
       Optional.ofNullable(find(offset)).ifPresent(found::add);
     }
-    found.addAll(cursor.outOfTurn.between(from, to));
+    found.addAll(cursor.outOfTurn().between(from, to));
     for (UnackedMessage unacked : found) {
       if (unacked.state != EntryState.SETTLED && unacked.state != EntryState.DEAD) {
         settle(unacked, outcome, false);
@@ -445,7 +445,7 @@ final class UnackedMessages {
       deferred = null;
     }
 
-    cursor.outOfTurn.clear();
+    cursor.outOfTurn().clear();
     subscription.journal().forgetAttempts(cursor);
     subscription.consumers.suspectLeftQueue();
   }

@@ -28,7 +28,7 @@ record WaitingOffsets(Cursor cursor) {
     long at = settled.firstUnsettled(Math.max(from, cursor.position()));
     while (at < end) {
       long stop = Math.min(end, settled.nextSettled(at));
-      long held = cursor.outOfTurn.firstHeldAhead(at, stop);
+      long held = cursor.outOfTurn().firstHeldAhead(at, stop);
       if (held > at) {
         ranges.addAll(List.of(at, held));
       }
@@ -43,13 +43,13 @@ record WaitingOffsets(Cursor cursor) {
     long lowest = Math.max(from, cursor.position());
     long at = settled.lastUnsettled(Math.min(to, cursor.partition().visible()) - 1);
     while (at >= lowest) {
-      if (cursor.outOfTurn.firstHeldAhead(at, at + 1) > at) {
+      if (cursor.outOfTurn().firstHeldAhead(at, at + 1) > at) {
         return at;
       }
       at = settled.lastUnsettled(at - 1);
     }
     SortedSet<Long> read = read(from, to);
-    DeferredMessages deferred = cursor.taken.deferred();
+    DeferredMessages deferred = cursor.taken().deferred();
     long position = deferred == null ? -1 : deferred.positions().floor(to - 1);
     return Math.max(read.isEmpty() ? -1 : read.last(), position < from ? -1 : position);
   }
@@ -66,11 +66,11 @@ record WaitingOffsets(Cursor cursor) {
   }
 
   private SortedSet<Long> read(long from, long to) {
-    return cursor.taken.waitingOffsets(from, Math.min(to, cursor.position()));
+    return cursor.taken().waitingOffsets(from, Math.min(to, cursor.position()));
   }
 
   private void addPositions(long from, long to, List<Long> ranges) {
-    DeferredMessages deferred = cursor.taken.deferred();
+    DeferredMessages deferred = cursor.taken().deferred();
     if (deferred != null) {
       OffsetSet positions = deferred.positions();
       for (long at = positions.ceiling(from); at < to; at = positions.ceiling(ranges.getLast())) {

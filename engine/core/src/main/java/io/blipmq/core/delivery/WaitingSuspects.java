@@ -64,7 +64,7 @@ final class WaitingSuspects {
       }
       Cursor cursor = next.cursor;
       if (DropRules.of(next) != null) {
-        cursor.taken.requeue(next);
+        cursor.taken().requeue(next);
         continue;
       }
       Refusal refusal =
@@ -76,9 +76,9 @@ final class WaitingSuspects {
       }
       // Go through the queue, which also applies the key order.
       consumer.cancelReservation();
-      cursor.taken.requeue(next);
+      cursor.taken().requeue(next);
       cursor.refused = false;
-      taken += cursor.pending.deliver(consumer, sink, 1);
+      taken += cursor.pending().deliver(consumer, sink, 1);
       if (cursor.refused || waiting.contains(next)) {
         break;
       }
