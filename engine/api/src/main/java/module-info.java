@@ -19,6 +19,9 @@ module io.blipmq.api {
       io.blipmq.server,
       io.blipmq.spring,
       io.blipmq.wire;
+  exports io.blipmq.api.internal.subscriber to
+      io.blipmq.client,
+      io.blipmq.core;
 
   uses io.blipmq.api.codec.CodecProvider;
   uses io.blipmq.api.spi.BrokerProvider;

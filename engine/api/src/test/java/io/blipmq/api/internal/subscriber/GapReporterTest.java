@@ -1,0 +1,44 @@
+package io.blipmq.api.internal.subscriber;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.Gap;
+import io.blipmq.api.SubscribeOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class GapReporterTest {
+  private final List<String> warnings = new ArrayList<>();
+  private long nanos;
+
+  private GapReporter reporter(SubscribeOptions options) {
+    return new GapReporter("a/#", options, () -> nanos, warnings::add);
+  }
+
+  @Test
+  void warnsOnceAMinuteAndCountsTheGapsInBetween() {
+    GapReporter reporter = reporter(SubscribeOptions.unnamed());
+    for (int i = 0; i < 3; i++) {
+      reporter.report(Gap.certain("purged"));
+    }
+    nanos += Duration.ofMinutes(1).toNanos();
+    reporter.report(Gap.possible("restarted"));
+
+    assertThat(warnings).hasSize(2);
+    assertThat(warnings.get(0)).contains("topic=a/# certain=true earlier_gaps=0", "purged");
+    assertThat(warnings.get(1)).contains("certain=false earlier_gaps=2", "restarted");
+  }
+
+  @Test
+  void aListenerGetsEveryGapInsteadOfTheLog() {
+    List<Gap> told = new ArrayList<>();
+    GapReporter reporter = reporter(SubscribeOptions.unnamed().withGapListener(told::add));
+    reporter.report(Gap.certain("one"));
+    reporter.report(Gap.certain("two"));
+
+    assertThat(told).containsExactly(Gap.certain("one"), Gap.certain("two"));
+    assertThat(warnings).isEmpty();
+  }
+}
