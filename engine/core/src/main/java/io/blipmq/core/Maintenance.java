@@ -12,12 +12,13 @@ import io.blipmq.core.registry.recovery.EngineNeeds;
 import io.blipmq.core.registry.recovery.LeaderNeeds;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.HistoryPacker;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
-import io.blipmq.core.topic.Partition;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The engine's periodic round, once a second: it applies retention, drops expired messages,
@@ -47,7 +48,7 @@ final class Maintenance extends Timeout {
   private long lastUsedBytes;
   private final TopicRounds rounds = new TopicRounds();
   private final BusyLog busyLog = new BusyLog();
-  private volatile boolean packsHistory;
+  private volatile @Nullable HistoryPacker packer;
   private long failures;
   private long lastFailureLogNanos;
 
@@ -73,7 +74,7 @@ final class Maintenance extends Timeout {
   }
 
   void enableHistoryPacking() {
-    packsHistory = true;
+    packer = new HistoryPacker(registry.services());
   }
 
   private void schedule() {
@@ -87,6 +88,10 @@ final class Maintenance extends Timeout {
       attempt(registry.dedup()::expire);
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), topic -> attempt(() -> tend(topic, pressure)));
+      HistoryPacker packing = packer;
+      if (packing != null) {
+        packing.endRound();
+      }
       attempt(registry.expiry()::round);
       attempt(registry.deadLetters()::round);
       attempt(() -> registry.services().unwritten().round(registry.services().nanos()));
@@ -156,8 +161,9 @@ final class Maintenance extends Timeout {
     topic.tend(pressure);
     topic.evictOlderThan(historyAgeMillis);
     topic.note();
-    if (packsHistory) {
-      topic.partitions().forEach(Partition::packHistory);
+    HistoryPacker packing = packer;
+    if (packing != null) {
+      topic.partitions().forEach(partition -> partition.packHistory(packing));
     }
   }
 

@@ -1,7 +1,10 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.core.port.LogPage;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the partition's writer under its lock. A reader may look at slots below the
  * partition's {@code visible} offset, having read that with acquire semantics first: the writer
  * stores a slot, {@code next} and {@code end} before it releases a larger {@code visible}. After
- * that, only {@link #pack} changes a slot, and a reader gets an equal message from either value.
+ * that, only {@link #pack} and {@link #deflate} change a slot, and a reader gets an equal message
+ * from any of its values.
  *
  * <p>A reader that starts reading from memory must first announce its chunk (return it from {@link
  * PartitionReader#chunk}), and then check under the partition's lock that the chunk has not been
@@ -21,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * until the reader arrives would leak memory if it never does.
  */
 public final class Chunk {
+  private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(Object[].class);
+
   /** A page is split into chunks at gaps of more than this many offsets. */
   private static final int LARGEST_HOLE = 16;
 
@@ -48,7 +54,9 @@ public final class Chunk {
   private final @Nullable Object[] messages;
 
   private long @Nullable [] deadlines;
-  private long @Nullable [] arrivals;
+
+  /** An array, {@link PackedNumbers} once the whole chunk is packed, or null if all are 0. */
+  private @Nullable Object arrivals;
 
   Chunk(long base, int size, long countBefore, long bytesBefore, long droppableBefore) {
     this.base = base;
@@ -99,18 +107,80 @@ public final class Chunk {
     return run;
   }
 
-  /** The message, or null where a publish failed after its offset was taken. */
+  /**
+   * The message, or null where a publish failed after its offset was taken. This may inflate packed
+   * payloads; the methods for a message's other properties never do.
+   */
   public @Nullable Message message(long offset) {
     int slot = (int) (offset - base);
     Object stored = messages[slot];
     return stored instanceof PackedMessages run ? run.message(slot) : (Message) stored;
   }
 
-  /** Packs this chunk's part of a range of visible offsets. Requires the partition's lock. */
-  void pack(long from, long to) {
+  /** Whether a slot has a message. */
+  public boolean has(long offset) {
+    return messages[(int) (offset - base)] != null;
+  }
+
+  /** Returns when a message was created; 0 for an empty slot. */
+  public long createdMillis(long offset) {
+    int slot = (int) (offset - base);
+    Object stored = messages[slot];
+    if (stored instanceof Message message) {
+      return message.createdMillis();
+    }
+    return stored instanceof PackedMessages run ? run.createdMillis(slot) : 0;
+  }
+
+  /** Returns {@link Message#memoryBytes} of a message; 0 for an empty slot. */
+  int memoryBytes(long offset) {
+    int slot = (int) (offset - base);
+    Object stored = messages[slot];
+    if (stored instanceof Message message) {
+      return message.memoryBytes();
+    }
+    return stored instanceof PackedMessages run ? run.memoryBytes(slot) : 0;
+  }
+
+  /** Whether a slot has a message of QoS 1. */
+  boolean isAtLeastOnce(long offset) {
+    Object stored = messages[(int) (offset - base)];
+    return (stored instanceof Message message && message.qos() == QoS.AT_LEAST_ONCE)
+        || (stored instanceof PackedMessages run && run.qos() == QoS.AT_LEAST_ONCE);
+  }
+
+  /**
+   * Packs this chunk's part of a range of visible offsets. Requires the partition's lock.
+   *
+   * @return the bytes of payload that were packed
+   */
+  int pack(long from, long to) {
     packed = true;
-    PackedMessages.pack(
+    if (to >= end && arrivals instanceof long[] all) {
+      arrivals = new PackedNumbers(all, (int) (end - base));
+    }
+    return PackedMessages.pack(
         messages, (int) (Math.max(from, base) - base), (int) (Math.min(to, end) - base));
+  }
+
+  /**
+   * Deflates the runs that {@link #pack} has made in a range, which must end within this chunk.
+   * Needs no lock, because it replaces only the slots that still hold the plain run.
+   */
+  void deflate(long from, long to, PayloadDeflater deflater) {
+    int slot = (int) (Math.max(from, base) - base);
+    while (slot < to - base) {
+      if (messages[slot] instanceof PackedMessages run) {
+        PackedMessages previous =
+            slot > 0 && messages[slot - 1] instanceof PackedMessages before ? before : null;
+        PackedMessages deflated = run.deflate(deflater, previous);
+        for (; slot < run.endSlot(); slot++) {
+          SLOT.compareAndSet(messages, slot, run, deflated);
+        }
+      } else {
+        slot++;
+      }
+    }
   }
 
   /** Returns when the message's TTL ends, on the monotonic clock; 0 for never. */
@@ -121,41 +191,42 @@ public final class Chunk {
 
   /** The message's number by the {@link ArrivalClock}; 0 if it has none. */
   public long arrival(long offset) {
-    long[] all = arrivals;
-    return all == null ? 0 : all[(int) (offset - base)];
+    int slot = (int) (offset - base);
+    Object all = arrivals;
+    if (all instanceof long[] plain) {
+      return plain[slot];
+    }
+    return all instanceof PackedNumbers numbers ? numbers.get(slot) : 0;
   }
 
+  /** Sets the number of a message that is not visible yet. */
   void putArrival(long offset, long arrival) {
-    long[] all = arrivals;
-    if (all == null && arrival != 0) {
-      all = new long[messages.length];
-      arrivals = all;
+    if (arrivals == null && arrival != 0) {
+      arrivals = new long[messages.length];
     }
-    if (all != null) {
+    if (arrivals instanceof long[] all) {
       all[(int) (offset - base)] = arrival;
     }
   }
 
-  /** Returns the first message before an offset, skipping empty slots. */
-  @Nullable Message first(long before) {
+  /** Returns when the first message before an offset was created; 0 if there is none. */
+  long firstMillis(long before) {
     for (long at = base; at < Math.min(end, before); at++) {
-      Message message = message(at);
-      if (message != null) {
-        return message;
+      if (has(at)) {
+        return createdMillis(at);
       }
     }
-    return null;
+    return 0;
   }
 
-  /** Returns the last message, skipping empty slots. */
-  @Nullable Message last() {
+  /** Returns when the last message was created; 0 if there is none. */
+  long lastMillis() {
     for (long at = end - 1; at >= base; at--) {
-      Message message = message(at);
-      if (message != null) {
-        return message;
+      if (has(at)) {
+        return createdMillis(at);
       }
     }
-    return null;
+    return 0;
   }
 
   public long base() {
@@ -192,8 +263,7 @@ public final class Chunk {
   long bytesAt(long offset) {
     long bytes = bytesBefore;
     for (long at = base; at < Math.min(offset, end); at++) {
-      Message message = message(at);
-      bytes += message == null ? 0 : message.memoryBytes();
+      bytes += memoryBytes(at);
     }
     return bytes;
   }

@@ -209,7 +209,7 @@ final class ChunkChain {
   long takeBack(long from) {
     long end = next;
     long least = Math.max(from, tail.base);
-    while (next > least && tail.message(next - 1) == null) {
+    while (next > least && !tail.has(next - 1)) {
       next--;
     }
     long places = end - next;

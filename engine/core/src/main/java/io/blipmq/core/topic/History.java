@@ -1,7 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import java.util.List;
 import java.util.Objects;
@@ -74,8 +72,7 @@ final class History {
     if (!sparseIndex.isEmpty()) {
       return sparseIndex.createdMillis(0);
     }
-    Message first = withMessages(head).first(visible);
-    return first == null ? 0 : first.createdMillis();
+    return withMessages(head).firstMillis(visible);
   }
 
   /** Whether the retention was configured, and is therefore enforced exactly. */
@@ -131,10 +128,10 @@ final class History {
     all.restore(sparseIndex.toList());
     long newestMillis = logEndMillis;
     for (Chunk chunk = head; chunk != null; chunk = chunk.next) {
-      Message first = isLogged(chunk) ? chunk.first(chunk.end) : null;
-      if (first != null) {
-        all.add(chunk.base, chunk.bytesBefore, first.createdMillis());
-        newestMillis = Objects.requireNonNull(chunk.last()).createdMillis();
+      long firstMillis = isLogged(chunk) ? chunk.firstMillis(chunk.end) : 0;
+      if (firstMillis != 0) {
+        all.add(chunk.base, chunk.bytesBefore, firstMillis);
+        newestMillis = chunk.lastMillis();
       }
     }
     int last = all.size() - 1;
@@ -207,14 +204,13 @@ final class History {
         && following.base <= visible
         && (following.base <= offset || following.bytesBefore <= bytes)) {
       if (isLogged(head)) {
-        Message first = head.first(head.end);
-        if (first != null
+        long firstMillis = head.firstMillis(head.end);
+        if (firstMillis != 0
             && (sparseIndex.isEmpty() || sparseIndex.offset(sparseIndex.size() - 1) < head.base)) {
-          sparseIndex.add(head.base, head.bytesBefore, first.createdMillis());
+          sparseIndex.add(head.base, head.bytesBefore, firstMillis);
         }
         logEnd = head.end;
-        Message last = head.last();
-        logEndMillis = last == null ? logEndMillis : last.createdMillis();
+        logEndMillis = firstMillis == 0 ? logEndMillis : head.lastMillis();
       }
       long gone = sparseIndex.isEmpty() ? following.base : exact ? 0 : evicted;
       firstKept = Math.max(firstKept, Math.min(gone, following.base));
@@ -279,7 +275,7 @@ final class History {
   private static Chunk withMessages(Chunk from) {
     Chunk chunk = from;
     Chunk following = chunk.next;
-    while (following != null && chunk.first(chunk.end) == null) {
+    while (following != null && chunk.firstMillis(chunk.end) == 0) {
       chunk = following;
       following = chunk.next;
     }
@@ -301,11 +297,10 @@ final class History {
         if (kept && (!chunk.loggable || read.contains(at, end))) {
           break;
         }
-        Message message = chunk.message(at);
-        if (message == null || (chunk.deadline(at) != 0 && chunk.deadline(at) <= nowNanos)) {
+        if (!chunk.has(at) || (chunk.deadline(at) != 0 && chunk.deadline(at) <= nowNanos)) {
           continue;
         }
-        boolean confirmed = message.qos() == QoS.AT_LEAST_ONCE;
+        boolean confirmed = chunk.isAtLeastOnce(at);
         if (confirmed && at >= evicted && !read.contains(at, at + 1)) {
           return TopicContents.UNREAD;
         }
@@ -316,8 +311,8 @@ final class History {
   }
 
   private static boolean isOlder(Chunk chunk, long visible, LongPredicate old) {
-    Message first = chunk.first(visible);
-    return first != null && old.test(first.createdMillis());
+    long firstMillis = chunk.firstMillis(visible);
+    return firstMillis != 0 && old.test(firstMillis);
   }
 
   /** Removes all messages before an offset. */
@@ -395,10 +390,8 @@ final class History {
       while (last > 0 && sparseIndex.createdMillis(last) >= createdMillis) {
         last--;
       }
-      Message first = head.end > head.base && head.base < visible ? head.message(head.base) : null;
-      if (last < sparseIndex.size() - 1
-          || first == null
-          || first.createdMillis() >= createdMillis) {
+      long firstMillis = head.firstMillis(Math.min(head.base + 1, visible));
+      if (last < sparseIndex.size() - 1 || firstMillis == 0 || firstMillis >= createdMillis) {
         return Math.max(firstKept, sparseIndex.offset(last));
       }
     }
@@ -409,8 +402,7 @@ final class History {
         chunk = Objects.requireNonNull(chunk.next);
         at = chunk.base;
       } else {
-        Message message = chunk.message(at);
-        if (message != null && message.createdMillis() >= createdMillis) {
+        if (chunk.has(at) && chunk.createdMillis(at) >= createdMillis) {
           return at;
         }
         at++;
@@ -466,12 +458,10 @@ final class History {
   }
 
   private static boolean olderThan(Chunk chunk, long offset, LongPredicate old) {
-    Message message = offset < chunk.end ? chunk.message(offset) : null;
-    return message == null || old.test(message.createdMillis());
+    return offset >= chunk.end || !chunk.has(offset) || old.test(chunk.createdMillis(offset));
   }
 
   private static long bytesOf(Chunk chunk, long offset) {
-    Message message = offset < chunk.end ? chunk.message(offset) : null;
-    return message == null ? 0 : message.memoryBytes();
+    return offset < chunk.end ? chunk.memoryBytes(offset) : 0;
   }
 }

@@ -3,77 +3,136 @@ package io.blipmq.core.topic;
 import io.blipmq.api.Headers;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive small messages that differ only in payload and creation time, stored in one array.
- * The garbage collector then copies two objects for the run, instead of two or more for each
- * message. Immutable, and all fields are final, so a reader that finds it without a lock sees it
- * complete.
+ * A run of consecutive small messages that differ only in payload and creation time, stored in one
+ * array. The garbage collector then copies two objects for the run, instead of two or more for each
+ * message. Immutable, and all fields but a cache are final, so a reader that finds it without a
+ * lock sees it complete.
  *
  * <pre>
- *   for each message: creation time (8 bytes), start of its payload (4) │ the payloads
+ *   for each message: end of its payload (2 bytes), time after the earliest (0 to 8) │ the payloads
  * </pre>
+ *
+ * <p>The payloads may be deflated. Sizes and times never are, so that retention, statistics and
+ * seeking inflate nothing. A run is too short to deflate well alone, so neighboring runs share a
+ * dictionary: the first payload among them.
  */
 final class PackedMessages {
+  /** Bounds the payloads of a run, and so the work of reading one message. */
+  static final int MAX_RUN_BYTES = 16 << 10;
+
+  /** Fewer bytes of payload are not worth deflating. */
+  static final int MIN_DEFLATED_BYTES = 128;
+
   /** Beside a larger payload, the overhead of a message is not worth a copy. */
   private static final int MAX_PAYLOAD_BYTES = 1_024;
 
-  private static final int ENTRY_BYTES = Long.BYTES + Integer.BYTES;
+  private static final int END_BYTES = 2;
 
-  private final int firstSlot;
-  private final int count;
+  // Narrow types, because a broker can have a hundred thousand runs.
+  private final short firstSlot;
+  private final short count;
+  private final byte timeBytes;
+
+  private final long earliestMillis;
   private final byte[] bytes;
+
+  /** Null unless the payloads are deflated. */
+  private final byte @Nullable [] dictionary;
+
   private final @Nullable String key;
   private final Headers headers;
   private final QoS qos;
   private final long ttlMillis;
 
-  private PackedMessages(@Nullable Object[] slots, int from, int to) {
+  /** What each message counts beside its payload. */
+  private final int overheadBytes;
+
+  /** Keeps the inflated payloads until the next collection, for the reader's next message. */
+  private volatile @Nullable WeakReference<byte[]> inflated;
+
+  private PackedMessages(@Nullable Object[] slots, int from, int to, int payloadBytes) {
     Message first = at(slots, from);
-    firstSlot = from;
-    count = to - from;
+    firstSlot = (short) from;
+    count = (short) (to - from);
+    dictionary = null;
     key = first.keyOrNull();
     headers = first.headers();
     qos = first.qos();
     ttlMillis = first.ttlMillis();
-    int size = count * ENTRY_BYTES;
+    overheadBytes = first.memoryBytes() - first.size();
+    long earliest = Long.MAX_VALUE;
+    long latest = 0;
     for (int slot = from; slot < to; slot++) {
-      size += at(slots, slot).size();
+      earliest = Math.min(earliest, at(slots, slot).createdMillis());
+      latest = Math.max(latest, at(slots, slot).createdMillis());
     }
-    ByteBuffer out = ByteBuffer.allocate(size).position(count * ENTRY_BYTES);
+    earliestMillis = earliest;
+    timeBytes = (byte) PackedNumbers.width(latest - earliest);
+    int start = entry(count);
+    bytes = new byte[start + payloadBytes];
+    ByteBuffer out = ByteBuffer.wrap(bytes).position(start);
     Message.PayloadReader append = out::put;
     for (int i = 0; i < count; i++) {
       Message message = at(slots, from + i);
-      out.putLong(i * ENTRY_BYTES, message.createdMillis());
-      out.putInt(i * ENTRY_BYTES + Long.BYTES, out.position());
       message.readPayload(append);
+      PackedNumbers.write(bytes, entry(i), END_BYTES, out.position() - start);
+      PackedNumbers.write(
+          bytes, entry(i) + END_BYTES, timeBytes, message.createdMillis() - earliest);
     }
-    bytes = out.array();
+  }
+
+  private PackedMessages(PackedMessages plain, byte[] deflated, byte[] dictionary) {
+    this.bytes = deflated;
+    this.dictionary = dictionary;
+    firstSlot = plain.firstSlot;
+    count = plain.count;
+    timeBytes = plain.timeBytes;
+    earliestMillis = plain.earliestMillis;
+    key = plain.key;
+    headers = plain.headers;
+    qos = plain.qos;
+    ttlMillis = plain.ttlMillis;
+    overheadBytes = plain.overheadBytes;
   }
 
   private static Message at(@Nullable Object[] slots, int slot) {
     return (Message) Objects.requireNonNull(slots[slot]);
   }
 
-  /** Replaces each run of similar messages in a range of slots. The end is exclusive. */
-  static void pack(@Nullable Object[] slots, int from, int to) {
+  /**
+   * Replaces each run of similar messages in a range of slots. The end is exclusive.
+   *
+   * @return the bytes of payload in the new runs
+   */
+  static int pack(@Nullable Object[] slots, int from, int to) {
+    int packedBytes = 0;
     int start = from;
     while (start < to) {
       int end = start + 1;
       if (slots[start] instanceof Message first && isPackable(first)) {
-        while (end < to && slots[end] instanceof Message next && continues(first, next)) {
+        int payloadBytes = first.size();
+        while (end < to
+            && slots[end] instanceof Message next
+            && continues(first, next)
+            && payloadBytes + next.size() <= MAX_RUN_BYTES) {
+          payloadBytes += next.size();
           end++;
         }
-      }
-      if (end - start > 1) {
-        Arrays.fill(slots, start, end, new PackedMessages(slots, start, end));
+        if (end - start > 1) {
+          Arrays.fill(slots, start, end, new PackedMessages(slots, start, end, payloadBytes));
+          packedBytes += payloadBytes;
+        }
       }
       start = end;
     }
+    return packedBytes;
   }
 
   private static boolean isPackable(Message message) {
@@ -99,21 +158,84 @@ final class PackedMessages {
     return equal;
   }
 
+  /**
+   * Returns an equal run with deflated payloads, or this one if that does not pay. After a run that
+   * has stayed plain, the next one is not tried, so random bytes cost about one attempt a chunk.
+   *
+   * @param previous the run in the slots just before this one, if there is one
+   */
+  PackedMessages deflate(PayloadDeflater deflater, @Nullable PackedMessages previous) {
+    if (!isDeflatable() || (previous != null && previous.isDeflatable())) {
+      return this;
+    }
+    int start = entry(count);
+    byte[] shared = previous == null ? null : previous.dictionary;
+    if (shared == null) {
+      shared = Arrays.copyOfRange(bytes, start, start + start(1));
+    }
+    byte[] deflated = deflater.deflate(bytes, start, shared);
+    return deflated == null ? this : new PackedMessages(this, deflated, shared);
+  }
+
+  private boolean isDeflatable() {
+    return dictionary == null && start(count) >= MIN_DEFLATED_BYTES;
+  }
+
+  /** Returns the slot after the last one of this run. */
+  int endSlot() {
+    return firstSlot + count;
+  }
+
   /** Returns a copy of the message that was in a slot. The copy keeps no other payload alive. */
   Message message(int slot) {
-    int index = Objects.checkIndex(slot - firstSlot, count);
-    return Message.builder(Arrays.copyOfRange(bytes, start(index), start(index + 1)))
+    int index = index(slot);
+    byte[] source = dictionary == null ? bytes : inflated(dictionary);
+    int first = dictionary == null ? entry(count) : 0;
+    return Message.builder(
+            Arrays.copyOfRange(source, first + start(index), first + start(index + 1)))
         .key(key)
         .headers(headers)
         .qos(qos)
         .ttlMillis(ttlMillis)
-        .createdMillis(ByteBuffer.wrap(bytes).getLong(index * ENTRY_BYTES))
+        .createdMillis(createdMillis(slot))
         .build();
   }
 
+  private byte[] inflated(byte[] shared) {
+    WeakReference<byte[]> known = inflated;
+    byte[] payloads = known == null ? null : known.get();
+    if (payloads == null) {
+      payloads = PayloadDeflater.inflate(bytes, entry(count), shared, start(count));
+      inflated = new WeakReference<>(payloads);
+    }
+    return payloads;
+  }
+
+  long createdMillis(int slot) {
+    return earliestMillis + PackedNumbers.read(bytes, entry(index(slot)) + END_BYTES, timeBytes);
+  }
+
+  /** Returns {@link Message#memoryBytes} of the message that was in a slot. */
+  int memoryBytes(int slot) {
+    int index = index(slot);
+    return overheadBytes + start(index + 1) - start(index);
+  }
+
+  QoS qos() {
+    return qos;
+  }
+
+  private int index(int slot) {
+    return Objects.checkIndex(slot - firstSlot, count);
+  }
+
+  /** Returns where a message's entry begins; for {@code count}, where the payloads begin. */
+  private int entry(int index) {
+    return index * (END_BYTES + timeBytes);
+  }
+
+  /** Returns where a payload begins among the plain payloads; for {@code count}, their length. */
   private int start(int index) {
-    return index == count
-        ? bytes.length
-        : ByteBuffer.wrap(bytes).getInt(index * ENTRY_BYTES + Long.BYTES);
+    return index == 0 ? 0 : (int) PackedNumbers.read(bytes, entry(index - 1), END_BYTES);
   }
 }

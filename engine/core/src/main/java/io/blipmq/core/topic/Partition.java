@@ -488,8 +488,8 @@ public final class Partition {
   }
 
   /** Stores some of the history in memory more compactly. */
-  public void packHistory() {
-    runLocked(() -> memory.pack(visible));
+  public void packHistory(HistoryPacker packer) {
+    runLocked(() -> memory.pack(visible, packer));
   }
 
   /** Returns the approximate age of the oldest message; zero if there is none. */

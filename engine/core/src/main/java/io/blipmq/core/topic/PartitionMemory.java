@@ -30,6 +30,9 @@ final class PartitionMemory {
   /** Packing continues at this offset. */
   private long packedEnd;
 
+  /** The visible offset when packing last looked. */
+  private long lastVisible;
+
   /** The memory that has been charged for the creation times. */
   private long timesBytes;
 
@@ -91,20 +94,24 @@ final class PartitionMemory {
 
   /**
    * Packs the next part of the default history that every reader in memory has passed. The messages
-   * still count with their full size, so packing moves no limit.
+   * still count with their full size, so packing moves no limit. A history that has been replaced
+   * since the last call is skipped, because it will be gone before the next.
    */
-  void pack(long visible) {
-    long from = Math.max(packedEnd, Math.max(history.firstKept(), history.head().base));
+  void pack(long visible, HistoryPacker packer) {
+    long oldest = Math.max(history.firstKept(), history.head().base);
+    boolean flooded = oldest > lastVisible && visible - lastVisible > MAX_PACKED_MESSAGES;
+    lastVisible = visible;
+    long from = Math.max(packedEnd, oldest);
     long to = Math.min(visible, from + MAX_PACKED_MESSAGES);
     for (PartitionReader reader : followers) {
       to = reader.chunk() == null ? to : Math.min(to, reader.position());
     }
-    if (history.exact() || to - from < MIN_PACKED_MESSAGES) {
+    if (flooded || history.exact() || to - from < MIN_PACKED_MESSAGES) {
       return;
     }
     Chunk chunk = history.following(from);
     for (; chunk != null && chunk.base < to; chunk = chunk.next) {
-      chunk.pack(from, to);
+      packer.pack(chunk, from, to);
     }
     packedEnd = to;
   }

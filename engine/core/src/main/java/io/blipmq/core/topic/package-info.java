@@ -20,9 +20,9 @@
  * visible. A partition's lock covers only its writers; readers do not take it. A thread that holds
  * it takes no other lock of the engine, but a subscription may take it while holding its own.
  *
- * <p>History that every reader has passed becomes {@code PackedMessages}: the timer thread packs it
- * under the partition's lock, and any thread unpacks it. The subpackages {@code delay}, {@code
- * schedule} and {@code table} build on this one.
+ * <p>History that every reader has passed becomes {@code PackedMessages}: the {@code HistoryPacker}
+ * packs and deflates it on the timer thread, and any thread unpacks it. The subpackages {@code
+ * delay}, {@code schedule} and {@code table} build on this one.
  */
 @NullMarked
 package io.blipmq.core.topic;
