@@ -10,7 +10,8 @@ import java.util.Optional;
  * @param partition the partition; 0 if the topic has only one
  * @param offset the zero-based position of the message in its partition
  * @param attempt 1 for the first delivery to this subscription, incremented with each redelivery;
- *     the count of a failed message survives a broker restart
+ *     the count of a failed message survives a broker restart; 0 for a {@linkplain #isRetained
+ *     retained value}
  * @param message the published message
  */
 public record Delivery(String topic, int partition, long offset, int attempt, Message message) {
@@ -42,6 +43,16 @@ public record Delivery(String topic, int partition, long offset, int attempt, Me
   /** Returns the headers of the message, which may be empty. */
   public Headers headers() {
     return message.headers();
+  }
+
+  /**
+   * Returns true for a topic's current value, as {@link SubscribeOptions#withRetained} delivers it
+   * at the start and after a gap, and false for a live message. Such a value needs no
+   * acknowledgement, and its offset is -1 if unknown. An empty payload means that the value has
+   * been cleared.
+   */
+  public boolean isRetained() {
+    return attempt == 0;
   }
 
   /** Returns the id under which {@link BlipMQ#job} finds this message. */
