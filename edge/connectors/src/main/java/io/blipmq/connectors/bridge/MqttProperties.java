@@ -151,7 +151,8 @@ final class MqttProperties {
         return value;
       }
     }
-    throw new IllegalArgumentException("more than four bytes");
+    throw new IllegalArgumentException(
+        "a number is encoded in more than the four bytes that MQTT allows");
   }
 
   static void writeVariable(ByteArrayOutputStream out, int value) {

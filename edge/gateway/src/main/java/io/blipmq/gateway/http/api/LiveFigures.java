@@ -58,7 +58,8 @@ final class LiveFigures {
       String topic = query.text("topic").orElse("");
       if (!topic.isEmpty() && query.text("topics").isPresent()) {
         throw new BlipException.InvalidRequest(
-            "topic selects by name and topics by prefix; use only one of them");
+            "the parameters topic and topics cannot be combined; use topic=NAME for one topic,"
+                + " or topics=PREFIX for a list");
       }
       String sort = query.text("sort").orElse("name");
       boolean busiest = sort.equals("rate");

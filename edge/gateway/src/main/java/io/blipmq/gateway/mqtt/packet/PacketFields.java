@@ -35,7 +35,8 @@ final class PacketFields {
         return value;
       }
     }
-    throw MalformedPacketException.malformed(what + " has more than four bytes");
+    throw MalformedPacketException.malformed(
+        what + " is encoded in more than the four bytes that MQTT allows for a number");
   }
 
   /** Reads a two-byte length, and checks that this many bytes follow. */

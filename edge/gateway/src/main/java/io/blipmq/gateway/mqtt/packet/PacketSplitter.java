@@ -158,7 +158,8 @@ public final class PacketSplitter implements AutoCloseable {
         return (int) all;
       }
     }
-    throw MalformedPacketException.malformed("the remaining length has more than four bytes");
+    throw MalformedPacketException.malformed(
+        "the packet's remaining length is encoded in more than the four bytes that MQTT allows");
   }
 
   /** Releases the bytes of an incomplete packet. */
