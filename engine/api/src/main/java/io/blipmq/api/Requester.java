@@ -7,6 +7,7 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,7 +40,14 @@ public final class Requester implements AutoCloseable {
   /** A multiple of three, so that the id's Base64 is a prefix of the correlation data's. */
   private static final int ID_BYTES = 9;
 
+  /** How long before a timeout the broker is asked whether the topic has a consumer. */
+  private static final long MAX_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final String NO_CONSUMER =
+      "; the topic has no consumer, so check its name and start a responder";
+
   private final BlipMQ broker;
+  private final ConsumerProbe probe;
   private final String inbox;
   private final byte[] id;
   private final Consumer answers;
@@ -53,6 +61,7 @@ public final class Requester implements AutoCloseable {
 
   private Requester(BlipMQ broker, String inbox, byte[] id, Consumer answers) {
     this.broker = broker;
+    this.probe = new ConsumerProbe(broker);
     this.inbox = inbox;
     this.id = id;
     this.answers = answers;
@@ -75,7 +84,8 @@ public final class Requester implements AutoCloseable {
   /**
    * Publishes a request and waits for the first reply.
    *
-   * @throws BlipException.TimedOut if no reply arrives within the timeout
+   * @throws BlipException.TimedOut if no reply arrives within the timeout. The message says so if
+   *     the topic has no consumer and the caller may watch the broker.
    * @throws BlipException for the other failures described in {@link #requestAsync}
    */
   public Delivery request(String topic, Message message, Duration timeout)
@@ -147,13 +157,26 @@ public final class Requester implements AutoCloseable {
           space.release();
           timer.cancel(false);
         });
-    String late = "no answer to a request on " + topic + " within " + Units.text(timeout);
+    long probeNanos = Math.min(timeout.toNanos() / 2, MAX_PROBE_NANOS);
     ignored =
         timer
-            .completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS)
-            .thenRunAsync(() -> answer.completeExceptionally(new BlipException.TimedOut(late)))
+            .completeOnTimeout(null, timeout.toNanos() - probeNanos, TimeUnit.NANOSECONDS)
+            .thenRun(() -> failAfter(probeNanos, answer, topic, timeout))
             .handle((done, cancelled) -> null);
     return answer;
+  }
+
+  /** Uses the rest of a timeout to find its cause, so that the search never delays the failure. */
+  private void failAfter(
+      long nanos, CompletableFuture<Delivery> answer, String topic, Duration timeout) {
+    CompletableFuture<Boolean> noConsumer = probe.hasNone(topic);
+    String late = "no answer to a request on " + topic + " within " + Units.text(timeout);
+    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS)
+        .execute(() -> {
+          boolean known = noConsumer.state() == Future.State.SUCCESS && noConsumer.resultNow();
+          answer.completeExceptionally(
+              new BlipException.TimedOut(known ? late + NO_CONSUMER : late));
+        });
   }
 
   /** Runs on a broker thread, so it completes the future on another: callbacks may block. */

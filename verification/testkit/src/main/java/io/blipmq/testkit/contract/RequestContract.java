@@ -2,6 +2,7 @@ package io.blipmq.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
@@ -46,6 +47,24 @@ public abstract class RequestContract extends BrokerContract {
       assertThatThrownBy(() -> requester.request("nobody", Message.of("?"), quick))
           .isInstanceOf(BlipException.TimedOut.class)
           .hasMessageContaining("nobody");
+    }
+  }
+
+  @Test
+  void aTimeoutSaysIfTheTopicHasNoConsumer() {
+    Duration quick = Duration.ofMillis(100);
+    blip.topic("abandoned").subscribe("g").close();
+    try (Requester requester = blip.requester();
+        Consumer _ = blip.subscribe("silent/#")) {
+      for (String topic : List.of("mistyped", "abandoned")) {
+        // The explanation is left out if it comes late, as it may on a busy machine.
+        await()
+            .untilAsserted(() ->
+                assertThatThrownBy(() -> requester.request(topic, Message.of("?"), quick))
+                    .hasMessageContaining("100ms; the topic has no consumer"));
+      }
+      assertThatThrownBy(() -> requester.request("silent/one", Message.of("?"), quick))
+          .hasMessage("no answer to a request on silent/one within 100ms");
     }
   }
 
