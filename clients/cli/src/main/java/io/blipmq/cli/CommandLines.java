@@ -39,6 +39,7 @@ import io.blipmq.cli.messages.JobCommand;
 import io.blipmq.cli.messages.JobsCommand;
 import io.blipmq.cli.messages.PubCommand;
 import io.blipmq.cli.messages.PubFileCommand;
+import io.blipmq.cli.messages.RequestCommand;
 import io.blipmq.cli.messages.SubCommand;
 import io.blipmq.cli.shell.CommandException;
 import io.blipmq.cli.shell.ExitCode;
@@ -73,6 +74,7 @@ import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -122,13 +124,14 @@ final class CommandLines {
     return command;
   }
 
-  /** Returns a factory for each subcommand, in the order of the help page. */
+  /** Returns a factory for each subcommand. {@link HelpPages} sorts them into sections. */
   private static Map<String, Supplier<Object>> subcommands(Blipmq blipmq, Daemon daemon) {
     Map<String, Supplier<Object>> all = new LinkedHashMap<>();
     all.put("start", () -> new StartCommand(daemon));
     all.put("pub", () -> new PubCommand(blipmq));
     all.put("pubfile", () -> new PubFileCommand(blipmq));
     all.put("sub", () -> new SubCommand(blipmq));
+    all.put("request", () -> new RequestCommand(blipmq));
     all.put("job", () -> new JobCommand(blipmq));
     all.put("jobs", () -> new JobsCommand(blipmq));
     all.put("unsub", () -> new UnsubCommand(blipmq));
@@ -251,9 +254,18 @@ final class CommandLines {
         // Omit the option's value, which may be an API key.
         text = "unknown option '" + word.split("=", 2)[0] + "'";
       }
-      if (!suggestions.isEmpty()) {
+      CommandLine start = command.getSubcommands().get("start");
+      String name = word.split("=", 2)[0];
+      OptionSpec option = start == null ? null : start.getCommandSpec().optionsMap().get(name);
+      if (option != null) {
+        String value = option.arity().min() > 0 ? " " + option.paramLabel() : "";
+        text = name + " belongs to the command start; use: blipmq start " + name + value;
+      } else if (!suggestions.isEmpty()) {
         text += "; did you mean " + String.join(" or ", suggestions) + "?";
       }
+    } else if (error instanceof MissingParameterException
+        && command.getCommand() instanceof UnsubCommand) {
+      text += "; unsub deletes a group. To stop a sub, press Ctrl+C in its terminal";
     }
     text +=
         (text.endsWith("?") ? " See: " : "; see: ")

@@ -27,6 +27,19 @@ final class HelpPages {
           UsageMessageSpec.SECTION_KEY_OPTION_LIST,
           UsageMessageSpec.SECTION_KEY_FOOTER);
 
+  /** The commands on the page of {@code blipmq}, the most common first. */
+  private static final List<Section> COMMANDS =
+      List.of(
+          new Section("Publish and subscribe", "start pub sub request pubfile"),
+          new Section("Topics and groups", "topics groups seek unsub retained delayed"),
+          new Section("Failed messages", "dead-letters resend"),
+          new Section("Jobs", "job jobs schedules"),
+          new Section("Monitoring", "stats top explain connections connectors audit"),
+          new Section("Administration", "settings keys passwd sessions cluster backup restore wal"),
+          new Section("Other commands", "bench completion version help"));
+
+  private record Section(String heading, String commands) {}
+
   private static final String OWN = "%nOptions:%n";
   private static final String SHARED =
       "\nFor global options (--addr, --api-key, --tls, --json, ...), see blipmq --help\n";
@@ -37,7 +50,12 @@ final class HelpPages {
   static void layOut(CommandLine root) {
     root.setHelpSectionKeys(SECTIONS);
     layOutAll(root);
-    root.getCommandSpec().usageMessage().optionListHeading("%nGlobal options:%n");
+    root.getCommandSpec()
+        .usageMessage()
+        .optionListHeading("%nGlobal options:%n")
+        .commandListHeading("");
+    // Unlike the setter, this leaves the pages of the commands alone.
+    root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, HelpPages::commands);
     root.getSubcommands()
         .forEach((name, command) -> {
           if (name.equals("start")) { // its page explains what the global options mean there
@@ -46,6 +64,22 @@ final class HelpPages {
             leaveOutShared(command);
           }
         });
+  }
+
+  private static String commands(Help help) {
+    var text = new StringBuilder();
+    Map<String, CommandLine> all = help.commandSpec().subcommands();
+    for (Section section : COMMANDS) {
+      text.append('\n').append(section.heading()).append(":\n");
+      for (String name : section.commands().split(" ", -1)) {
+        CommandLine command = all.get(name);
+        if (command != null) {
+          String description = command.getCommandSpec().usageMessage().description()[0];
+          text.append("  %-13s %s\n".formatted(name, description));
+        }
+      }
+    }
+    return text.toString();
   }
 
   private static void layOutAll(CommandLine command) {

@@ -97,11 +97,13 @@ final class AwkwardNamesIT {
   }
 
   @Test
-  void aTableThatIsWiderThanATerminalAnywayKeepsItsRowsWhole() {
+  void aCellThatIsWiderThanATerminalStaysWhole() {
     var table = new TextTable("at", "detail");
     table.row("2030-01-31T09:00:00Z", "d".repeat(90));
 
-    assertThat(table.text(true).lines()).hasSize(2).allMatch(line -> line.length() == 112);
+    assertThat(table.text().lines()).hasSize(2).allMatch(line -> line.length() == 112);
+    assertThat(table.fitted(80).lines())
+        .containsExactly("at", "2030-01-31T09:00:00Z", "  detail: " + "d".repeat(90));
   }
 
   /** Has a real shell split the command into words, runs it, and returns its output. */

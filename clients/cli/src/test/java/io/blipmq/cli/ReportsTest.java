@@ -76,9 +76,9 @@ final class ReportsTest {
     assertThat(run.outText())
         .isEqualTo(
             """
-            topic       depth  bytes  published  in/s  out/s  groups  lag
-            orders      1,000    49K  2,000,000     5      7       1   20
-            news/today      5     10          5     0      0       0    0
+            topic       messages  bytes  published  in/s  out/s  groups  lag
+            orders         1,000    49K  2,000,000     5      7       1   20
+            news/today         5     10          5     0      0       0    0
             """);
   }
 
@@ -185,10 +185,23 @@ final class ReportsTest {
         .containsPattern("published +2,000,000\n")
         .containsPattern("dropped retention +2\n")
         .containsPattern("retention +1,000 messages or 7d\nwhen full +block\n")
-        .contains("1            400  20000     500000             0          400\n")
+        .contains("1               400  20000     500000             0          400\n")
         .contains("\nsubscription billing (orders)\n")
         .containsPattern("  lag +20\n")
         .containsPattern("  oldest unsettled ms +1,234\n");
+  }
+
+  @Test
+  void statsOfATopicOnATerminalCountMessagesAndHaveUnits() {
+    Run run = Run.with(broker);
+    run.terminal = true;
+
+    assertThat(run.exit("stats", "orders")).isEqualTo(ExitCode.OK);
+
+    assertThat(run.outText().replaceAll(" +", " "))
+        .contains("\nmessages 1,000\nbytes 49K\n", "\npublished/s 5\n", "\ndropped memory 3\n")
+        .contains("\n oldest unsettled 1s\n pinned 64M\n")
+        .doesNotContain("depth", "dropped damage");
   }
 
   @Test

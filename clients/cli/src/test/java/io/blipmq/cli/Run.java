@@ -13,6 +13,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import picocli.CommandLine;
 
@@ -25,6 +26,7 @@ public final class Run {
   public InputStream in = InputStream.nullInputStream();
   public OutputStream stdout = out;
   boolean terminal;
+  int columns;
   public boolean interactive;
   Daemon daemon = (_, _, _) -> ExitCode.OK;
 
@@ -51,12 +53,18 @@ public final class Run {
     return commandLine(arguments).execute(arguments);
   }
 
+  /** Runs the command on another thread, and returns its exit code. */
+  CompletableFuture<Integer> start(String... arguments) {
+    return CompletableFuture.supplyAsync(() -> exit(arguments), Thread::startVirtualThread);
+  }
+
   CommandLine commandLine(String... arguments) {
     Shell shell =
         new Shell(
             in,
             stdout,
             terminal,
+            () -> columns,
             new PrintStream(err, true, StandardCharsets.UTF_8),
             interactive,
             name -> environment.get(name),

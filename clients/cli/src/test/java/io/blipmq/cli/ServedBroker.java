@@ -17,19 +17,29 @@ import java.util.Optional;
 public final class ServedBroker implements AutoCloseable {
   private final Broker broker =
       Broker.open(BrokerConfig.defaults(64 << 20), Optional.empty(), Environment.system());
-  private final Gateway gateway;
+  private Gateway gateway = listen(0);
+  private final int port = gateway.port();
 
-  public ServedBroker() {
-    var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+  /** Cuts all connections, and refuses new ones. The broker keeps its messages. */
+  void stopListening() {
+    gateway.close();
+  }
+
+  void listenAgain() {
+    gateway = listen(port);
+  }
+
+  private Gateway listen(int wanted) {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), wanted);
     try {
-      gateway = Gateway.start(GatewayConfig.on(anyPort), broker, Authenticator.OPEN);
+      return Gateway.start(GatewayConfig.on(address), broker, Authenticator.OPEN);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   String address() {
-    return "127.0.0.1:" + gateway.port();
+    return "127.0.0.1:" + port;
   }
 
   public BlipMQ connect() {

@@ -51,7 +51,6 @@ final class UsageTest {
         "pub --kye k a|unknown option '--kye'; see: blipmq pub --help",
         "seek a --gruop g --to latest|unknown option '--gruop'; did you mean --group",
         "sub a --count 0|--count is 0; use 1 or more",
-        "sub a --retained --group g|omit --retained or --group",
         "sub a --prefetch 0|--prefetch is 0; use 1 or more",
         "sub a --partitions 0,1024|partition 1024; use 0 to 1023",
         "sub a --wait -1s|'-1s' is not a duration",
@@ -116,6 +115,21 @@ final class UsageTest {
         "explain orders --memory|--memory cannot be combined with another question",
       })
   void soDoesAQuestionThatExplainCannotAnswer(String arguments, String message) {
+    refused(arguments, message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "unsub a|To stop a sub, press Ctrl+C",
+        "--config dev.toml --check|use: blipmq start --config FILE",
+        "--port=7900|use: blipmq start --port PORT",
+        "pub a b --keep-going|--keep-going needs --lines",
+        "request a b --timeout 0|--timeout is 0",
+        "sub a --retained --group g|omit --retained or --group",
+      })
+  void aWrongGuessIsToldWhatToTypeInstead(String arguments, String message) {
     refused(arguments, message);
   }
 
@@ -193,6 +207,24 @@ final class UsageTest {
     assertThat(run.outText().lines()).allMatch(line -> line.length() <= 80);
     // A footer's line that is too long goes on in the next one.
     assertThat(run.outText().lines().filter(line -> line.matches("[a-z]+,?")).toList()).isEmpty();
+  }
+
+  @Test
+  void helpBeginsWithWhatToTryAndListsEveryCommandOnceUnderAHeading() {
+    Run run = Run.with(broker);
+
+    assertThat(run.exit("--help")).isZero();
+
+    assertThat(run.outText().lines().skip(2).limit(5))
+        .containsExactly(
+            "  blipmq start",
+            "  blipmq sub demo",
+            "  blipmq pub demo hello",
+            "",
+            "Publish and subscribe:");
+    for (String name : run.commandLine().getSubcommands().keySet()) {
+      assertThat(run.outText()).containsOnlyOnce("\n  " + name + " ");
+    }
   }
 
   @Test

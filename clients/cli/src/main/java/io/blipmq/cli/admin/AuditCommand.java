@@ -1,5 +1,6 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.command.Listing;
@@ -38,7 +39,12 @@ public final class AuditCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<JsonNode> events = events(blipmq.api());
+    List<JsonNode> events;
+    try {
+      events = events(blipmq.api());
+    } catch (BlipException.TopicNotFound e) {
+      events = List.of(); // the first event creates the topic
+    }
     var listing = new Listing(blipmq, "at", "who", "from", "action", "target", "detail");
     for (JsonNode each : events) {
       listing.add(

@@ -21,7 +21,7 @@ import tools.jackson.databind.JsonNode;
     footer = {
       "",
       "Buffered is the data that the client has not read yet. The last column shows why",
-      "a connection is slow.",
+      "a connection is slow. A narrow terminal may omit received and sent.",
       "",
       "Examples:",
       "  blipmq connections",
@@ -38,18 +38,10 @@ public final class ConnectionsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var listing =
-        new Listing(
-            blipmq,
-            "id",
-            "peer",
-            "protocol",
-            "key",
-            "client",
-            "received",
-            "sent",
-            "buffered",
-            "waits for");
+    var table =
+        new TextTable(
+            "id", "peer", "protocol", "key", "client", "received", "sent", "buffered", "waits for");
+    var listing = new Listing(blipmq, table.withOptional("sent", "received"));
     for (JsonNode each : blipmq.api().list(CONNECTIONS, HttpApi.path(CONNECTIONS))) {
       listing.add(
           each,

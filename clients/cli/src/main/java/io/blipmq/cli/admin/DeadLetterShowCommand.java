@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
     footer = {
       "",
       "The offset is that of the message in its own topic. The cause is deadline,",
-      "failed, rejected or worker-lost. The detail comes from the worker or the broker.",
+      "failed, rejected or worker-lost. The consumer or the broker gives the detail.",
       "Dead letters that were resent or discarded are not listed. --json includes the",
       "whole payloads and all headers.",
       "",

@@ -17,7 +17,7 @@ import tools.jackson.databind.JsonNode;
     sortOptions = false,
     name = "dead-letters",
     synopsisSubcommandLabel = "[list|show|resend|discard]",
-    description = "Lists, resends and discards the messages that groups gave up on.",
+    description = "Lists, resends and discards messages that groups gave up on.",
     footer = {
       "",
       "Dead letters are stored in the topic $dlq/<topic>/<group>. Their headers record",

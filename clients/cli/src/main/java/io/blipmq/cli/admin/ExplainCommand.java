@@ -22,7 +22,7 @@ import tools.jackson.databind.JsonNode;
 @Command(
     sortOptions = false,
     name = "explain",
-    description = "Diagnoses problems with the broker and suggests how to fix them.",
+    description = "Diagnoses the broker's problems and suggests how to fix them.",
     footer = {
       "",
       "With a topic, it reports on the topic's groups. With a group, it explains why",

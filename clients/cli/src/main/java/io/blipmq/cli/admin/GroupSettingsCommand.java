@@ -32,10 +32,10 @@ import picocli.CommandLine.Option;
       "Changes are stored with the group and apply to all its consumers immediately.",
       "",
       "Examples:",
-      "  blipmq groups settings jobs --group workers",
+      "  blipmq groups settings orders --group billing",
       "  blipmq groups settings jobs --group workers --preset jobs",
-      "  blipmq groups settings jobs --group workers --ack-deadline 5m --max-retries 10",
-      "  blipmq groups settings jobs --group workers --reset"
+      "  blipmq groups settings orders --group billing --ack-deadline 5m",
+      "  blipmq groups settings orders --group billing --reset"
     })
 public final class GroupSettingsCommand implements Callable<Integer> {
   private final Blipmq blipmq;
@@ -70,7 +70,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
       names = "--max-lost-workers",
       paramLabel = "N",
       description =
-          "How many workers may die while holding a message before it becomes a dead"
+          "How many consumers may die while holding a message before it becomes a dead"
               + " letter. 0: no limit.")
   private @Nullable Integer lostWorkers;
 
@@ -79,13 +79,13 @@ public final class GroupSettingsCommand implements Callable<Integer> {
       paramLabel = "true|false",
       arity = "1",
       description =
-          "Whether running jobs stay with their workers through a restart or a change of leader.")
+          "Whether consumers keep their messages through a restart or a change of leader.")
   private @Nullable Boolean keepLeases;
 
   @Option(
       names = "--rate-limit",
       paramLabel = "N",
-      description = "How many jobs may start in each period, on all workers. 0: no limit.")
+      description = "How many deliveries may start in each period, for all consumers. 0: no limit.")
   private @Nullable Integer rateLimit;
 
   @Option(
@@ -97,7 +97,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
   @Option(
       names = "--max-running",
       paramLabel = "N",
-      description = "How many jobs may run at a time, on all workers. 0: no limit.")
+      description = "How many messages all consumers may hold at a time. 0: no limit.")
   private @Nullable Integer maxRunning;
 
   @Option(

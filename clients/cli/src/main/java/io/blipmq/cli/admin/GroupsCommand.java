@@ -6,10 +6,10 @@ import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
 import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.command.Listing;
+import io.blipmq.cli.command.TextTable;
 import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,11 +23,12 @@ import tools.jackson.databind.JsonNode;
     sortOptions = false,
     name = "groups",
     synopsisSubcommandLabel = "[list|settings|pause|resume]",
-    description = "Lists consumer groups, largest backlog first; configures and pauses them.",
+    description = "Lists, configures and pauses consumer groups.",
     footer = {
       "",
       "Deadline, retries and backoff are the group's settings: the time limit for each",
-      "attempt, the number of retries, and the delay before the first retry.",
+      "attempt, the number of retries, and the delay before the first retry. A narrow",
+      "terminal may omit them. The group with the largest backlog comes first.",
       "",
       "Examples:",
       "  blipmq groups",
@@ -48,9 +49,8 @@ public final class GroupsCommand implements Callable<Integer> {
     if (!blipmq.json()) {
       groups.sort(Comparator.comparingLong((JsonNode group) -> -group.path("lag").asLong()));
     }
-    var listing =
-        new Listing(
-            blipmq,
+    var table =
+        new TextTable(
             "topic",
             "group",
             "consumers",
@@ -61,6 +61,7 @@ public final class GroupsCommand implements Callable<Integer> {
             "retries",
             "backoff",
             "");
+    var listing = new Listing(blipmq, table.withOptional("backoff", "retries", "deadline"));
     for (JsonNode group : groups) {
       Duration oldest = Duration.ofMillis(group.path("oldest_unsettled_ms").asLong());
       listing.add(
@@ -70,7 +71,7 @@ public final class GroupsCommand implements Callable<Integer> {
           group.path("consumers").asLong(),
           "%,d".formatted(group.path("lag").asLong()),
           "%,d".formatted(group.path("in_flight").asLong()),
-          oldest.isZero() ? "-" : Units.text(oldest.truncatedTo(ChronoUnit.SECONDS)),
+          oldest.isZero() ? "-" : TextTable.age(oldest, blipmq.shell()),
           duration(group.path("ack_deadline_ms")),
           group.path("max_retries").asString("-"),
           duration(group.path("retry_backoff_ms")),

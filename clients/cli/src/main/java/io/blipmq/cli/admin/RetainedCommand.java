@@ -14,12 +14,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
-/** {@code blipmq retained}: lists retained messages of MQTT, and clears them. */
+/** {@code blipmq retained}: lists retained values, and clears them. */
 @Command(
     sortOptions = false,
     name = "retained",
     synopsisSubcommandLabel = "[list|clear]",
-    description = "Lists and clears retained MQTT messages.",
+    description = "Lists and clears retained values.",
     footer = {
       "",
       "--json also includes the payloads.",

@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
     sortOptions = false,
     name = "schedules",
     synopsisSubcommandLabel = "[list|declare|run|pause|resume|delete]",
-    description = "Lists and manages recurring jobs.",
+    description = "Lists and manages schedules, which publish recurring messages.",
     footer = {
       "",
       "The next due time is shown in the schedule's own time zone. The last column",

@@ -23,7 +23,8 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Counters start at 0 when the broker starts. Lag is the number of messages that a",
-      "group has not settled, including those in flight.",
+      "group has not settled, including those in flight. A terminal omits most",
+      "figures that are 0.",
       "",
       "Examples:",
       "  blipmq stats",

@@ -1,11 +1,12 @@
 package io.blipmq.cli.admin;
 
+import static io.blipmq.cli.admin.FigureLines.number;
+
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.PartitionStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
-import io.blipmq.api.Units;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.TextTable;
 import io.blipmq.cli.shell.Shell;
@@ -15,15 +16,13 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Prints statistics as tables or as JSON, with the same names in both. One thread. */
+/** Prints statistics as tables or as JSON. One thread. */
 final class StatsReport {
   /** The broker's own group that tracks which dead letters have been resent. */
   private static final String RESENDING = "blip-resend";
@@ -31,16 +30,16 @@ final class StatsReport {
   private static final GroupSettings NONE = GroupSettings.unchanged();
 
   private final OutputStream out;
-  private final boolean terminal;
+  private final Shell shell;
 
   StatsReport(Shell shell) {
     this.out = shell.out();
-    this.terminal = shell.terminal();
+    this.shell = shell;
   }
 
   void broker(BrokerStats stats, boolean json) throws IOException {
     if (!json) {
-      write(lines(StatsFields.of(stats)));
+      write(FigureLines.of(StatsFields.of(stats), "", shell.terminal()));
       return;
     }
     new JsonWriter().beginObject().fields(StatsFields.of(stats)).endObject().writeLineTo(out);
@@ -55,38 +54,37 @@ final class StatsReport {
     }
     Map<String, Long> figures = StatsFields.of(stats);
     figures.put("subscriptions", (long) stats.subscriptions().size());
-    var text = new StringBuilder(lines(figures));
+    var text = new StringBuilder(FigureLines.of(figures, "", shell.terminal()));
     TopicOptionsReport.words(stats.options())
         .forEach((name, value) -> text.append(String.format("%-20s%16s%n", name, value)));
     for (SubscriptionStats subscription : stats.subscriptions()) {
       String paused = subscription.paused() ? ", paused" : "";
       text.append(
           String.format("%nsubscription %s%s%n", Printable.of(title(subscription)), paused));
-      StatsFields.of(subscription)
-          .forEach(
-              (name, value) -> text.append(String.format("  %-18s%,16d%n", words(name), value)));
+      text.append(FigureLines.of(StatsFields.of(subscription), "  ", shell.terminal()));
       text.append(GroupSettingsCommand.lines(settings.getOrDefault(subscription, NONE), "  "));
     }
     write(text.toString());
     if (stats.partitions().size() > 1) {
       var table =
-          new TextTable("partition", "depth", "bytes", "published", "first offset", "next offset");
+          new TextTable(
+              "partition", "messages", "bytes", "published", "first offset", "next offset");
       for (PartitionStats partition : stats.partitions()) {
         table.row(
             partition.index(),
             partition.depth(),
-            partition.bytes(),
+            shell.terminal() ? TextTable.bytes(partition.bytes()) : partition.bytes(),
             partition.published(),
             partition.firstOffset(),
             partition.nextOffset());
       }
-      write("\n" + table.text(terminal));
+      write("\n" + table.text(shell));
     }
   }
 
   void topics(List<TopicStats> topics) throws IOException {
     var table =
-        new TextTable("topic", "depth", "bytes", "published", "in/s", "out/s", "groups", "lag");
+        new TextTable("topic", "messages", "bytes", "published", "in/s", "out/s", "groups", "lag");
     for (TopicStats topic : topics) {
       List<SubscriptionStats> groups =
           topic.subscriptions().stream().filter(StatsReport::isGroup).toList();
@@ -100,7 +98,7 @@ final class StatsReport {
           groups.size(),
           number(groups.stream().mapToLong(SubscriptionStats::lag).max().orElse(0)));
     }
-    write(table.text(terminal));
+    write(table.text(shell));
   }
 
   /** Prints the lag of each group, summed over all of its topics. */
@@ -128,9 +126,9 @@ final class StatsReport {
           parts.stream().mapToLong(SubscriptionStats::consumers).max().orElse(0),
           number(parts.stream().mapToLong(SubscriptionStats::lag).sum()),
           number(parts.stream().mapToLong(SubscriptionStats::inFlight).sum()),
-          oldest.isZero() ? "-" : Units.text(oldest.truncatedTo(ChronoUnit.SECONDS)));
+          oldest.isZero() ? "-" : TextTable.age(oldest, shell));
     });
-    write("\n" + table.text(terminal));
+    write("\n" + table.text(shell));
   }
 
   private static String title(SubscriptionStats one) {
@@ -140,10 +138,6 @@ final class StatsReport {
   /** Returns whether the subscription is a user's group. Unnamed ones are called {@code #N}. */
   static boolean isGroup(SubscriptionStats subscription) {
     return !subscription.name().startsWith("#") && !subscription.name().equals(RESENDING);
-  }
-
-  private static String number(long number) {
-    return String.format(Locale.ROOT, "%,d", number);
   }
 
   void topicsAsJson(List<TopicStats> topics) throws IOException {
@@ -171,17 +165,6 @@ final class StatsReport {
       }
       line.endArray().endObject().writeLineTo(out);
     }
-  }
-
-  private static String lines(Map<String, Long> figures) {
-    var text = new StringBuilder();
-    figures.forEach(
-        (name, value) -> text.append(String.format("%-20s%,16d%n", words(name), value)));
-    return text.toString();
-  }
-
-  private static String words(String name) {
-    return name.replace('_', ' ');
   }
 
   private void write(String text) throws IOException {

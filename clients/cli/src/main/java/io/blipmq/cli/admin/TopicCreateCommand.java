@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  blipmq topics create orders --partitions 4 --retain-age 7d",
-      "  blipmq topics create jobs --retain-messages 100000 --when-full block",
+      "  blipmq topics create events --retain-messages 100000 --when-full block",
       "  blipmq topics create prices --ttl 5s --capacity 1000 --overflow drop_oldest"
     })
 public final class TopicCreateCommand implements Callable<Integer> {

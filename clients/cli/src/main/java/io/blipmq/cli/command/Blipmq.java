@@ -32,13 +32,13 @@ import tools.jackson.databind.JsonNode;
     versionProvider = Version.class,
     usageHelpAutoWidth = true,
     synopsisSubcommandLabel = "COMMAND",
-    description = "A small message broker.",
-    footer = {
-      "",
-      "Try it, in three terminals:",
+    description = {
+      "A small message broker. Try it, in three terminals:",
       "  blipmq start",
       "  blipmq sub demo",
-      "  blipmq pub demo hello",
+      "  blipmq pub demo hello"
+    },
+    footer = {
       "",
       "Environment: BLIPMQ_ADDR, BLIPMQ_API_KEY (safer than --api-key, which",
       "other users of the machine can see in the process list).",

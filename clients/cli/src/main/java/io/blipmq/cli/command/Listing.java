@@ -40,7 +40,7 @@ public final class Listing {
     if (empty) {
       blipmq.tell(none);
     } else {
-      write(table.text(blipmq.shell().terminal()));
+      write(table.text(blipmq.shell()));
     }
   }
 

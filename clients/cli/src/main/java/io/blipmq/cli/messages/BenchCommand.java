@@ -283,7 +283,7 @@ public final class BenchCommand implements Callable<Integer> {
     if (blipmq.json()) {
       text.json().writeLineTo(shell.out());
     } else {
-      shell.out().write(text.toString().getBytes(StandardCharsets.UTF_8));
+      shell.out().write(text.text(shell.terminal()).getBytes(StandardCharsets.UTF_8));
     }
     shell.out().flush();
     return result.faults().none() ? ExitCode.OK : ExitCode.FAILED;
@@ -292,7 +292,7 @@ public final class BenchCommand implements Callable<Integer> {
   private String chart(BenchReport text, Result result) {
     return String.valueOf(report).endsWith(".svg")
         ? LatencyChart.svg(text.title(), result)
-        : LatencyChart.html(text.title(), result, text.toString());
+        : LatencyChart.html(text.title(), result, text.text(true));
   }
 
   private Plan plan(URI broker) {

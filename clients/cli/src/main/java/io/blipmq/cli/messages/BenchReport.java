@@ -4,8 +4,12 @@ import io.blipmq.api.internal.Plural;
 import io.blipmq.bench.Plan;
 import io.blipmq.bench.Result;
 import io.blipmq.wire.JsonWriter;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Formatter;
+import java.util.List;
 import java.util.Locale;
+import java.util.function.DoubleFunction;
 import org.HdrHistogram.Histogram;
 
 /** Formats the result of a benchmark as text or JSON. */
@@ -42,43 +46,60 @@ final class BenchReport {
     return result.rate() * plan.shape().messageBytes() / 1e6;
   }
 
-  @Override
-  public String toString() {
+  /** Returns the report. A terminal gets rounded times with units, and a pipe microseconds. */
+  String text(boolean terminal) {
     Formatter text = new Formatter(Locale.ROOT);
     text.format("%s%n", title());
     text.format("published  %,d in %.2f s%n", result.published(), result.seconds());
     text.format("received   %,d%n", result.received());
     text.format("rate       %,.0f messages/s, %,.1f MB/s%n", result.rate(), megabytes());
-    latency(text, "latency", result.latency());
-    latency(text, "confirmed", result.confirmLatency());
+    latency(text, "latency", result.latency(), terminal);
+    latency(text, "confirmed", result.confirmLatency(), terminal);
     Result.Faults faults = result.faults();
     text.format(
         "faults     %,d lost, %,d out of order, %,d unconfirmed%n",
         faults.lost(), faults.outOfOrder(), faults.unconfirmed());
     result
         .used()
-        .ifPresent(used ->
-            text.format(
-                "processor  %.3f us a message for the broker, %.3f us for this load; others:"
-                    + " %.2f cores%n",
-                micros(used.brokerNanos()), micros(used.ownNanos()), used.otherCores()));
+        .ifPresent(used -> {
+          double broker = micros(used.brokerNanos());
+          double load = micros(used.ownNanos());
+          if (terminal) {
+            text.format("processor  a message: broker %s, this load %s", time(broker), time(load));
+          } else {
+            text.format("processor  %.3f us a message for the broker,", broker);
+            text.format(" %.3f us for this load", load);
+          }
+          text.format("; others: %.2f cores%n", used.otherCores());
+        });
     return text.toString();
+  }
+
+  /** Formats a time with up to three significant digits: 0.52us, 173ms, 2.5s. */
+  static String time(double micros) {
+    BigDecimal rounded = BigDecimal.valueOf(micros).round(new MathContext(3));
+    int unit = rounded.doubleValue() >= 1e6 ? 2 : rounded.doubleValue() >= 1e3 ? 1 : 0;
+    return rounded.movePointLeft(3 * unit).stripTrailingZeros().toPlainString()
+        + List.of("us", "ms", "s").get(unit);
   }
 
   private double micros(long nanos) {
     return nanos / 1e3 / Math.max(1, result.messages());
   }
 
-  private static void latency(Formatter text, String name, Histogram histogram) {
+  private static void latency(Formatter text, String name, Histogram histogram, boolean terminal) {
     if (histogram.getTotalCount() == 0) {
       return;
     }
     text.format("%-10s ", name);
+    DoubleFunction<String> time =
+        terminal ? BenchReport::time : micros -> String.format(Locale.ROOT, "%,.1f", micros);
     for (double percentile : PERCENTILES) {
       text.format(
-          "p%s %,.1f, ", label(percentile), histogram.getValueAtPercentile(percentile) / 1e3);
+          "p%s %s, ",
+          label(percentile), time.apply(histogram.getValueAtPercentile(percentile) / 1e3));
     }
-    text.format("max %,.1f us%n", histogram.getMaxValue() / 1e3);
+    text.format("max %s%s%n", time.apply(histogram.getMaxValue() / 1e3), terminal ? "" : " us");
   }
 
   private static String label(double percentile) {

@@ -4,7 +4,6 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.JobPage;
 import io.blipmq.api.JobQuery;
 import io.blipmq.api.ListedJob;
-import io.blipmq.api.Units;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.Converters;
 import io.blipmq.cli.command.TextTable;
@@ -13,7 +12,6 @@ import io.blipmq.wire.JobPageCodec;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +83,7 @@ public final class JobsCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private static String jobs(JobPage page) {
+  private String jobs(JobPage page) {
     if (page.jobs().isEmpty()) {
       return "no jobs\n";
     }
@@ -100,15 +98,15 @@ public final class JobsCommand implements Callable<Integer> {
           job.key().orElse("-"),
           job.worker().orElse("-"),
           job.status().attempts(),
-          Units.text(Duration.ofSeconds(job.age().toSeconds())),
+          TextTable.age(job.age(), blipmq.shell()),
           job.status().lastError().orElse(""));
     }
-    return table.text(false);
+    return table.text(blipmq.shell());
   }
 
   private static String counts(String unit, String title, Map<String, Integer> counts) {
     TextTable table = new TextTable(unit, title).endingInText();
     counts.forEach((text, jobs) -> table.row(jobs, text));
-    return counts.isEmpty() ? "" : "\n" + table.text(false);
+    return counts.isEmpty() ? "" : "\n" + table.text();
   }
 }

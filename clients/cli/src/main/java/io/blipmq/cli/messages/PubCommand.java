@@ -44,6 +44,10 @@ import picocli.CommandLine.Parameters;
       "refused, or you press Ctrl+C, publishing stops, and standard error reports the",
       "first unconfirmed line.",
       "",
+      "With --keep-going, the command waits for the broker however long it is away.",
+      "It skips a line that is too large or refused, and skips standard input once 16M",
+      "are waiting and --timeout has passed. It reports each skip, and exits with 1.",
+      "",
       "--text reads the input as text instead: it converts UTF-16 to UTF-8, and removes",
       "byte order marks and the carriage returns at the ends of lines.",
       "",
@@ -55,6 +59,7 @@ import picocli.CommandLine.Parameters;
       "  blipmq pub log --lines /var/log/syslog",
       "  blipmq pub orders --lines --text from-windows.csv",
       "  tail -F app.log | blipmq pub log --lines --qos 0 -",
+      "  ./app | blipmq pub log --lines --keep-going -",
       "  blipmq pub reminder --delay 1m 'One minute is over.'",
       "  blipmq pub reminder --at 2030-01-31T09:00 'Good morning.'",
       "  blipmq pub orders --partition 3 'for partition 3'"
@@ -75,6 +80,11 @@ public final class PubCommand implements Callable<Integer> {
 
   @Option(names = "--lines", description = "Publish each line of the file as a message.")
   private boolean lines;
+
+  @Option(
+      names = "--keep-going",
+      description = "With --lines: outlast outages and oversized lines; see below.")
+  private boolean keepGoing;
 
   @Option(names = "--text", description = "Read the file or standard input as text; see below.")
   private boolean asText;
@@ -105,6 +115,9 @@ public final class PubCommand implements Callable<Integer> {
     if (lines && options.keepsResult()) {
       throw new CommandException(
           ExitCode.USAGE, "--lines prints no ids to get the results by; omit it or --keep-result");
+    }
+    if (keepGoing) {
+      return forwardLines();
     }
     try (InputStream source = source(shell);
         BlipMQ broker = blipmq.connect(options.timeout())) {
@@ -165,6 +178,52 @@ public final class PubCommand implements Callable<Integer> {
                   + " that was not sent",
               outcome.confirmed(),
               outcome.sent() + 1));
+    }
+    return ExitCode.OK;
+  }
+
+  private int forwardLines() throws IOException {
+    if (!lines) {
+      throw new CommandException(ExitCode.USAGE, "--keep-going needs --lines");
+    }
+    var skipped = new SkippedLines(blipmq::warn);
+    // A file can wait, but the program that writes to standard input should not.
+    var forwarder =
+        new LineForwarder(text.equals("-") ? options.timeout() : Blipmq.UNLIMITED, skipped);
+    LinePublisher.Outcome outcome;
+    try (InputStream source = source(blipmq.shell())) {
+      forwarder.startReading(
+          new Lines(source, PublishReport.MAX_MESSAGE_BYTES),
+          readsText() ? _ -> {} : new TextNotice(blipmq)::check);
+      try (BlipMQ broker = blipmq.connectWithoutLimit()) {
+        Topic topic =
+            broker.topic(topicName, options.publishOptions().withDeadline(Blipmq.UNLIMITED));
+        outcome =
+            forwarder.publish(line ->
+                topic.publishAsync(
+                    options.addressed(
+                        broker, topic.name(), options.message(line, 0, line.length))));
+      }
+    }
+    new PublishReport(blipmq).lines(topicName, outcome);
+    String counts =
+        String.format(
+            Locale.ROOT,
+            "%s confirmed, %,d skipped, %,d unconfirmed",
+            Plural.of(outcome.confirmed(), "line"),
+            skipped.count(),
+            forwarder.unconfirmed());
+    Interruption interruption = blipmq.shell().interruption();
+    if (interruption.requested()) {
+      throw new CommandException(interruption.exitCode(), "interrupted; " + counts);
+    }
+    if (outcome.failure().isPresent()) {
+      Failure why = Failure.of(outcome.failure().get());
+      throw new CommandException(
+          why.exitCode(), why.text() + "; " + counts, outcome.failure().get());
+    }
+    if (skipped.count() > 0) {
+      throw new CommandException(ExitCode.FAILED, counts);
     }
     return ExitCode.OK;
   }

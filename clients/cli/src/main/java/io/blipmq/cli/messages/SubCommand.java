@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
 @Command(
     sortOptions = false,
     name = "sub",
-    description = "Prints messages from a topic, or from all topics that match a pattern.",
+    description = "Prints messages from a topic, or from all that match a pattern.",
     footer = {
       "",
       "Without --group, the command prints new messages, or starts at the position",

@@ -1,8 +1,8 @@
 /**
- * The commands that publish and receive: pub, pubfile, sub and bench.
+ * The commands that publish and receive: pub, pubfile, sub, request and bench.
  *
  * <pre>
- *   PubCommand ──▶ LinePublisher ──▶ Topic
+ *   PubCommand ──▶ LinePublisher, or LineForwarder with --keep-going ──▶ Topic
  *   SubCommand ──▶ DeliveryPrinter ─┬─▶ DeliveryFormat ──▶ stdout
  *                                   └─▶ AckBatcher
  * </pre>

@@ -2,6 +2,7 @@ package io.blipmq.cli.shell;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.LongConsumer;
 
 /**
  * Splits a stream of bytes at line feeds. Lines keep their exact bytes, so a carriage return before
@@ -35,23 +36,54 @@ public final class Lines {
    * @throws CommandException if the line is longer than allowed
    */
   public boolean next() throws IOException {
+    return nextThatFits(tooLong -> {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "line "
+              + tooLong
+              + " exceeds the message size limit of "
+              + maxLineBytes
+              + " bytes; split the data and send it with pubfile");
+    });
+  }
+
+  /** Like {@link #next()}, but passes over each line that is too long, and reports its number. */
+  public boolean nextThatFits(LongConsumer tooLong) throws IOException {
     if (number > 0) {
       start = Math.min(start + lineLength + 1, end);
     }
     int searched = 0;
     while (true) {
-      for (int i = start + searched; i < end; i++) {
-        if (array[i] == '\n') {
-          return line(i - start);
-        }
+      int feed = lineFeed(start + searched);
+      searched = feed - start;
+      if (searched > maxLineBytes) {
+        tooLong.accept(++number);
+        discardLine();
+        searched = 0;
+      } else if (feed < end || ended) {
+        return (feed < end || searched > 0) && line(searched);
+      } else {
+        fill();
       }
-      searched = end - start;
-      checkLength(searched);
-      if (ended) {
-        return searched > 0 && line(searched);
-      }
-      fill();
     }
+  }
+
+  /** Returns the index of the next line feed, or the end of the bytes that have been read. */
+  private int lineFeed(int from) {
+    int index = from;
+    while (index < end && array[index] != '\n') {
+      index++;
+    }
+    return index;
+  }
+
+  private void discardLine() throws IOException {
+    start = lineFeed(start);
+    while (start == end && !ended) {
+      fill();
+      start = lineFeed(start);
+    }
+    start = Math.min(start + 1, end);
   }
 
   /** Holds the line from {@link #start()} on; must not be changed. */
@@ -73,7 +105,6 @@ public final class Lines {
   }
 
   private boolean line(int length) {
-    checkLength(length);
     lineLength = length;
     number++;
     return true;
@@ -93,18 +124,6 @@ public final class Lines {
       ended = true;
     } else {
       end += count;
-    }
-  }
-
-  private void checkLength(int length) {
-    if (length > maxLineBytes) {
-      throw new CommandException(
-          ExitCode.FAILED,
-          "line "
-              + (number + 1)
-              + " exceeds the message size limit of "
-              + maxLineBytes
-              + " bytes; split the data and send it with pubfile");
     }
   }
 }

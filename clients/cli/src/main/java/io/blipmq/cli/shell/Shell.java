@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param in standard input, unbuffered; reading ends with an {@link IOException} when interrupted
  * @param rawOut standard output, unbuffered; fails with an {@link IOException} once nobody reads it
  * @param terminal whether standard output is a terminal
+ * @param columns asks for the width of that terminal, which is slow; 0 if it is unknown
  * @param err standard error, flushed line by line, UTF-8
  * @param interactive whether a person reads standard error
  * @param environment the environment variables, null for those that are not set
@@ -31,6 +33,7 @@ public record Shell(
     InputStream in,
     OutputStream rawOut,
     boolean terminal,
+    IntSupplier columns,
     PrintStream err,
     boolean interactive,
     UnaryOperator<@Nullable String> environment,
@@ -49,6 +52,7 @@ public record Shell(
             ? new Pipe.StandardOutput()
             : new FileOutputStream(FileDescriptor.out),
         isTerminal(DESCRIPTORS, 1),
+        Stty::columns,
         err,
         interactive,
         name -> name == null ? null : System.getenv(name),

@@ -14,6 +14,12 @@ public final class Stty {
 
   private Stty() {}
 
+  /** Returns the width of the terminal of standard input, or 0 if it is unknown. */
+  static int columns() {
+    String size = run("size").orElse("");
+    return size.matches("\\d+ \\d{1,5}") ? Integer.parseInt(size.split(" ", -1)[1]) : 0;
+  }
+
   /** Runs stty on the terminal of standard input, and returns its output, or empty if it fails. */
   public static Optional<String> run(String... arguments) {
     List<String> command = Stream.concat(Stream.of("stty"), Stream.of(arguments)).toList();

@@ -51,7 +51,7 @@ final class WalReport {
           index(segment.index()),
           segment.damages());
     }
-    write(table.text(false));
+    write(table.text());
     for (Damage damage : inspection.setAside()) {
       line(String.format(Locale.ROOT, "set aside: %s (%s)", damage.file(), damage.lost()));
     }

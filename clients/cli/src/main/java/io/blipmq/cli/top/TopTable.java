@@ -35,7 +35,7 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
                   number(topic, "subscriptions"))));
     }
     return new TopTable(
-        "TOPICS " + order, List.of("IN/S", "OUT/S", "KEPT", "SIZE", "READERS"), rows);
+        "TOPICS " + order, List.of("IN/S", "OUT/S", "MESSAGES", "BYTES", "SUBSCRIPTIONS"), rows);
   }
 
   static TopTable groups(JsonNode groups, String order) {
@@ -50,7 +50,7 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
               List.of(
                   number(group, "lag"),
                   number(group, "in_flight"),
-                  oldest.isZero() ? "-" : age(oldest),
+                  oldest.isZero() ? "-" : TextTable.age(oldest),
                   group.path("paused").asBoolean(false) ? "paused" : number(group, "consumers"))));
     }
     return new TopTable(
@@ -58,7 +58,7 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
   }
 
   List<StyledLine> lines(int width) {
-    int name = Math.max(MIN_NAME, width - NUMBER * heads.size());
+    int name = Math.max(MIN_NAME, width - heads.stream().mapToInt(TopTable::width).sum());
     List<StyledLine> lines = new ArrayList<>();
     lines.add(new StyledLine(Style.BAR, line(title, heads, name)));
     for (Row row : rows) {
@@ -70,13 +70,18 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
     return lines;
   }
 
-  private static String line(String name, List<String> numbers, int width) {
+  private String line(String name, List<String> numbers, int width) {
     StringBuilder line = new StringBuilder(shortened(name, width));
     line.repeat(' ', width - line.length());
-    for (String number : numbers) {
-      line.repeat(' ', Math.max(1, NUMBER - number.length())).append(number);
+    for (int i = 0; i < numbers.size(); i++) {
+      String number = numbers.get(i);
+      line.repeat(' ', Math.max(1, width(heads.get(i)) - number.length())).append(number);
     }
     return line.toString();
+  }
+
+  private static int width(String head) {
+    return Math.max(NUMBER, head.length() + 1);
   }
 
   /** Removes the middle of a long name, because names usually differ at their ends. */
@@ -99,19 +104,6 @@ record TopTable(String title, List<String> heads, List<Row> rows) {
     StringBuilder bar = new StringBuilder("[").repeat('|', full).repeat(' ', inside - full);
     int from = bar.length() - text.length();
     return bar.replace(from, bar.length(), text).append(']').toString();
-  }
-
-  /** An age in its two largest units: {@code 3d 4h}. */
-  static String age(Duration age) {
-    if (age.toDays() > 0) {
-      return age.toDays() + "d " + age.toHoursPart() + "h";
-    }
-    if (age.toHours() > 0) {
-      return age.toHours() + "h " + age.toMinutesPart() + "m";
-    }
-    return age.toMinutes() > 0
-        ? age.toMinutes() + "m " + age.toSecondsPart() + "s"
-        : age.toSeconds() + "s";
   }
 
   private static String number(JsonNode node, String name) {

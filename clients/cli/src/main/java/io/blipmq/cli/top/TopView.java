@@ -3,6 +3,7 @@ package io.blipmq.cli.top;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.FindingsText;
+import io.blipmq.cli.command.TextTable;
 import io.blipmq.cli.top.StyledLine.Style;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -180,7 +181,7 @@ final class TopView {
                 .formatted(
                     text(broker, "version"),
                     address,
-                    TopTable.age(Duration.ofMillis(broker.path("uptime_ms").asLong(0))))
+                    TextTable.age(Duration.ofMillis(broker.path("uptime_ms").asLong(0))))
             : "BlipMQ at " + address;
     String right =
         Plural.of(stats.path("topics").asLong(0), "topic")

@@ -13,6 +13,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.FutureTask;
+import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,13 @@ final class BenchCommandTest {
 
   private int bench(String arguments) {
     return run.exit(("bench " + arguments).split(" ", -1));
+  }
+
+  @Test
+  void timesOnATerminalHaveThreeDigitsAndAUnit() {
+    assertThat(DoubleStream.of(0, 0.52, 27.34, 999.7, 172_359.7, 995_098.6, 2.5e6, 1.2e9))
+        .map(BenchReport::time)
+        .containsExactly("0us", "0.52us", "27.3us", "1ms", "172ms", "995ms", "2.5s", "1200s");
   }
 
   @Test

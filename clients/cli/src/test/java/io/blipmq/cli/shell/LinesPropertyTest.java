@@ -33,6 +33,27 @@ final class LinesPropertyTest {
   }
 
   @Test
+  void linesBeyondTheLimitCanBePassedOverAndKeepTheirNumbers() throws IOException {
+    var random = new Random(1);
+    for (int round = 0; round < ROUNDS; round++) {
+      byte[] bytes = randomBytes(random);
+      int limit = random.nextInt(1 << random.nextInt(17));
+      var lines = new Lines(new Portions(bytes, random), limit);
+      List<String> seen = new ArrayList<>();
+      while (lines.nextThatFits(number -> seen.add(number + " skipped"))) {
+        seen.add(lines.number() + " has " + lines.length());
+      }
+      List<String> expected = new ArrayList<>();
+      for (String line : simplest(bytes)) {
+        int number = expected.size() + 1;
+        int length = Integer.parseInt(line.substring(0, line.indexOf(':')));
+        expected.add(number + (length > limit ? " skipped" : " has " + length));
+      }
+      assertThat(seen.equals(expected)).as("round %s", round).isTrue();
+    }
+  }
+
+  @Test
   void aLineKeepsItsBytesWhenTheNextAreRead() throws IOException {
     var lines =
         new Lines(new ByteArrayInputStream("one\ntwo\n".getBytes(StandardCharsets.UTF_8)), 100);

@@ -84,9 +84,9 @@ final class TopViewTest {
             "in 12,430/s   out 24,860/s   lag 1,204,100   in flight 2,048   dropped 0",
             "memory [|||||||             61M/244M]   journal [||||               1.1G/9.3G]",
             "! Group billing of orders is stuck",
-            "TOPICS by rate                      IN/S     OUT/S      KEPT      SIZE   READERS",
-            "sensors/buildin…rature/celsius    12,430    24,860 1,204,100      118M         3",
-            "t1                                12,430    24,860 1,204,100      118M         3");
+            "TOPICS by rate                  IN/S     OUT/S  MESSAGES     BYTES SUBSCRIPTIONS",
+            "sensors/build…ture/celsius    12,430    24,860 1,204,100      118M             3",
+            "t1                            12,430    24,860 1,204,100      118M             3");
   }
 
   @Test
