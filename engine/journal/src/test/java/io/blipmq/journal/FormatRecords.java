@@ -10,6 +10,7 @@ import io.blipmq.api.WhenFull;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.port.OutcomeUpdate;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,14 @@ final class FormatRecords {
 
   private static Message plain(String text) {
     return Message.builder(text).qos(QoS.AT_LEAST_ONCE).createdMillis(1_700_000_000_000L).build();
+  }
+
+  /** A stop at number 42 in epoch 7, which drops message 5, number 41, of the topic "a". */
+  private static Message cleanStop() {
+    ByteBuffer entry = ByteBuffer.allocate(56).put((byte) 1).putLong(42).putLong(0);
+    entry.put((byte) 1).putLong(7).putLong(0);
+    entry.putLong(41).putLong(5).put((byte) 1).putInt(1).put((byte) 'a');
+    return Message.builder(entry.array()).createdMillis(1_700_000_000_000L).build();
   }
 
   private static Message rich() {
@@ -129,6 +138,10 @@ final class FormatRecords {
                 new LogRecord.DelayedPositions.Position(
                     1, 1, 4, 5, 1_700_000_009_003L, 9_000, -6, 7, 8))),
         new LogRecord.Settle(1, 1, 0, 1, List.of(3L, 9L)).with(outcomes()),
+        new LogRecord.PartitionState(
+            1, 1, 3, 0, 300, List.of(), 0, List.of(), List.of(1L, 40L, 3L, 41L)),
+        new LogRecord.Release(1, 1, 3, 4, plain("stored"), 42),
+        new LogRecord.TablePut(LogRecord.TablePut.EPOCHS, "run", cleanStop()),
         new LogRecord.CheckpointEnd(1),
         new LogRecord.AttemptRows(
             1,

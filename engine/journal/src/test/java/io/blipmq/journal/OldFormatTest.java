@@ -9,6 +9,7 @@ import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.FolderLock;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.format.FormatLevel;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.RecoveryPolicy;
@@ -39,8 +40,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * That journals of every version there ever was can be read: each has left a small folder in
  * src/test/resources, {@code journal-<version>}, with a record of every type, and beside it what is
  * in it, {@code journal-<version>.txt}. A version is that of the segments, then the newest one of a
- * record's body, then the largest number of a record's type; the oldest folders lack the latter
- * two.
+ * record's body, then the largest number of a record's type, then the format level; older folders
+ * lack the last parts.
  *
  * <p>Who makes a new version runs this test with {@code -Dblipmq.fixture=write}, which writes the
  * folder of that version and its text, looks through the text, and keeps both. The folders of the
@@ -112,11 +113,12 @@ final class OldFormatTest {
 
   private static Path thisVersion() {
     return RESOURCES.resolve(
-        "journal-%d.%d.%d"
+        "journal-%d.%d.%d.%d"
             .formatted(
                 SegmentDescriptor.VERSION,
                 RecordDescriptor.NEWEST_BODY,
-                RecordDescriptor.NEWEST_TYPE));
+                RecordDescriptor.NEWEST_TYPE,
+                FormatLevel.NEWEST));
   }
 
   @ParameterizedTest
@@ -258,12 +260,13 @@ final class OldFormatTest {
               + (delay.offset() == 0 ? "" : " at " + delay.offset());
       case LogRecord.Release release ->
           "Release %d/%d at %d, number %d: %s"
-              .formatted(
-                  release.topic(),
-                  release.partition(),
-                  release.offset(),
-                  release.delayed(),
-                  text(release.message()));
+                  .formatted(
+                      release.topic(),
+                      release.partition(),
+                      release.offset(),
+                      release.delayed(),
+                      text(release.message()))
+              + (release.arrival() == 0 ? "" : ", arrival " + release.arrival());
       case LogRecord.Settle settle ->
           "Settle%s[subscription=%d, topic=%d, partition=%d, floor=%d, ranges=%s]"
                   .formatted(
@@ -286,6 +289,7 @@ final class OldFormatTest {
               .toString()
               .replace(", settings=TopicSettings{}", "")
               .replace(", seeks=0", "")
+              .replace(", arrivals=[]", "")
               .replace(", earliestMillis=0, creationTimes=[]", "");
     };
   }

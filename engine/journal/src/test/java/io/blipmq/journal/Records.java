@@ -40,7 +40,8 @@ final class Records {
               random.nextInt(),
               random.nextLong(),
               random.nextLong(),
-              message(random));
+              message(random),
+              random.nextBoolean() ? 0 : random.nextLong());
       case 2 ->
           new LogRecord.Settle(
               random.nextInt(),
@@ -73,6 +74,9 @@ final class Records {
               random.nextLong(),
               random.nextLong(),
               random.nextLong(),
+              numbers(random),
+              random.nextBoolean() ? 0 : random.nextLong(),
+              numbers(random),
               numbers(random));
       case 10 -> new LogRecord.ProducerState(random.nextLong(), random.nextLong(), numbers(random));
       case 11 ->

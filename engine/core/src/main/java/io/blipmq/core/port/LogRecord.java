@@ -20,7 +20,7 @@ public sealed interface LogRecord {
    * @param sequence the producer's increasing number for this publish
    * @param dedupMillis when the window of their deduplication ids began, in milliseconds since
    *     1970; 0 if they are not deduplicated
-   * @param arrival orders them among the messages of other partitions; 0 if no reader needed that
+   * @param arrival orders them among the messages of other partitions; may be 0 from older releases
    */
   record Publish(
       int topic,
@@ -132,9 +132,18 @@ public sealed interface LogRecord {
     }
   }
 
-  /** A delayed message has become visible at this offset. This record repeats the message. */
-  record Release(int topic, int partition, long offset, long delayed, Message message)
-      implements LogRecord {}
+  /**
+   * A delayed message has become visible at this offset. This record repeats the message.
+   *
+   * @param arrival as {@link Publish#arrival}
+   */
+  record Release(int topic, int partition, long offset, long delayed, Message message, long arrival)
+      implements LogRecord {
+    /** Creates a record without an arrival number, as earlier releases wrote it. */
+    public Release(int topic, int partition, long offset, long delayed, Message message) {
+      this(topic, partition, offset, delayed, message, 0);
+    }
+  }
 
   /** Delayed messages that the hidden partitions hold, in a checkpoint. */
   record DelayedPositions(List<Position> positions) implements LogRecord {
@@ -338,6 +347,8 @@ public sealed interface LogRecord {
    *     bytes before it, and its creation time in milliseconds since 1970
    * @param earliestMillis the earliest creation time of any message so far; 0 if unknown
    * @param creationTimes the spans of {@code CreationTimes}; empty if unknown
+   * @param arrivals rising pairs of an offset and the arrival number of the last message before it,
+   *     up to {@code nextOffset}; empty if unknown
    */
   record PartitionState(
       int topic,
@@ -347,8 +358,32 @@ public sealed interface LogRecord {
       long bytes,
       List<Long> landmarks,
       long earliestMillis,
-      List<Long> creationTimes)
+      List<Long> creationTimes,
+      List<Long> arrivals)
       implements LogRecord {
+    /** Creates a record without arrival numbers. */
+    // style: the components of the record
+    public PartitionState(
+        int topic,
+        int partition,
+        long nextOffset,
+        long firstKept,
+        long bytes,
+        List<Long> landmarks,
+        long earliestMillis,
+        List<Long> creationTimes) {
+      this(
+          topic,
+          partition,
+          nextOffset,
+          firstKept,
+          bytes,
+          landmarks,
+          earliestMillis,
+          creationTimes,
+          List.of());
+    }
+
     /** Creates a record without creation times. */
     public PartitionState(
         int topic,
@@ -396,7 +431,10 @@ public sealed interface LogRecord {
   record Applied(long term, long index, int count) implements LogRecord {}
 
   /** A table's value for a key was set. */
-  record TablePut(String table, String key, Message value) implements LogRecord {}
+  record TablePut(String table, String key, Message value) implements LogRecord {
+    /** The table whose entry says that subscribers may hold bookmarks. */
+    public static final String EPOCHS = "epochs";
+  }
 
   /** A key was removed from a table. */
   record TableRemoved(String table, String key) implements LogRecord {}

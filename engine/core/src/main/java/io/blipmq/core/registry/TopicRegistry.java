@@ -42,7 +42,7 @@ public final class TopicRegistry {
   private static final long PARTITION_BYTES = 1_024;
 
   /** The memory of a dormant topic without its name, in this registry and the log together. */
-  private static final long DORMANT_BYTES = 208;
+  private static final long DORMANT_BYTES = 232;
 
   /** The prefix of system topics. */
   public static final String SYSTEM = "$SYS/";
@@ -56,6 +56,7 @@ public final class TopicRegistry {
   private final EngineServices services;
   private final Optional<RetryingLog> log;
   private final TopicRules rules;
+  private final Epochs epochs;
   private int lastId;
 
   /** The number of messages published to deleted topics. Guarded by this, as is topic removal. */
@@ -66,6 +67,7 @@ public final class TopicRegistry {
     this.services = rules.services();
     this.log = log;
     this.rules = rules;
+    this.epochs = new Epochs(registry);
   }
 
   public @Nullable BrokerTopic find(String name) {
@@ -185,6 +187,10 @@ public final class TopicRegistry {
     return registry.expiry();
   }
 
+  public Epochs epochs() {
+    return epochs;
+  }
+
   public OffsetFloors floors() {
     return floors;
   }
@@ -295,6 +301,7 @@ public final class TopicRegistry {
       topic.delete();
       rules.delayed().topicDeleted(topic);
     }
+    epochs.deleted(entry);
   }
 
   private void record(TopicEntry topic, LogRecord change) {
@@ -305,6 +312,7 @@ public final class TopicRegistry {
 
   /** Replaces a closed topic with its dormant form. */
   void sleep(BrokerTopic topic, DormantTopic dormant) {
+    epochs.leftMemory(topic);
     put(dormant);
     topic.delete();
   }
@@ -352,7 +360,9 @@ public final class TopicRegistry {
   /** Wakes a dormant topic. Existing subscriptions that match it receive only new messages. */
   private BrokerTopic wake(DormantTopic dormant) {
     BrokerTopic topic = new BrokerTopic(dormant.created(), rules);
-    topic.partitions().getFirst().recover(dormant.state());
+    Partition partition = topic.partitions().getFirst();
+    partition.recover(dormant.state());
+    partition.arrivals().woken(dormant);
     for (Subscription reader : registry.subscriptions().reading(topic.name())) {
       follow(reader, topic, new StartPosition.Latest());
     }

@@ -18,9 +18,22 @@ import java.util.List;
  * @param bytes the memory that the messages would take
  * @param oldestMillis when the first message was created, in milliseconds since 1970
  * @param newestMillis when the last message was created
+ * @param removedArrival the arrival number of the last message before the first; negative if
+ *     unknown
+ * @param removedMoment when that message was removed, by {@link ArrivalClock#moment}
+ * @param lastArrival the arrival number of its last message
  */
 public record DormantTopic(
-    int id, String name, long first, long next, long bytes, long oldestMillis, long newestMillis)
+    int id,
+    String name,
+    long first,
+    long next,
+    long bytes,
+    long oldestMillis,
+    long newestMillis,
+    long removedArrival,
+    long removedMoment,
+    long lastArrival)
     implements TopicEntry {
   /** A topic with more messages than this stays awake. */
   static final int MAX_MESSAGES = 64;
@@ -37,8 +50,12 @@ public record DormantTopic(
         next - first == 1
             ? List.of(first, 0L, newestMillis)
             : List.of(first, 0L, oldestMillis, next - 1, 0L, newestMillis);
+    List<Long> marks =
+        removedArrival < 0
+            ? List.of(next, lastArrival)
+            : List.of(first, removedArrival, next, lastArrival);
     return new LogRecord.PartitionState(
-        id, 0, next, first, bytes, landmarks, oldestMillis, List.of());
+        id, 0, next, first, bytes, landmarks, oldestMillis, List.of(), marks);
   }
 
   /** Returns how strongly the log's messages up to an offset are still needed. */

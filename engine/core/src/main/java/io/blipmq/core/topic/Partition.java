@@ -53,6 +53,7 @@ public final class Partition {
   private final Backpressure backpressure;
   private final PartitionMemory memory;
   private final HistoryEviction eviction;
+  private final PartitionArrivals arrivals;
   private final PartitionRecovery recovery;
   private final PartitionAppender appender;
 
@@ -96,6 +97,7 @@ public final class Partition {
     this.backpressure = new Backpressure(topic, chain, history, readers);
     this.memory = new PartitionMemory(chain, history, readers, services);
     this.eviction = new HistoryEviction(this, history, readers);
+    this.arrivals = new PartitionArrivals(this, chain, history, memory);
     this.recovery = new PartitionRecovery(this, chain, history, memory);
     this.appender = new PartitionAppender(this, services, lock, chain, history, backpressure);
   }
@@ -154,6 +156,10 @@ public final class Partition {
 
   public HistoryEviction eviction() {
     return eviction;
+  }
+
+  public PartitionArrivals arrivals() {
+    return arrivals;
   }
 
   public PartitionRecovery recovery() {
@@ -402,7 +408,7 @@ public final class Partition {
     return visible > position;
   }
 
-  /** Numbers publications by the {@link ArrivalClock} from now on, for this reader. */
+  /** Registers a reader that merges this partition with others by {@link ArrivalClock}. */
   public void order(PartitionReader reader) {
     runLocked(() -> {
       if (orderedReaders == null) {
@@ -432,13 +438,12 @@ public final class Partition {
     }
   }
 
-  /** Numbers a publication that is being stored; 0 if no reader needs that. Requires the lock. */
+  /** Numbers a publication that is being stored. Requires the lock. */
   long arrive() {
     OrderedReaders readers = orderedReaders;
-    if (readers == null) {
-      return 0;
+    if (readers != null) {
+      readers.arrived();
     }
-    readers.arrived();
     return services.arrivals().next();
   }
 
@@ -478,7 +483,7 @@ public final class Partition {
       }
       memory.release();
       if (!deleted) {
-        memory.unlink();
+        arrivals.unlinkChunks();
         memory.countTimes();
       }
     } finally {

@@ -223,7 +223,7 @@ final class PartitionAppender {
     long arrival = partition.arrive();
     if (!journal) {
       put(messages, waitedNanos, arrival);
-      stored(messages.size());
+      stored(messages.size(), arrival);
       if (services.unwritten().watches(topic) && topic.areResults(publication)) {
         services.unwritten().hold(partition, first, messages);
       }
@@ -240,7 +240,7 @@ final class PartitionAppender {
                 messages,
                 publication.dedupMillis(),
                 arrival)
-            : new LogRecord.Release(topic.id(), partition.index(), first, delayed, messages.get(0));
+            : released(first, delayed, messages.get(0), arrival);
     PendingAppend append = new PendingAppend(first, arrival, publication, listener, tentative);
     BlipException unrecorded = stamps == null ? null : stamps.refusal();
     if (unrecorded == null) {
@@ -257,6 +257,15 @@ final class PartitionAppender {
     chain.published(messages.size());
     pending.add(append);
     return PENDING;
+  }
+
+  private LogRecord released(long offset, long delayed, Message message, long arrival) {
+    var release =
+        new LogRecord.Release(topic.id(), partition.index(), offset, delayed, message, arrival);
+    if (!services.log().orElseThrow().supports(release)) {
+      services.arrivals().unnumbered(arrival);
+    }
+    return release;
   }
 
   private void put(List<Message> messages, long waitedNanos, long arrival) {
@@ -429,8 +438,9 @@ final class PartitionAppender {
         return WAITING;
       }
       offset = chain.next();
-      chain.put(message, topic.deadlineNanos(message, 0), partition.arrive());
-      stored(1);
+      long arrival = partition.arrive();
+      chain.put(message, topic.deadlineNanos(message, 0), arrival);
+      stored(1, arrival);
     } finally {
       lock.unlock();
     }
@@ -445,8 +455,9 @@ final class PartitionAppender {
       if (!isPlain() || mustWait(messages.size(), cost)) {
         return false;
       }
-      put(messages, 0, partition.arrive());
-      stored(messages.size());
+      long arrival = partition.arrive();
+      put(messages, 0, arrival);
+      stored(messages.size(), arrival);
     } finally {
       lock.unlock();
     }
@@ -455,7 +466,8 @@ final class PartitionAppender {
   }
 
   /** Counts memory-only messages and makes them visible. */
-  private void stored(int messages) {
+  private void stored(int messages, long arrival) {
+    partition.arrivals().unlogged(arrival, messages);
     chain.counted(messages, true);
     chain.published(messages);
     showAnswered();
@@ -542,11 +554,13 @@ final class PartitionAppender {
     try {
       pending.remove(append);
       if (failed) {
+        partition.arrivals().refused();
         chain.empty(history.head(), append.first, append.publication);
         if (pending.isEmpty() && !partition.isDeleted()) {
           services.budget().release(chain.takeBack(partition.told()));
         }
       } else {
+        partition.arrivals().logged(append.arrival);
         chain.keepPlaces();
         if (services.unwritten().watches(topic)) {
           services.unwritten().replace(partition, append.first, append.publication.messages());

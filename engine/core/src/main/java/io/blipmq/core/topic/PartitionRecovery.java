@@ -89,7 +89,8 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         chain.bytes(),
         history.allLandmarks(chain.next()),
         chain.earliestMillis(),
-        chain.times().stored());
+        chain.times().stored(),
+        partition.arrivals().landmarks());
   }
 
   /**
@@ -124,17 +125,15 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
       long bytes = chain.bytes() - marks.get(1);
       return end - first > DormantTopic.MAX_MESSAGES
           ? Optional.empty()
-          : Optional.of(
-              new DormantTopic(
-                  topic.id(), topic.name(), first, end, bytes, marks.get(2), marks.getLast()));
+          : Optional.of(partition.arrivals().dormant(first, bytes, marks.get(2), marks.getLast()));
     });
   }
 
   /** Puts messages from the log back at their offsets. */
   void recover(long firstOffset, List<Message> messages, long arrival) {
     EngineServices services = partition.services();
-    services.arrivals().seen(arrival);
     partition.runLocked(() -> {
+      partition.arrivals().recover(arrival);
       partition.skipTo(firstOffset);
       for (Message message : messages) {
         chain.replay(
@@ -162,6 +161,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
    */
   void recover(LogRecord.PartitionState state) {
     partition.runLocked(() -> {
+      partition.arrivals().recover(state);
       if (state.bytes() > 0) {
         chain.created(state.earliestMillis());
       }

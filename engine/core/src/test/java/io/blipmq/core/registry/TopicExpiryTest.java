@@ -475,7 +475,8 @@ class TopicExpiryTest {
 
     useOnce(300, QoS.AT_LEAST_ONCE);
 
-    assertThat(has("old/1")).isFalse();
+    assertThat(IntStream.rangeClosed(1, 450).filter(id -> !has("old/" + id)))
+        .hasSizeGreaterThan(50);
   }
 
   @Test

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
  * <p>A release that adds a record type or a version of a record's body raises {@link #NEWEST}, and
  * adds the record to {@link #of} and {@link #lower}. The encoder must choose the oldest version
  * that holds a record's fields, and checkpoints must repeat the state that lowering leaves out.
- * Table rows and headers need no new level, and optional {@link RecordTail} values need {@link
- * #SETTINGS}.
+ * Table rows and headers need a new level only if they promise something that every leader must
+ * keep, and optional {@link RecordTail} values need {@link #SETTINGS}.
  */
 public final class FormatLevel {
   /** The level of the first release with clusters. */
@@ -27,8 +27,11 @@ public final class FormatLevel {
   /** Adds outcomes of messages, waiting messages as positions, and compacted segments. */
   public static final int OUTCOMES = 4;
 
+  /** Adds the arrival numbers of all messages and partitions, by which subscribers resume. */
+  public static final int BOOKMARKS = 5;
+
   /** The level that this release reads. */
-  public static final int NEWEST = OUTCOMES;
+  public static final int NEWEST = BOOKMARKS;
 
   /** Changes nothing, and keeps the place of an omitted record in the order of confirmations. */
   private static final LogRecord NO_OP = new LogRecord.DedupIds(List.of());
@@ -55,6 +58,9 @@ public final class FormatLevel {
       case LogRecord.Settle settle -> settle.outcomes() == null ? OLDEST : OUTCOMES;
       case LogRecord.Delay delay -> delay.offset() == 0 ? OLDEST : OUTCOMES;
       case LogRecord.DelayedPositions ignored -> OUTCOMES;
+      case LogRecord.Release release -> release.arrival() == 0 ? OLDEST : BOOKMARKS;
+      case LogRecord.TablePut put when put.table().equals(LogRecord.TablePut.EPOCHS) -> BOOKMARKS;
+      case LogRecord.PartitionState state when !state.arrivals().isEmpty() -> BOOKMARKS;
       case LogRecord.PartitionState state -> state.hasTimes() ? OUTCOMES : OLDEST;
       default -> OLDEST;
     };
@@ -83,6 +89,13 @@ public final class FormatLevel {
       case LogRecord.TopicDeleted deleted -> new LogRecord.TopicDeleted(deleted.topic());
       case LogRecord.Settle settle -> settle.with(null);
       case LogRecord.Delay delay -> delay.at(0);
+      case LogRecord.Release release ->
+          new LogRecord.Release(
+              release.topic(),
+              release.partition(),
+              release.offset(),
+              release.delayed(),
+              release.message());
       case LogRecord.PartitionState state ->
           new LogRecord.PartitionState(
               state.topic(),
@@ -90,7 +103,9 @@ public final class FormatLevel {
               state.nextOffset(),
               state.firstKept(),
               state.bytes(),
-              state.landmarks());
+              state.landmarks(),
+              level < OUTCOMES ? 0 : state.earliestMillis(),
+              level < OUTCOMES ? List.of() : state.creationTimes());
       default -> NO_OP;
     };
   }

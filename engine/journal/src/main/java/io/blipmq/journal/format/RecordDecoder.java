@@ -66,7 +66,8 @@ public final class RecordDecoder {
               payload.getInt(),
               payload.getLong(),
               payload.getLong(),
-              StoredMessageDecoder.decode(payload));
+              StoredMessageDecoder.decode(payload),
+              version == 1 ? 0 : payload.getLong());
       case RecordDescriptor.SETTLE, RecordDescriptor.SETTLE_MORE ->
           new LogRecord.Settle(
               payload.getInt(),
@@ -124,7 +125,8 @@ public final class RecordDecoder {
               payload.getLong(),
               numbers(payload),
               version == 1 ? 0 : payload.getLong(),
-              version == 1 ? List.of() : numbers(payload));
+              version == 1 ? List.of() : numbers(payload),
+              version < 3 ? List.of() : numbers(payload));
       case RecordDescriptor.PRODUCER_STATE ->
           new LogRecord.ProducerState(payload.getLong(), payload.getLong(), numbers(payload));
       case RecordDescriptor.FILTER_ADDED ->

@@ -108,8 +108,8 @@ public final class RecordDescriptor {
   public static byte version(byte type) {
     return switch (type) {
       case PUBLISH -> 4;
-      case TOPIC_CREATED -> 3;
-      case DELAY, PARTITION_STATE, SETTLE, SETTLE_MORE, TOPIC_ALTERED, TOPIC_DELETED -> 2;
+      case PARTITION_STATE, TOPIC_CREATED -> 3;
+      case DELAY, RELEASE, SETTLE, SETTLE_MORE, TOPIC_ALTERED, TOPIC_DELETED -> 2;
       default -> 1;
     };
   }

@@ -37,7 +37,10 @@ public final class RecordEncoder {
           case LogRecord.DelayedPositions delayed ->
               Integer.BYTES + (long) RecordDescriptor.POSITION_BYTES * delayed.positions().size();
           case LogRecord.Release release ->
-              2 * Integer.BYTES + 2 * Long.BYTES + StoredMessageEncoder.bytes(release.message());
+              2 * Integer.BYTES
+                  + 2 * Long.BYTES
+                  + StoredMessageEncoder.bytes(release.message())
+                  + (release.arrival() == 0 ? 0 : Long.BYTES);
           case LogRecord.Settle settle ->
               3 * Integer.BYTES
                   + listBytes(settle.ranges())
@@ -84,7 +87,8 @@ public final class RecordEncoder {
               2 * Integer.BYTES
                   + 3 * Long.BYTES
                   + listBytes(state.landmarks())
-                  + (state.hasTimes() ? Long.BYTES + listBytes(state.creationTimes()) : 0);
+                  + (version(state) > 1 ? Long.BYTES + listBytes(state.creationTimes()) : 0)
+                  + (version(state) > 2 ? listBytes(state.arrivals()) : 0);
           case LogRecord.History history ->
               2 * Integer.BYTES + Long.BYTES + listBytes(history.read());
           case LogRecord.ProducerState state -> 2 * Long.BYTES + listBytes(state.stored());
@@ -324,12 +328,17 @@ public final class RecordEncoder {
   }
 
   private void encode(LogRecord.Release release, ByteBuffer target) {
-    begin(RecordDescriptor.RELEASE, target)
+    target
+        .put(RecordDescriptor.RELEASE)
+        .put((byte) (release.arrival() == 0 ? 1 : 2))
         .putInt(release.topic())
         .putInt(release.partition())
         .putLong(release.offset())
         .putLong(release.delayed());
     messages.encode(release.message(), target);
+    if (release.arrival() != 0) {
+      target.putLong(release.arrival());
+    }
   }
 
   private static void encode(LogRecord.AttemptRows attempts, ByteBuffer target) {
@@ -349,16 +358,26 @@ public final class RecordEncoder {
   private static void encode(LogRecord.PartitionState state, ByteBuffer target) {
     target
         .put(RecordDescriptor.PARTITION_STATE)
-        .put((byte) (state.hasTimes() ? 2 : 1))
+        .put(version(state))
         .putInt(state.topic())
         .putInt(state.partition())
         .putLong(state.nextOffset())
         .putLong(state.firstKept())
         .putLong(state.bytes());
     encode(state.landmarks(), target);
-    if (state.hasTimes()) {
+    if (version(state) > 1) {
       encode(state.creationTimes(), target.putLong(state.earliestMillis()));
     }
+    if (version(state) > 2) {
+      encode(state.arrivals(), target);
+    }
+  }
+
+  private static byte version(LogRecord.PartitionState state) {
+    if (!state.arrivals().isEmpty()) {
+      return 3;
+    }
+    return (byte) (state.hasTimes() ? 2 : 1);
   }
 
   private static void encode(List<Long> numbers, ByteBuffer target) {

@@ -50,7 +50,11 @@ public final class RecordView {
     first = record.getLong(start + OFFSET);
     count = published ? record.getInt(start + COUNT) : 1;
     byte version = record.get(start + RecordDescriptor.TYPE_OFFSET + 1);
-    arrival = published && RecordDescriptor.hasArrival(version) ? arrival(record, version) : 0;
+    boolean numbered =
+        published
+            ? RecordDescriptor.hasArrival(version)
+            : type == RecordDescriptor.RELEASE && version > 1;
+    arrival = numbered ? arrival(record, version) : 0;
     return count > 0;
   }
 
@@ -58,7 +62,7 @@ public final class RecordView {
   private long arrival(ByteBuffer record, byte version) {
     int start = record.position();
     try {
-      record.position(start + PUBLISHED);
+      record.position(start + messages);
       for (int i = 0; i < count; i++) {
         StoredMessageDecoder.skip(record);
       }

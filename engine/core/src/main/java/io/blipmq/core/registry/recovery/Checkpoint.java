@@ -98,6 +98,7 @@ public final class Checkpoint extends Timeout {
     if (!underWay.compareAndSet(false, true)) {
       return;
     }
+    registry.topics().epochs().checkpoint();
     refused = false;
     phase = Phase.TOPICS;
     long next = number + 1;

@@ -7,6 +7,7 @@ import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.registry.Epochs;
 import io.blipmq.core.registry.OffsetFloors;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.SubscriptionRegistry;
@@ -49,6 +50,7 @@ public final class Recovery implements MessageLog.Reader {
   private final IdDeduplication dedup;
   private final ProducerDeduplication producers;
   private final Tables tables;
+  private final Epochs epochs;
   private final Scheduler scheduler;
   private final EngineServices services;
   private final EngineNeeds needs;
@@ -57,6 +59,7 @@ public final class Recovery implements MessageLog.Reader {
   private long records;
   private long messages;
   private volatile boolean finished;
+  private boolean endsWithEpochs;
 
   /** The bytes in use after memory was last reclaimed. */
   private long leftBytes;
@@ -70,13 +73,16 @@ public final class Recovery implements MessageLog.Reader {
     this.producers = registry.producers();
     this.dedup = registry.dedup();
     this.tables = registry.tables();
+    this.epochs = registry.topics().epochs();
     this.scheduler = scheduler;
     this.needs = new EngineNeeds(topics, subscriptions, services.pins());
+    services.arrivals().replaying();
   }
 
   @Override
   public void read(LogRecord record, long bytes) {
     records++;
+    endsWithEpochs = false;
     switch (record) {
       case LogRecord.Publish error when error.topic() == LogRecord.Publish.ERRORS ->
           subscriptions
@@ -109,6 +115,11 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.FilterRemoved removed -> subscriptions.recover(removed);
       case LogRecord.TablePut put when put.table().equals(OffsetFloors.TABLE) ->
           topics.floors().recover(put);
+      case LogRecord.TablePut put when put.table().equals(LogRecord.TablePut.EPOCHS) -> {
+        tables.recover(put);
+        epochs.recover(put);
+        endsWithEpochs = true;
+      }
       case LogRecord.TablePut put -> tables.recover(put);
       case LogRecord.TableRemoved removed -> {
         tables.recover(removed);
@@ -173,6 +184,10 @@ public final class Recovery implements MessageLog.Reader {
   /** Ends recovery, after the last record. */
   public void finish() {
     finished = true;
+    for (BrokerTopic topic : topics.all()) {
+      topic.partitions().forEach(partition -> partition.arrivals().refresh());
+    }
+    epochs.begin(endsWithEpochs);
     delayed.recovered();
     subscriptions.recovered();
   }
@@ -230,7 +245,8 @@ public final class Recovery implements MessageLog.Reader {
     delayed.forget(release.delayed());
     topics
         .partition(release.topic(), release.partition())
-        .ifPresent(partition -> partition.recover(release.offset(), List.of(release.message()), 0));
+        .ifPresent(partition ->
+            partition.recover(release.offset(), List.of(release.message()), release.arrival()));
   }
 
   private void settle(LogRecord.Settle settle) {

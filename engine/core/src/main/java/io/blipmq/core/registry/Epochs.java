@@ -1,0 +1,296 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.topic.ArrivalClock;
+import io.blipmq.core.topic.ArrivalMark;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.Missed;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.PartitionArrivals;
+import io.blipmq.core.topic.Removal;
+import io.blipmq.core.topic.TopicEntry;
+import io.blipmq.core.topic.table.Table;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Tells the runs of a broker and the leaders of a cluster apart, and says what a subscriber with a
+ * bookmark has missed outside the existing partitions. Any thread.
+ *
+ * <p>Each run has a random <i>epoch</i>. After a crash or a failover, nobody knows which QoS 0
+ * messages were lost, so all earlier epochs are foreign, as are another broker's. A clean stop
+ * instead stores the known epochs and the {@link RemovedTopics}, which then include the topics with
+ * QoS 0 messages. The next run trusts that entry only if it is the log's last record, and replaces
+ * it before it accepts messages. So a backup of a running broker counts as a crash.
+ *
+ * <p>Every later run stores its first arrival number, once a bookmark has been handed out. A broker
+ * that has handed out none stores nothing, unless its log has messages without a number.
+ */
+public final class Epochs {
+  private static final String KEY = "run";
+  private static final byte VERSION = 1;
+  private static final int MAX_EPOCHS = 64;
+  private static final int PATIENCE_SECONDS = 20;
+
+  /** The size of the version, two arrival numbers, and the number of epochs. */
+  private static final int HEADER_BYTES = 1 + 2 * Long.BYTES + 1;
+
+  private static final LogRecord ANY_ENTRY =
+      new LogRecord.TablePut(LogRecord.TablePut.EPOCHS, KEY, Message.of(""));
+
+  private final Registry registry;
+  private final EngineServices services;
+  private final ArrivalClock clock;
+
+  // Guarded by this.
+
+  private final RemovedTopics removed;
+
+  /** The epochs since the last crash, oldest first. */
+  private final ArrayDeque<Long> known = new ArrayDeque<>(1);
+
+  /** This run's epoch; 0 until it is needed. */
+  private volatile long current;
+
+  /** Whether a subscriber may hold a bookmark of this run or an earlier one. */
+  private volatile boolean inUse;
+
+  /** Whether this run has stored its entry. */
+  private boolean stored;
+
+  /**
+   * How a subscriber continues.
+   *
+   * @param mark replaces that of the bookmark, whose numbers may not be this broker's
+   * @param reason empty if nothing was missed
+   */
+  public record Resumption(ArrivalMark mark, Missed missed, String reason) {}
+
+  Epochs(Registry registry) {
+    this.registry = registry;
+    this.services = registry.services();
+    this.clock = services.arrivals();
+    this.removed = new RemovedTopics(services.budget());
+  }
+
+  /** Returns false while a member of the cluster could not resume from a bookmark. */
+  public boolean allowsBookmarks() {
+    return services.log().map(log -> log.supports(ANY_ENTRY)).orElse(true);
+  }
+
+  /** Returns this run's epoch, for a bookmark. It is never 0. */
+  public long current() {
+    long epoch = current;
+    return epoch != 0 ? epoch : draw();
+  }
+
+  private synchronized long draw() {
+    if (current == 0) {
+      inUse = true;
+      store();
+      long epoch = new SecureRandom().nextLong() | 1;
+      known.add(epoch);
+      if (known.size() > MAX_EPOCHS) {
+        known.remove();
+      }
+      current = epoch;
+    }
+    return current;
+  }
+
+  /**
+   * Returns {@link ArrivalMark#since} for a new subscriber that starts with stored messages. Call
+   * it before its cursors are placed.
+   */
+  public long since(String pattern) {
+    for (BrokerTopic topic : registry.topics().readBy(pattern)) {
+      topic.partitions().forEach(partition -> partition.arrivals().refresh());
+    }
+    return clock.next();
+  }
+
+  /** Checks a bookmark of a subscriber of a topic or pattern. */
+  public synchronized Resumption resume(long epoch, ArrivalMark mark, String pattern) {
+    long last = clock.last();
+    if (!known.contains(epoch) || mark.arrival() > last || mark.since() > last) {
+      // Its numbers say nothing about this run's messages.
+      long start = clock.start();
+      long since = Math.min(mark.since(), start);
+      ArrivalMark safe =
+          mark.arrival() < start
+              ? new ArrivalMark(mark.arrival(), mark.offset(), since)
+              : new ArrivalMark(start, Long.MAX_VALUE, since);
+      RemovedTopics.Finding found = removed.find(pattern, safe, clock);
+      return found.missed() == Missed.CERTAIN
+          ? new Resumption(safe, found.missed(), found.reason())
+          : new Resumption(safe, Missed.POSSIBLE, "the broker has restarted, or is another one");
+    }
+    RemovedTopics.Finding found = removed.find(pattern, mark, clock);
+    boolean amongUnnumbered = mark.covers(0, 0) && mark.arrival() < clock.lastUnnumbered();
+    return found.missed() == Missed.NONE && amongUnnumbered
+        ? new Resumption(mark, Missed.POSSIBLE, "an older release stored some messages")
+        : new Resumption(mark, found.missed(), found.reason());
+  }
+
+  // ---- removals
+
+  /** Notes that a topic is being deleted. */
+  void deleted(TopicEntry entry) {
+    if (!inUse) {
+      return;
+    }
+    switch (entry) {
+      case DormantTopic dormant ->
+          add(
+              dormant.name(),
+              new Removal(dormant.lastArrival(), dormant.next() - 1, clock.moment()),
+              true);
+      case BrokerTopic topic -> add(topic, PartitionArrivals::removal);
+    }
+  }
+
+  /** Notes that only the log's messages of a topic remain. */
+  void leftMemory(BrokerTopic topic) {
+    if (inUse) {
+      add(topic, PartitionArrivals::unloggedRemoval);
+    }
+  }
+
+  private void add(BrokerTopic topic, Function<PartitionArrivals, Removal> removals) {
+    Removal latest = removals.apply(topic.partitions().getFirst().arrivals());
+    boolean whole = topic.partitions().size() == 1;
+    if (!whole) {
+      for (Partition partition : topic.partitions()) {
+        Removal one = removals.apply(partition.arrivals());
+        latest = one.arrival() > latest.arrival() ? one : latest;
+      }
+      latest = new Removal(latest.arrival(), latest.offset(), clock.moment());
+    }
+    add(topic.name(), latest, whole);
+  }
+
+  private synchronized void add(String topic, Removal removal, boolean whole) {
+    removed.add(topic, removal, whole);
+  }
+
+  // ---- the log
+
+  /** Replays an entry of the table. */
+  public void recover(LogRecord.TablePut entry) {
+    ByteBuffer in = entry.value().buffer();
+    in.get();
+    clock.seen(in.getLong());
+    clock.recoverUnnumbered(in.getLong());
+  }
+
+  /**
+   * Begins a run, after the log has been read and before the first publish.
+   *
+   * @param endsWithEntry whether this class wrote the log's last record
+   */
+  public synchronized void begin(boolean endsWithEntry) {
+    clock.begin(services.environment().wall().millis());
+    Message entry = table().get(KEY);
+    if (entry == null) {
+      return;
+    }
+    inUse = true;
+    ByteBuffer in = entry.buffer();
+    int epochs = in.get() == VERSION ? in.position(in.position() + 2 * Long.BYTES).get() : 0;
+    MessageLog log = services.log().orElseThrow();
+    if (epochs > 0 && endsWithEntry && log.health().equals(MessageLog.Health.OK)) {
+      for (int i = 0; i < epochs; i++) {
+        known.add(in.getLong());
+      }
+      removed.decode(in);
+    }
+    store();
+    if (epochs > 0 && !services.environment().manual()) {
+      awaitSync(log);
+    }
+  }
+
+  /** Waits until a crash can no longer leave the entry of a clean stop as the last record. */
+  private static void awaitSync(MessageLog log) {
+    var synced = new CompletableFuture<Boolean>();
+    log.append(
+        new LogRecord.DedupIds(List.of()),
+        Durability.SYNCED,
+        new MessageLog.AppendListener() {
+          @Override
+          public void appended(Durability durability) {
+            synced.complete(true);
+          }
+
+          @Override
+          public void failed(BlipException reason) {
+            synced.complete(false);
+          }
+        });
+    var ignored = synced.completeOnTimeout(false, PATIENCE_SECONDS, TimeUnit.SECONDS).join();
+  }
+
+  /** Records that some messages have no number, before a checkpoint hides that. */
+  public synchronized void checkpoint() {
+    if (clock.lastUnnumbered() > 0) {
+      store();
+    }
+  }
+
+  private void store() {
+    if (!stored && services.journaled() && allowsBookmarks()) {
+      stored = true;
+      put(header(0, 0));
+    }
+  }
+
+  /** Stores what the next run needs to trust this one's bookmarks. It must be the last record. */
+  public void stop() {
+    if (!inUse || services.log().filter(Epochs::isLocal).isEmpty()) {
+      return;
+    }
+    registry.topics().all().forEach(this::leftMemory);
+    synchronized (this) {
+      if (!known.isEmpty()) {
+        ByteBuffer out = header(known.size(), known.size() * Long.BYTES + removed.maxBytes());
+        known.forEach(out::putLong);
+        removed.encode(out);
+        put(out);
+      }
+    }
+  }
+
+  /** A cluster's next leader may serve clients and fail without having logged anything. */
+  private static boolean isLocal(MessageLog log) {
+    return log.durability() != Durability.REPLICATED;
+  }
+
+  private ByteBuffer header(int epochs, int moreBytes) {
+    return ByteBuffer.allocate(HEADER_BYTES + moreBytes)
+        .put(VERSION)
+        .putLong(clock.last())
+        .putLong(clock.lastUnnumbered())
+        .put((byte) epochs);
+  }
+
+  private void put(ByteBuffer written) {
+    byte[] bytes = new byte[written.position()];
+    written.flip().get(bytes);
+    table().putSynced(KEY, Message.of(bytes));
+  }
+
+  private Table table() {
+    return registry.tables().table(LogRecord.TablePut.EPOCHS);
+  }
+}

@@ -1,0 +1,109 @@
+package io.blipmq.core.registry;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blipmq.api.TopicName;
+import io.blipmq.core.topic.ArrivalClock;
+import io.blipmq.core.topic.ArrivalMark;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.Missed;
+import io.blipmq.core.topic.Removal;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+
+/**
+ * The last {@value #MAX_ENTRIES} removals that no partition remembers: deleted and expired topics,
+ * and QoS 0 messages that a restart or a dormant topic has dropped. Of earlier ones, only the
+ * highest arrival number is known. Guarded by {@link Epochs}.
+ */
+final class RemovedTopics {
+  static final int MAX_ENTRIES = 1_024;
+  private static final int ENTRY_BYTES = 72;
+
+  /** The size of a stored entry without its name. */
+  private static final int STORED_BYTES = 2 * Long.BYTES + 1 + Integer.BYTES;
+
+  private final MemoryBudget budget;
+  private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+  private long forgotten;
+
+  /**
+   * One topic's removal.
+   *
+   * @param whole whether the topic has one partition, which every subscriber reads
+   */
+  private record Entry(String topic, Removal removal, boolean whole) {
+    long bytes() {
+      return ENTRY_BYTES + MemoryBudget.textBytes(topic);
+    }
+  }
+
+  /** What a subscriber has missed, and why. */
+  record Finding(Missed missed, String reason) {}
+
+  RemovedTopics(MemoryBudget budget) {
+    this.budget = budget;
+  }
+
+  void add(String topic, Removal removal, boolean whole) {
+    if (removal.arrival() == 0) {
+      return;
+    }
+    var entry = new Entry(topic, removal, whole);
+    entries.add(entry);
+    budget.takeState(entry.bytes());
+    // With little memory, the topics that exist matter more.
+    long most = Math.min(MAX_ENTRIES, budget.stateLimitBytes() / (64 * ENTRY_BYTES));
+    while (entries.size() > most) {
+      Entry oldest = entries.remove();
+      budget.takeState(-oldest.bytes());
+      forgotten = Math.max(forgotten, oldest.removal().arrival());
+    }
+  }
+
+  /** Finds the removals that concern a subscriber of a topic or pattern. */
+  Finding find(String pattern, ArrivalMark subscriber, ArrivalClock clock) {
+    Finding found =
+        forgotten > 0 && !subscriber.covers(forgotten, Long.MAX_VALUE - 1)
+            ? new Finding(Missed.POSSIBLE, "more topics were removed than the broker remembers")
+            : new Finding(Missed.NONE, "");
+    for (Entry entry : entries) {
+      if (entry.removal().concerns(subscriber, clock)
+          && TopicName.matches(pattern, entry.topic())) {
+        // The name stays out of the reason, because the subscriber may not be allowed to see it.
+        String reason = "a topic was removed, or its QoS 0 messages were dropped";
+        if (entry.whole()) {
+          return new Finding(Missed.CERTAIN, reason);
+        }
+        found = new Finding(Missed.POSSIBLE, reason);
+      }
+    }
+    return found;
+  }
+
+  /** Returns the most that {@link #encode} writes. */
+  int maxBytes() {
+    int names = entries.stream().mapToInt(entry -> 3 * entry.topic().length()).sum();
+    return Long.BYTES + entries.size() * STORED_BYTES + names;
+  }
+
+  void encode(ByteBuffer out) {
+    out.putLong(forgotten);
+    for (Entry entry : entries) {
+      byte[] name = entry.topic().getBytes(UTF_8);
+      out.putLong(entry.removal().arrival()).putLong(entry.removal().offset());
+      out.put((byte) (entry.whole() ? 1 : 0)).putInt(name.length).put(name);
+    }
+  }
+
+  void decode(ByteBuffer in) {
+    forgotten = in.getLong();
+    while (in.hasRemaining()) {
+      Removal removal = Removal.inEarlierRun(in.getLong(), in.getLong());
+      boolean whole = in.get() == 1;
+      byte[] name = new byte[in.getInt()];
+      in.get(name);
+      add(new String(name, UTF_8), removal, whole);
+    }
+  }
+}

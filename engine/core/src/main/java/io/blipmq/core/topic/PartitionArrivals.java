@@ -1,0 +1,365 @@
+package io.blipmq.core.topic;
+
+import io.blipmq.core.port.LogRecord;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a subscriber's place in a partition by arrival number, and says whether the offsets at
+ * which it finds no message have held any that it wanted. Never reads the log. The public methods
+ * take the partition's lock, and the others require it.
+ *
+ * <p>A chunk has the number of each of its messages, and leaves a landmark in the {@link
+ * ArrivalIndex} when it is cut off. So does the first kept offset. Removals are not reported to
+ * this class: it looks for them before chunks are cut off, and before it answers.
+ */
+public final class PartitionArrivals {
+  private final Partition partition;
+  private final ChunkChain chain;
+  private final History history;
+  private final PartitionMemory memory;
+  private final ArrivalIndex index = new ArrivalIndex();
+
+  /** The number of the last publication that the log has not refused. */
+  private long last;
+
+  /** The first kept offset, and the {@link ArrivalClock#moment} at which it was noticed. */
+  private long floor;
+
+  private long floorMoment;
+
+  /** Null until this run stores a message that the log does not get. */
+  private @Nullable Unlogged unlogged;
+
+  /** Whether the log has refused a publication, whose slots may have stayed empty. */
+  private boolean refused;
+
+  /** Where the last seek ended. Subscribers that reconnect together need not walk the chain. */
+  private @Nullable Chunk recent;
+
+  /** The range of offsets with messages that exist only in memory. */
+  private static final class Unlogged {
+    long from;
+    long to;
+    long last;
+
+    /** How many have left the history in memory, and when the last of those did. */
+    long left;
+
+    long leftMoment;
+  }
+
+  /**
+   * Where a subscriber continues.
+   *
+   * @param position within the log, it may be before some messages that the subscriber has finished
+   * @param from the subscriber has finished everything before this offset. The offsets from here to
+   *     the position are gone
+   */
+  public record Seek(ReadPosition position, long from) {}
+
+  PartitionArrivals(
+      Partition partition, ChunkChain chain, History history, PartitionMemory memory) {
+    this.partition = partition;
+    this.chain = chain;
+    this.history = history;
+    this.memory = memory;
+    this.floor = history.firstKept();
+    if (floor > 0) {
+      index.add(floor, 0);
+    }
+  }
+
+  private ArrivalClock clock() {
+    return partition.services().arrivals();
+  }
+
+  // ---- subscribers
+
+  /** Returns the place of the first message that a subscriber has not finished. */
+  public Seek seek(ArrivalMark subscriber) {
+    return partition.locked(() -> {
+      refresh();
+      long visible = partition.visible();
+      boolean quiet = subscriber.covers(last, visible - 1);
+      long from = quiet ? visible : Math.min(visible, finished(subscriber));
+      long at = Math.max(from, floor);
+      Chunk chunk = quiet ? chain.tail() : recent;
+      boolean there = chunk != null && chunk.base <= at && at <= chunk.end;
+      return new Seek(
+          there && at >= history.head().base
+              ? new ReadPosition(chunk, at, 0)
+              : partition.resume(at),
+          from);
+    });
+  }
+
+  private long finished(ArrivalMark subscriber) {
+    Chunk hint = recent;
+    Chunk chunk = hint != null && covers(subscriber, hint, hint.base) ? hint : memory.first();
+    long finished = index.finished(subscriber);
+    for (; chunk != null; chunk = chunk.next) {
+      long end = end(chunk);
+      if (end > chunk.base) {
+        long at = covers(subscriber, chunk, end - 1) ? end : chunk.base;
+        while (at < end && covers(subscriber, chunk, at)) {
+          at++;
+        }
+        if (at > chunk.base) {
+          finished = Math.max(finished, at);
+          recent = chunk;
+        }
+        if (at < end) {
+          break;
+        }
+      }
+    }
+    return finished;
+  }
+
+  private static boolean covers(ArrivalMark subscriber, Chunk chunk, long offset) {
+    return subscriber.covers(chunk.arrival(offset), offset);
+  }
+
+  private long end(Chunk chunk) {
+    return Math.min(chunk.end, chain.next());
+  }
+
+  /**
+   * Returns whether a subscriber has missed messages in a range of offsets at which it found none.
+   * The end is exclusive. If it has finished the next message after the range, it has missed
+   * nothing, whatever this method says.
+   */
+  public Missed missed(long from, long to, ArrivalMark subscriber) {
+    return partition.locked(() -> {
+      long end = Math.min(to, partition.visible());
+      if (from >= end) {
+        return Missed.NONE;
+      }
+      notice();
+      Missed missed = Missed.NONE;
+      if (from < floor && !clock().precedes(floorMoment, subscriber)) {
+        missed = wanted(Math.min(end, floor), subscriber);
+      }
+      return end <= floor ? missed : missed.or(missedKept(Math.max(from, floor), end, subscriber));
+    });
+  }
+
+  /** Examines a range after the first kept offset. */
+  private Missed missedKept(long from, long to, ArrivalMark subscriber) {
+    // The log keeps no settled dead letter, even between pending ones.
+    if (partition.isRemoved()
+        || partition.topic().hasDeadLetters()
+        || partition.countLost(from, to) > 0) {
+      return wanted(to, subscriber);
+    }
+    long evicted = partition.eviction().firstForCheckpoint();
+    Missed missed = from < evicted ? wanted(Math.min(to, evicted), subscriber) : Missed.NONE;
+    Unlogged range = unlogged;
+    boolean overlaps = range != null && from < range.to && to > range.from;
+    return range != null && overlaps && unloggedRemoval().concerns(subscriber, clock())
+        ? missed.or(wanted(Math.min(to, range.to), subscriber))
+        : missed;
+  }
+
+  /**
+   * Returns whether the last message before an offset is one that a subscriber has not finished.
+   */
+  private Missed wanted(long offset, ArrivalMark subscriber) {
+    Bounds bounds = before(offset);
+    if (subscriber.covers(bounds.most(), offset - 1)) {
+      return Missed.NONE;
+    }
+    return refused || subscriber.covers(bounds.least(), offset - 1)
+        ? Missed.POSSIBLE
+        : Missed.CERTAIN;
+  }
+
+  private record Bounds(long least, long most) {}
+
+  /** Returns what is known about the number of the last message before an offset. */
+  private Bounds before(long offset) {
+    long least = index.atLeast(offset);
+    for (Chunk chunk = memory.first(); chunk != null && chunk.base < offset; chunk = chunk.next) {
+      least = Math.max(least, lastIn(chunk, offset));
+      if (offset <= end(chunk) && least > 0) {
+        return new Bounds(least, least);
+      }
+    }
+    long most = index.atMost(offset);
+    return new Bounds(least, Math.min(last, most == ArrivalIndex.UNKNOWN ? least : most));
+  }
+
+  /** Returns the number of a chunk's last message before an offset; 0 if there is none. */
+  private long lastIn(Chunk chunk, long offset) {
+    long at = Math.min(offset, end(chunk)) - 1;
+    while (refused && at >= chunk.base && !chunk.has(at)) {
+      at--;
+    }
+    return at < chunk.base ? 0 : chunk.arrival(at);
+  }
+
+  /** Returns the number of this run's last publication that the log does not get; 0 for none. */
+  public long lastMemoryOnly() {
+    return partition.locked(() -> unlogged == null ? 0 : unlogged.last);
+  }
+
+  // ---- removals
+
+  /** Applies the retention, so that a subscriber that begins afterwards has not missed that. */
+  public void refresh() {
+    partition.runLocked(() -> {
+      history.trim(partition.visible(), chain.bytes(), partition.topic());
+      notice();
+    });
+  }
+
+  /** Dates the removals since the last call. */
+  void notice() {
+    long kept = history.firstKept();
+    if (kept != floor) {
+      floor = kept;
+      floorMoment = clock().moment();
+      Bounds bounds = before(kept);
+      index.leave(kept);
+      if (bounds.least() == bounds.most()) {
+        index.add(kept, bounds.most());
+        index.leave(kept);
+      }
+    }
+    Unlogged range = unlogged;
+    if (range != null && range.left != history.head().droppableBefore) {
+      range.left = history.head().droppableBefore;
+      range.leftMoment = clock().moment();
+    }
+  }
+
+  /** Cuts off the chunks that nobody needs, and keeps their numbers. */
+  void unlinkChunks() {
+    notice();
+    addLandmarks(index, history.head());
+    memory.unlink();
+    Chunk hint = recent;
+    if (hint != null && hint.isUnlinked()) {
+      recent = null;
+    }
+  }
+
+  /** Adds the end of each chunk with kept messages, up to a chunk; null for all of them. */
+  private void addLandmarks(ArrivalIndex landmarks, @Nullable Chunk until) {
+    Chunk chunk = memory.first();
+    for (; chunk != null && chunk != until; chunk = chunk.next) {
+      long number = end(chunk) > floor ? lastIn(chunk, chunk.end) : 0;
+      if (number > 0) {
+        landmarks.add(end(chunk), number);
+      }
+    }
+  }
+
+  /** Returns what deleting the partition removes. */
+  public Removal removal() {
+    return partition.locked(() -> {
+      notice();
+      long end = chain.next();
+      return new Removal(last, end - 1, floor >= end ? floorMoment : clock().moment());
+    });
+  }
+
+  /** Returns what is lost if only the log's messages remain. */
+  public Removal unloggedRemoval() {
+    return partition.locked(() -> {
+      notice();
+      Unlogged range = unlogged;
+      if (range == null) {
+        return Removal.inEarlierRun(0, -1);
+      }
+      boolean allLeft = range.left >= chain.droppable();
+      return new Removal(range.last, range.to - 1, allLeft ? range.leftMoment : clock().moment());
+    });
+  }
+
+  // ---- publishing
+
+  /** Notes that the log has confirmed a publication. */
+  void logged(long arrival) {
+    last = Math.max(last, arrival);
+  }
+
+  /** Notes that the last messages in the chain are a publication that the log does not get. */
+  void unlogged(long arrival, int messages) {
+    Unlogged range = unlogged;
+    if (range == null) {
+      range = new Unlogged();
+      range.from = chain.next() - messages;
+      unlogged = range;
+    }
+    range.to = chain.next();
+    range.last = arrival;
+    last = arrival;
+  }
+
+  void refused() {
+    refused = true;
+  }
+
+  // ---- checkpoints and dormant topics
+
+  /** Returns the landmarks for a checkpoint. The last one is at the partition's end. */
+  List<Long> landmarks() {
+    if (chain.next() == 0) {
+      return List.of();
+    }
+    notice();
+    ArrivalIndex all = index.copy();
+    addLandmarks(all, null);
+    all.add(chain.next(), Math.max(last, all.atLeast(chain.next())));
+    return all.toList();
+  }
+
+  /** Returns the dormant form of a topic with these messages; see {@link DormantTopic}. */
+  DormantTopic dormant(long first, long bytes, long oldestMillis, long newestMillis) {
+    notice();
+    Bounds bounds = before(first);
+    return new DormantTopic(
+        partition.topic().id(),
+        partition.topic().name(),
+        first,
+        partition.visible(),
+        bytes,
+        oldestMillis,
+        newestMillis,
+        bounds.least() == bounds.most() ? bounds.most() : ArrivalIndex.UNKNOWN,
+        first == floor ? floorMoment : clock().moment(),
+        last);
+  }
+
+  /** Continues where a dormant topic left off. Waking it has removed nothing. */
+  public void woken(DormantTopic dormant) {
+    partition.runLocked(() -> {
+      notice();
+      floorMoment = dormant.removedMoment();
+    });
+  }
+
+  /** Replays a publication. */
+  void recover(long arrival) {
+    logged(arrival);
+    clock().seen(arrival);
+    if (arrival == 0) {
+      clock().readUnnumbered();
+    }
+  }
+
+  /** Restores a checkpoint's landmarks. Call it before the chain has moved to the state's end. */
+  void recover(LogRecord.PartitionState state) {
+    List<Long> landmarks = state.arrivals();
+    if (landmarks.size() >= 2) {
+      index.restore(landmarks);
+      logged(index.atLeast(Long.MAX_VALUE));
+      clock().seen(last);
+    } else if (state.nextOffset() > chain.next()) {
+      index.add(state.nextOffset(), last);
+      clock().readUnnumbered();
+    }
+  }
+}
