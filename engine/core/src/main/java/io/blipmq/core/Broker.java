@@ -40,6 +40,7 @@ import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.Reclaimer;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.core.topic.TopicObservers;
 import io.blipmq.core.topic.TrafficCounters;
@@ -109,7 +110,7 @@ public final class Broker implements AutoCloseable {
             new ArrivalClock(environment.wall().millis()),
             new TopicObservers<>(),
             new UnwrittenResults(),
-            this::reclaimMemory);
+            new EngineReclaimer());
     this.registry =
         new Registry(
             registryConfig(config, log.isPresent()), services, state, this::startMaintenance);
@@ -155,10 +156,18 @@ public final class Broker implements AutoCloseable {
     maintenance.start();
   }
 
-  private void reclaimMemory() {
-    maintenance.reclaim();
-    explainer.finder().reclaim();
-    registry.reclaimFromPassiveReaders();
+  /** Reaches the registry's reclaimer, which is created after the services. */
+  private final class EngineReclaimer implements Reclaimer {
+    @Override
+    public void relieve() {
+      registry.reclaimer().relieve();
+    }
+
+    @Override
+    public void makeRoom(long bytes) {
+      explainer.finder().reclaim();
+      registry.reclaimer().makeRoom(bytes);
+    }
   }
 
   private void noteActivity() {

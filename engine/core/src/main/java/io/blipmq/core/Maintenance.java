@@ -1,6 +1,5 @@
 package io.blipmq.core;
 
-import io.blipmq.api.PartitionStats;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogStats;
@@ -13,11 +12,8 @@ import io.blipmq.core.registry.recovery.LeaderNeeds;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.HistoryPacker;
-import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +24,6 @@ final class Maintenance extends Timeout {
   private static final Logger LOG = Logger.of(Maintenance.class);
   private static final long FAILURE_LOG_PERIOD_NANOS = 60_000_000_000L;
   private static final long PERIOD_NANOS = 1_000_000_000;
-  private static final int RESULT_SHARE = 16;
-  private static final long RECLAIM_PERIOD_NANOS = 10_000_000;
 
   private final Registry registry;
   private final Checkpoint checkpoint;
@@ -38,14 +32,6 @@ final class Maintenance extends Timeout {
   private final Runnable noteActivity;
   private final long historyAgeMillis;
   private final AtomicBoolean started = new AtomicBoolean();
-  private final ReentrantLock reclaiming = new ReentrantLock();
-
-  /**
-   * When {@link #reclaim} last ran, and the memory in use after it; guarded by {@code reclaiming}.
-   */
-  private long lastReclaimNanos;
-
-  private long lastUsedBytes;
   private final TopicRounds rounds = new TopicRounds();
   private final BusyLog busyLog = new BusyLog();
   private volatile @Nullable HistoryPacker packer;
@@ -86,6 +72,7 @@ final class Maintenance extends Timeout {
     try {
       attempt(jumps::round);
       attempt(registry.dedup()::expire);
+      attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), topic -> attempt(() -> tend(topic, pressure)));
       HistoryPacker packing = packer;
@@ -178,44 +165,6 @@ final class Maintenance extends Timeout {
         lastFailureLogNanos = now;
         LOG.error("event=maintenance_failed failures={} retrying in the next round", failures, e);
       }
-    }
-  }
-
-  /** Without a journal, fresh results exist only in memory, so some bytes of them are spared. */
-  private void releaseMessages(long sparedBytes) {
-    long left = sparedBytes;
-    for (BrokerTopic topic : registry.topics().all()) {
-      long bytes = Long.MAX_VALUE;
-      if (!registry.services().journaled() && topic.hasFreshResults()) {
-        topic.tend(MemoryPressure.HIGH);
-        bytes = topic.stats(List.of()).partitions().stream().mapToLong(PartitionStats::bytes).sum();
-      }
-      if (bytes <= left) {
-        left -= bytes;
-      } else {
-        topic.tend(MemoryPressure.OUT);
-      }
-    }
-  }
-
-  /**
-   * Releases memory at once, for publishers that found the budget full. One thread does the work
-   * while the others wait. It skips the work if the last run has just ended and little memory has
-   * been taken since.
-   */
-  void reclaim() {
-    MemoryBudget budget = registry.services().budget();
-    reclaiming.lock();
-    try {
-      long now = registry.services().nanos();
-      boolean grown = budget.usedBytes() - lastUsedBytes >= budget.limitBytes() / 16;
-      if (grown || now - lastReclaimNanos >= RECLAIM_PERIOD_NANOS) {
-        releaseMessages(budget.limitBytes() / RESULT_SHARE);
-        lastUsedBytes = budget.usedBytes();
-        lastReclaimNanos = registry.services().nanos();
-      }
-    } finally {
-      reclaiming.unlock();
     }
   }
 }

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * overflow. Guarded by the subscription's lock.
  */
 public final class Backlog extends BacklogPosition {
+  /** One eviction drops this fraction of the unread messages. */
+  private static final int EVICTED_DIVISOR = 8;
 
   Backlog(Cursor cursor) {
     super(cursor);
@@ -168,26 +170,39 @@ public final class Backlog extends BacklogPosition {
     }
   }
 
-  /** A passive cursor also gives up the memory that only it holds, even if it loses messages. */
+  /**
+   * When the backlog is evicted, a passive cursor gives up its pages. A cursor drops its oldest
+   * messages if the log lacks them, or else switches to the log.
+   */
   @Override
   void leaveMemory(MemoryPressure pressure) {
-    if (cursor.isPassive() && readsLog() && pressure == MemoryPressure.OUT) {
+    if (pressure == MemoryPressure.OUT && readsLog() && cursor.isPassive()) {
       shelve();
-    } else if (cursor.isPassive() && partition.holdsTooMuch(walker.chunk, pressure)) {
-      dropBefore(partition.firstInMemory());
     }
-    super.leaveMemory(pressure);
+    boolean dropped = pressure == MemoryPressure.OUT && !readsLog() && dropOldest();
+    super.leaveMemory(dropped ? MemoryPressure.HIGH : pressure);
   }
 
-  private void dropBefore(long floor) {
-    while (standsBefore(floor)) {
+  /** Drops a part of the backlog that only memory has; returns whether it has dropped any. */
+  private boolean dropOldest() {
+    if (!subscription.services().journaled() && !cursor.isPassive()) {
+      return false;
+    }
+    long from = walker.offset;
+    long end = from + Math.ceilDiv(Math.max(0, partition.visible() - from), EVICTED_DIVISOR);
+    while (standsBefore(end)) {
       Message message = walker.message();
-      if (whyGone(message) == null) {
+      if (message != null && !partition.droppable(message)) {
+        break;
+      }
+      Outcome gone = whyGone(message);
+      if (gone == null && !cursor.outOfTurn().isAhead(walker.offset)) {
         cursor.counters().countDropped(DropReason.MEMORY, 1);
       }
-      cursor.passOver(walker.offset++, Outcome.MEMORY);
+      cursor.passOver(walker.offset++, Objects.requireNonNullElse(gone, Outcome.MEMORY));
     }
     commit();
+    return walker.offset > from;
   }
 
   /** Skips expired messages, so that they do not pile up while no consumer polls. */

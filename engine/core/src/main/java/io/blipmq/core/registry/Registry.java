@@ -55,6 +55,7 @@ public final class Registry {
   private final SubscriptionRegistry subscriptions;
   private final PassiveReaders passiveReaders;
   private final TopicExpiry expiry;
+  private final MemoryReclaimer reclaimer;
   private final ReentrantLock registryLock = new ReentrantLock();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean shuttingDown;
@@ -101,6 +102,7 @@ public final class Registry {
         new SubscriptionRegistry(
             topics, services, state, this::sendDeadLetter, tables.table(AttemptStore.TABLE));
     this.passiveReaders = new PassiveReaders(subscriptions, services.budget());
+    this.reclaimer = new MemoryReclaimer(this);
     this.expiry = new TopicExpiry(this, config, state);
   }
 
@@ -118,6 +120,10 @@ public final class Registry {
 
   public SubscriptionRegistry subscriptions() {
     return subscriptions;
+  }
+
+  public MemoryReclaimer reclaimer() {
+    return reclaimer;
   }
 
   PassiveReaders passiveReaders() {
@@ -235,7 +241,7 @@ public final class Registry {
   }
 
   /** Ends passive readers if messages need their memory. Gives up if the lock stays busy. */
-  public void reclaimFromPassiveReaders() {
+  void reclaimFromPassiveReaders() {
     try {
       // A publisher may hold a lock that the holder of the registry lock is waiting for.
       if (services.budget().hasLentTooMuch()

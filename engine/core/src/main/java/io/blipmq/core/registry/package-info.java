@@ -4,6 +4,7 @@
  * <pre>
  *   Registry ──▶ TopicRegistry          name ▶ topic.BrokerTopic
  *       ├──────▶ SubscriptionRegistry   name ▶ delivery.Subscription, FilterIndex
+ *       ├──────▶ MemoryReclaimer        the order in which memory gives way
  *       ├──────▶ PassiveReaders         ends readers whose memory publishers need
  *       ├──────▶ TopicExpiry            deletes idle implicit topics
  *       ├──────▶ PendingDeadLetters     which dead letters can still be resent

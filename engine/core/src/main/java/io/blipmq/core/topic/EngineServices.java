@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param arrivals orders publications across partitions
  * @param observers wakes the callers that wait for a job or a key
  * @param unwritten the results of jobs that wait for room in the log
- * @param reclaim releases unused memory; called when the budget is used up
+ * @param reclaimer frees memory when the budget is short
  */
 public record EngineServices(
     Environment environment,
@@ -34,7 +34,7 @@ public record EngineServices(
     ArrivalClock arrivals,
     TopicObservers<Partition> observers,
     UnwrittenResults unwritten,
-    Runnable reclaim) {
+    Reclaimer reclaimer) {
 
   /** The monotonic clock, in nanoseconds. */
   public long nanos() {
@@ -51,12 +51,32 @@ public record EngineServices(
     return log.isPresent();
   }
 
-  /** Charges memory to the budget. If it is full, reclaims memory and tries once more. */
+  /** Charges memory to the budget. If it is short, other memory gives way. */
   public boolean takeMemory(long bytes) {
-    if (budget.tryTake(bytes)) {
+    if (budget.tryTakeWithoutRelief(bytes)) {
       return true;
     }
-    reclaim.run();
+    if (budget.tryTake(bytes)) {
+      reclaimer.relieve();
+      return true;
+    }
+    reclaimer.makeRoom(bytes);
     return budget.tryTake(bytes);
+  }
+
+  /**
+   * Like {@link #takeMemory}, for a message that cannot give way until it is due. It leaves room
+   * for the messages of others. Counts a refusal.
+   */
+  public boolean takeMemoryForDelayed(long bytes) {
+    long withRoom = bytes + 2 * budget.reserveBytes();
+    if (budget.usedBytes() + withRoom > budget.ceilingBytes()) {
+      reclaimer.makeRoom(withRoom);
+    }
+    if (budget.usedBytes() + withRoom <= budget.ceilingBytes() && takeMemory(bytes)) {
+      return true;
+    }
+    budget.messageRefused(nanos());
+    return false;
   }
 }

@@ -189,6 +189,15 @@ final class History {
     leaveChunks(visible, 0, bytesAppended - most);
   }
 
+  /** Drops from memory the chunks before this one, whose base must be visible. */
+  void leaveMemoryBefore(Chunk first) {
+    if (logged) {
+      leaveChunks(first.base, first.base, -1);
+    } else {
+      moveTo(first.base);
+    }
+  }
+
   private void trimMemory(long visible, long bytesAppended) {
     long recent = retention.messages() == 0 ? 0 : visible - keptMessages();
     leaveChunks(visible, recent, bytesAppended - retention.bytes());

@@ -32,6 +32,15 @@ public final class MemoryBudget {
 
   private static final long MIN_FREE_BYTES = 8 << 10;
 
+  /** The reserve, as a fraction of the limit. */
+  private static final int RESERVE_DIVISOR = 64;
+
+  static final long MIN_BACKLOG_SHARE_BYTES = 512 << 10;
+  private static final long MAX_BACKLOG_SHARE_BYTES = 64 << 20;
+
+  /** Memory counts as full for this long after a message was refused. */
+  private static final long FULL_NANOS = 60_000_000_000L;
+
   /** From this message size on, counting a message's holders is cheap compared to delivering it. */
   private static final int SHARED_BYTES = 16 << 10;
 
@@ -53,7 +62,12 @@ public final class MemoryBudget {
   private final AtomicLong state = new AtomicLong();
   private final AtomicLong borrowed = new AtomicLong();
   private final AtomicLong stateRefusals = new AtomicLong();
+  private final AtomicLong messageRefusals = new AtomicLong();
+  private volatile long refusedNanos;
   private volatile @Nullable Thread overdrawing;
+
+  /** Above this many bytes in use, a publisher helps to free memory. At most the limit. */
+  private volatile long reliefMark;
 
   public MemoryBudget(long limitBytes) {
     this(limitBytes, 0);
@@ -64,6 +78,7 @@ public final class MemoryBudget {
     this.configuredLimit = limitBytes;
     this.limit = limitBytes;
     this.retainedAllowance = retainedAllowanceBytes;
+    this.reliefMark = limitBytes / 4 * 3;
   }
 
   /** Notes that the log has been read; leaves room above state that exceeds its share. */
@@ -71,6 +86,7 @@ public final class MemoryBudget {
     long now = state.get();
     recoveredState = now > stateLimitBytes() ? now : 0;
     limit = Math.max(configuredLimit, recoveredState + configuredLimit / 8);
+    relieveAbove(0);
   }
 
   private synchronized void stateShrank() {
@@ -86,12 +102,72 @@ public final class MemoryBudget {
 
   /** Charges bytes if they fit within the limit. */
   public boolean tryTake(long bytes) {
-    long now = used.addAndGet(bytes);
-    if (now <= limit || now <= limit + Math.min(borrowed.get(), borrowedAllowance())) {
+    return tryTakeUpTo(bytes, ceilingBytes());
+  }
+
+  /** Charges bytes if no memory has to give way for them. */
+  boolean tryTakeWithoutRelief(long bytes) {
+    return tryTakeUpTo(bytes, reliefMark);
+  }
+
+  private boolean tryTakeUpTo(long bytes, long most) {
+    if (used.addAndGet(bytes) <= most) {
       return true;
     }
     used.addAndGet(-bytes);
     return false;
+  }
+
+  /** Lets publishers pass undisturbed up to this use of memory, and while it is not short. */
+  public void relieveAbove(long bytes) {
+    long most = limit;
+    reliefMark = Math.clamp(bytes, most / 4 * 3, most);
+  }
+
+  /** Returns the use of memory up to which {@link #tryTake} succeeds. */
+  public long ceilingBytes() {
+    return limit + Math.min(borrowed.get(), borrowedAllowance());
+  }
+
+  /** Returns the room that is kept from whatever has filled the memory. */
+  public long reserveBytes() {
+    return configuredLimit / RESERVE_DIVISOR;
+  }
+
+  /**
+   * Charges a message to the reserve above the limit, or counts its refusal. Partitions that hold a
+   * few messages share half of the reserve, and the rest is for those that hold none.
+   *
+   * @param heldBytes the memory of the partition's messages that cannot give way
+   */
+  boolean tryTakeReserve(long bytes, long heldBytes, long nowNanos) {
+    long reserve = reserveBytes();
+    long room = heldBytes == 0 ? reserve : heldBytes < reserve / 4 ? reserve / 2 : 0;
+    if (tryTakeUpTo(bytes, ceilingBytes() + room)) {
+      return true;
+    }
+    messageRefused(nowNanos);
+    return false;
+  }
+
+  void messageRefused(long nowNanos) {
+    refusedNanos = nowNanos;
+    messageRefusals.incrementAndGet();
+  }
+
+  /** Returns how many publications have been refused for lack of memory. */
+  public long messageRefusals() {
+    return messageRefusals.get();
+  }
+
+  /** Whether a message was refused within the last minute, and memory is still short. */
+  public boolean refusesMessages(long nowNanos) {
+    return messageRefusals.get() > 0 && nowNanos - refusedNanos < FULL_NANOS && isShort(used.get());
+  }
+
+  /** Returns how much of one partition's backlog a reader may keep in memory. */
+  public long backlogShareBytes() {
+    return Math.clamp(configuredLimit / 16, MIN_BACKLOG_SHARE_BYTES, MAX_BACKLOG_SHARE_BYTES);
   }
 
   /** Returns whether bytes fit within the limit and the quarter above it. */
@@ -101,11 +177,7 @@ public final class MemoryBudget {
 
   /** Like {@link #tryTake}, for work that must go on when messages have filled the limit. */
   boolean tryTakeMargin(long bytes) {
-    if (used.addAndGet(bytes) <= limit + limit / 4) {
-      return true;
-    }
-    used.addAndGet(-bytes);
-    return false;
+    return tryTakeUpTo(bytes, limit + limit / 4);
   }
 
   /**
@@ -277,15 +349,16 @@ public final class MemoryBudget {
   }
 
   private boolean isShort(long usedNow) {
-    return usedNow > shortFrom();
+    return usedNow > shortFromBytes();
   }
 
   /** Returns how much can be charged before memory is short; negative if it already is. */
   public long bytesUntilShort() {
-    return shortFrom() - used.get();
+    return shortFromBytes() - used.get();
   }
 
-  private long shortFrom() {
+  /** Returns the use of memory above which it is short: three quarters of the limit. */
+  public long shortFromBytes() {
     return limit / 4 * 3;
   }
 
@@ -296,6 +369,11 @@ public final class MemoryBudget {
   /** Returns the memory that topics, subscriptions, sessions and tables take. */
   public long stateBytes() {
     return state.get();
+  }
+
+  /** Returns the state that never gives way to messages. */
+  public long fixedStateBytes() {
+    return state.get() - borrowed.get();
   }
 
   public long stateLimitBytes() {

@@ -8,6 +8,6 @@ public enum MemoryPressure {
   /** Most of the limit is in use: messages that are also in the log leave memory. */
   HIGH,
 
-  /** The limit is reached: only the messages that a reader or a retention needs stay. */
+  /** Messages are evicted: only those stay that must not be lost and that the log lacks. */
   OUT
 }

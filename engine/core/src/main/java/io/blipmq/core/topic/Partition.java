@@ -564,9 +564,8 @@ public final class Partition {
     return memory.isBehind(chunk, pressure);
   }
 
-  /** Whether a passive reader in this chunk must skip messages, because no log can take them. */
-  public boolean holdsTooMuch(Chunk chunk, MemoryPressure pressure) {
-    return memory.holdsTooMuch(chunk, pressure);
+  public MemoryEviction memoryEviction() {
+    return new MemoryEviction(this, chain, history, memory, readers);
   }
 
   // ---- the log

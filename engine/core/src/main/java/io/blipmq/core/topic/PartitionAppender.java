@@ -90,7 +90,9 @@ final class PartitionAppender {
     PublishListener listener = reportingStamps(publisher);
     long cost = publication.memoryBytes();
     boolean results = topic.noteResults(publication);
-    if (!services.takeMemory(cost) && !(results && services.budget().tryTakeMargin(cost))) {
+    if (!services.takeMemory(cost)
+        && !(results && services.budget().tryTakeMargin(cost))
+        && !partition.memoryEviction().tryTakeReserve(cost)) {
       listener.refused(
           ErrorCode.QUEUE_FULL,
           "the broker's memory limit of "

@@ -9,8 +9,6 @@ import java.util.Objects;
  * #isBehind}.
  */
 final class PartitionMemory {
-  private static final long SMALLEST_WINDOW = 512 << 10;
-  private static final long LARGEST_WINDOW = 64 << 20;
   private static final int MIN_PACKED_MESSAGES = 4;
 
   /** Bounds the time for which packing holds the lock. */
@@ -53,6 +51,11 @@ final class PartitionMemory {
   /** Returns the memory that the messages take now. */
   long bytes() {
     return chain.bytes() - released;
+  }
+
+  /** Returns the bytes that have been released so far. */
+  long releasedBytes() {
+    return released;
   }
 
   /** Drops from memory the messages that should be only in the log. */
@@ -128,36 +131,23 @@ final class PartitionMemory {
   /** Returns how many bytes a reader may lag before it switches to the log. */
   private long window(MemoryPressure pressure) {
     return switch (pressure) {
-      case NONE -> Math.clamp(services.budget().limitBytes() / 16, SMALLEST_WINDOW, LARGEST_WINDOW);
-      case HIGH -> SMALLEST_WINDOW;
+      case NONE -> services.budget().backlogShareBytes();
+      case HIGH -> MemoryBudget.MIN_BACKLOG_SHARE_BYTES;
       case OUT -> 0;
     };
   }
 
   /**
    * Whether a reader in this chunk is so far behind that it should read from the log. If it would
-   * miss QoS 0 messages there, it switches only when memory is short.
+   * miss QoS 0 messages there, it switches only when its backlog is evicted.
    */
   boolean isBehind(Chunk chunk, MemoryPressure pressure) {
     boolean misses = chain.droppable() > chunk.droppableBefore;
-    long most =
-        switch (pressure) {
-          case NONE -> misses ? Long.MAX_VALUE : window(MemoryPressure.NONE);
-          case HIGH -> window(misses ? MemoryPressure.NONE : MemoryPressure.HIGH);
-          case OUT -> 0;
-        };
+    long most = misses && pressure != MemoryPressure.OUT ? Long.MAX_VALUE : window(pressure);
     return services.journaled()
         && chunk.next != null
         && chain.bytesAppended() - chunk.bytesBefore > most
         && (pressure == MemoryPressure.OUT || chunk.base >= history.firstLogged());
-  }
-
-  /** See {@link Partition#holdsTooMuch}. Any thread. */
-  boolean holdsTooMuch(Chunk chunk, MemoryPressure pressure) {
-    long most = pressure == MemoryPressure.OUT ? 0 : window(MemoryPressure.NONE);
-    return !services.journaled()
-        && pressure != MemoryPressure.NONE
-        && chain.bytesAppended() - chunk.bytesBefore > most;
   }
 
   /** Releases the memory of the messages that no reader needs. */

@@ -87,7 +87,8 @@ class PublishBatcherTest implements PublishBatcher.Owner {
     var budget = engine.broker.budget();
     topic();
     Message large = Message.of(new byte[10_000]);
-    budget.take(budget.limitBytes() - budget.usedBytes() - large.memoryBytes() - 1_000);
+    long room = budget.limitBytes() + budget.reserveBytes() - budget.usedBytes();
+    budget.take(room - large.memoryBytes() - 1_000);
     add(large);
     add(Message.of(new byte[10_000]));
     add("small");

@@ -248,14 +248,18 @@ class BacklogTest extends BacklogFixture {
   @Test
   void aReaderThatFindsNothingInTheLogGoesOnWithWhatIsInMemory() {
     Reader reader = engine.reader("t", GROUP.withCapacity(10_000));
-    for (int i = 0; i < 1_800; i++) {
+    // A journaled message at the front makes the reader switch to the log.
+    publish("t", 0, 1);
+    for (int i = 1; i < 1_800; i++) {
       engine.publish("t", Engine.qos0(text(i)));
     }
-    List<Integer> got = drain(reader);
+    List<Integer> all = drain(reader);
+    assertThat(all.getFirst()).isZero();
+    List<Integer> got = all.subList(1, all.size());
     same(got, range(1_800 - got.size(), 1_800));
     assertThat(got).isNotEmpty();
     assertThat(log().reads()).isPositive();
-    assertThat(stats("t").dropped()).isEqualTo(1_800 - got.size());
+    assertThat(stats("t").dropped()).isEqualTo(1_800 - all.size());
     int signals = reader.signals;
     publish("t", 1_800, 1_801);
     assertThat(reader.signals).isGreaterThan(signals);

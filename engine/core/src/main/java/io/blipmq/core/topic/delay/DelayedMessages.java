@@ -83,7 +83,7 @@ public final class DelayedMessages implements DelayStore {
     long sinceNanos = services.nanos();
     // A job whose time has passed must still count as delayed, or its id would change.
     message = message.isDelayed() ? message : message.toBuilder().delayMillis(1).build();
-    if (!services.takeMemory(message.memoryBytes())) {
+    if (!services.takeMemoryForDelayed(message.memoryBytes())) {
       listener.refused(
           ErrorCode.QUEUE_FULL,
           "the broker's memory limit is reached; consume more, or raise memory_limit_bytes");

@@ -124,7 +124,7 @@ final class Releases extends Timeout {
 
   private void read(Lane lane, List<Delayed> batch) {
     if (!services.budget().tryTake(PayloadRead.PAGE_BYTES)) {
-      services.reclaim().run();
+      services.reclaimer().makeRoom(PayloadRead.PAGE_BYTES);
       services.budget().take(PayloadRead.PAGE_BYTES);
     }
     var ignored =

@@ -1,0 +1,353 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.spi.Logger;
+import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.registry.MemorySurvey.Backlog;
+import io.blipmq.core.registry.MemorySurvey.IdleMessages;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.MemoryEviction;
+import io.blipmq.core.topic.MemoryEviction.Idle;
+import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.PartitionReader;
+import io.blipmq.core.topic.Reclaimer;
+import java.util.ArrayDeque;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The order in which memory gives way; see {@link Step}. Any thread; one at a time does the work.
+ *
+ * <p>A <i>pass</i> surveys the topics, and then takes the steps in order until it has freed a
+ * thirty-second of the limit. From three quarters of the limit, publishers and the maintenance
+ * round advance the pass by a bounded amount each, and never wait for one another. At the limit, a
+ * publisher completes a pass, because it would otherwise be refused.
+ *
+ * <p>A pass that cannot reach its goal is not repeated until memory has grown by another
+ * thirty-second, so the cost of surveys stays in proportion to what is published.
+ */
+public final class MemoryReclaimer implements Reclaimer {
+  private static final Logger LOG = Logger.of(MemoryReclaimer.class);
+  private static final long LOG_PERIOD_NANOS = 60_000_000_000L;
+
+  /** How many topics one call below the limit surveys or evicts from. */
+  private static final int MAX_WORK = 512;
+
+  /** The bytes that a pass frees, as a fraction of the limit. */
+  private static final int PASS_DIVISOR = 32;
+
+  /** Without a journal, fresh results are spared up to this fraction of the limit. */
+  private static final int RESULT_DIVISOR = 16;
+
+  /** After a vain pass at the limit, the next one waits this long for each batch of work. */
+  private static final long PAUSE_NANOS = 500_000;
+
+  private static final int WORK_PER_PAUSE = 64;
+  private static final long MAX_PAUSE_NANOS = 10_000_000;
+
+  /** What gives way, in order. When nothing can, {@link MemoryBudget} refuses. */
+  public enum Step {
+    /** History that nobody waits for, longest first. */
+    HISTORY,
+
+    /** Payloads that the journal has, of readers that are late. Nothing is lost. */
+    JOURNALED,
+
+    /**
+     * Messages that only memory has, of the slowest reader first. That reader loses them. Without a
+     * journal, only a passive reader does.
+     */
+    BACKLOG;
+
+    /** Returns its name in metrics and in the log. */
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  private final Registry registry;
+  private final EngineServices services;
+  private final MemoryBudget budget;
+  private final Map<Step, Long> freed = new ConcurrentHashMap<>();
+
+  /** Guards the fields below. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private final Map<Step, Long> loggedNanos = new EnumMap<>(Step.class);
+  private Map<PartitionReader, MemorySurvey.Lag> lags = Map.of();
+  private @Nullable Pass current;
+
+  /** Until this time, no pass runs at the limit unless memory exceeds {@link #pausedBytes}. */
+  private long pausedUntilNanos;
+
+  private long pausedBytes = -1;
+
+  MemoryReclaimer(Registry registry) {
+    this.registry = registry;
+    this.services = registry.services();
+    this.budget = services.budget();
+  }
+
+  /** Returns the bytes that a step has freed since the start. */
+  public long freedBytes(Step step) {
+    return freed.getOrDefault(step, 0L);
+  }
+
+  /** Relieves memory that has grown without a publish, or could not give way before. */
+  public void round() {
+    if (budget.pressure() != MemoryPressure.NONE) {
+      relieve();
+    } else if (lock.tryLock()) {
+      try {
+        current = null;
+        budget.relieveAbove(0);
+        if (budget.bytesUntilShort() > 2 * passBytes()) {
+          lags = Map.of();
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  @Override
+  public void relieve() {
+    // An eviction runs callbacks, which may publish.
+    if (lock.isHeldByCurrentThread() || !lock.tryLock()) {
+      return;
+    }
+    try {
+      Pass pass = current == null ? new Pass(budget.shortFromBytes(), false) : current;
+      current = null;
+      for (int i = 0; i < MAX_WORK; i++) {
+        if (!pass.advance()) {
+          finish(pass);
+          return;
+        }
+      }
+      current = pass;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public void makeRoom(long bytes) {
+    if (lock.isHeldByCurrentThread()) {
+      return;
+    }
+    lock.lock();
+    try {
+      long fits = budget.ceilingBytes() - bytes;
+      boolean paused = budget.usedBytes() <= pausedBytes && services.nanos() - pausedUntilNanos < 0;
+      // Nothing gives way for a message that cannot fit beside the state.
+      if (budget.usedBytes() <= fits || paused || budget.fixedStateBytes() > fits) {
+        return;
+      }
+      current = null;
+      long work = 0;
+      long before;
+      do {
+        // One eviction may let other messages go, which the survey has found to be needed.
+        before = totalFreedBytes();
+        Pass pass = new Pass(fits, true);
+        while (pass.advance()) {
+          work++;
+        }
+        finish(pass);
+      } while (budget.usedBytes() > fits && totalFreedBytes() - before > budget.reserveBytes());
+      pausedBytes = budget.usedBytes() > fits ? budget.usedBytes() + budget.reserveBytes() / 4 : -1;
+      pausedUntilNanos =
+          services.nanos() + Math.min(MAX_PAUSE_NANOS, work / WORK_PER_PAUSE * PAUSE_NANOS);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private long totalFreedBytes() {
+    return Stream.of(Step.values()).mapToLong(this::freedBytes).sum();
+  }
+
+  private long passBytes() {
+    return budget.limitBytes() / PASS_DIVISOR;
+  }
+
+  private void finish(Pass pass) {
+    lags = pass.survey.lags();
+    budget.relieveAbove(budget.usedBytes() + passBytes());
+    long now = services.nanos();
+    pass.firstHolders.forEach((step, holder) -> {
+      Long last = loggedNanos.get(step);
+      if (last == null || now - last >= LOG_PERIOD_NANOS) {
+        loggedNanos.put(step, now);
+        log(step, holder);
+      }
+    });
+  }
+
+  private void log(Step step, Holder holder) {
+    Map<String, Object> pairs = new LinkedHashMap<>();
+    pairs.put("step", step.label());
+    pairs.put("topic", holder.topic());
+    if (!holder.subscription().isEmpty()) {
+      pairs.put("subscription", holder.subscription());
+    }
+    pairs.put("total_bytes", freedBytes(step));
+    LOG.infoPairs("memory_reclaimed", pairs);
+  }
+
+  /** Whose memory gave way; the subscription is empty if there is none, or it has no name. */
+  private record Holder(String topic, String subscription) {}
+
+  /** Does one unit of work; returns false if it has none left. */
+  private interface Work {
+    boolean advance();
+  }
+
+  /** Work that is planned when its turn comes, and stops once memory is down to its goal. */
+  private record Stage(long goalBytes, Supplier<Work> plan) {}
+
+  /** One survey, and the evictions that follow from it. */
+  private final class Pass {
+    final MemorySurvey survey = new MemorySurvey(registry.topics().all().iterator(), lags);
+    final Map<Step, Holder> firstHolders = new EnumMap<>(Step.class);
+    private final Queue<Stage> stages = new ArrayDeque<>();
+    private final long goalBytes;
+    private @Nullable Work work;
+
+    /** The last subscription that has lost messages. Another does only if that is not enough. */
+    private @Nullable Object loser;
+
+    /** Plans to bring memory a thirty-second below a mark. */
+    Pass(long markBytes, boolean atLimit) {
+      goalBytes = markBytes - passBytes();
+      add(() -> idle(Idle.HISTORY, Step.HISTORY, 0));
+      add(() -> each(survey.backlogs(), one -> one.partition().divideBehindReaders()));
+      add(() -> idle(Idle.JOURNALED, Step.JOURNALED, 0));
+      add(() -> backlogs(one -> one.late() > 0 && one.unread().journaled()));
+      if (!atLimit) {
+        add(() -> backlogs(one -> one.late() > 0 && one.bytes() > budget.backlogShareBytes()));
+        return;
+      }
+      add(() -> each(survey.partitions(), this::evictUnused));
+      add(() -> backlogs(one -> one.late() > 0 && !one.unread().journaled()));
+      add(() -> idle(Idle.RESULTS, Step.HISTORY, budget.limitBytes() / RESULT_DIVISOR));
+      add(() -> each(List.of(registry), Registry::reclaimFromPassiveReaders));
+      add(() -> idle(Idle.REQUESTED, Step.BACKLOG, 0));
+      // No earlier survey may have seen a reader, if memory has filled at a stroke.
+      add(() -> backlogs(one -> one.unread().journaled()));
+      stages.add(new Stage(markBytes, () -> backlogs(one -> !one.unread().journaled())));
+    }
+
+    private void add(Supplier<Work> plan) {
+      stages.add(new Stage(goalBytes, plan));
+    }
+
+    boolean advance() {
+      if (survey.advance()) {
+        return true;
+      }
+      Stage stage = stages.peek();
+      if (stage == null || budget.usedBytes() <= stage.goalBytes()) {
+        return false;
+      }
+      Work next = work == null ? stage.plan().get() : work;
+      work = next;
+      if (!next.advance()) {
+        stages.remove();
+        work = null;
+      }
+      return true;
+    }
+
+    private static <T> Work each(List<T> all, Consumer<T> action) {
+      Iterator<T> next = all.iterator();
+      return () -> {
+        boolean more = next.hasNext();
+        if (more) {
+          action.accept(next.next());
+        }
+        return more;
+      };
+    }
+
+    private void evictUnused(MemoryEviction partition) {
+      count(Step.HISTORY, partition.evictUnused(), partition, null);
+    }
+
+    /** Shortens the longest idle messages of a kind, but spares some bytes of the shortest. */
+    private Work idle(Idle kind, Step step, long sparedBytes) {
+      Queue<IdleMessages> longest = survey.idle(kind);
+      long[] left = {longest.stream().mapToLong(IdleMessages::bytes).sum()};
+      return () -> {
+        IdleMessages first = left[0] > sparedBytes ? longest.poll() : null;
+        if (first == null) {
+          return false;
+        }
+        long bytes = first.partition().evictIdle();
+        count(step, bytes, first.partition(), null);
+        left[0] -= Math.min(bytes, first.bytes());
+        if (bytes > 0 && bytes < first.bytes()) {
+          longest.add(new IdleMessages(first.partition(), first.bytes() - bytes));
+        }
+        return true;
+      };
+    }
+
+    /** Evicts backlogs, those of the slowest subscription first. */
+    private Work backlogs(Predicate<Backlog> which) {
+      List<Backlog> chosen = survey.backlogs().stream().filter(which).toList();
+      // Losing less than the reserve would help nobody: the memory is held by something else.
+      boolean worthIt =
+          chosen.stream().allMatch(one -> one.unread().journaled())
+              || chosen.stream().mapToLong(Backlog::bytes).sum() > budget.reserveBytes();
+      Queue<Backlog> slowest =
+          new ArrayDeque<>(worthIt ? MemorySurvey.slowestFirst(chosen) : List.of());
+      return () -> {
+        Backlog first = slowest.peek();
+        if (first == null) {
+          return false;
+        }
+        Step step = first.unread().journaled() ? Step.JOURNALED : Step.BACKLOG;
+        if (step == Step.BACKLOG) {
+          if (loser != null && !loser.equals(first.subscription()) && isEnough()) {
+            return false;
+          }
+          loser = first.subscription();
+        }
+        long bytes = first.partition().evict(first.unread());
+        count(step, bytes, first.partition(), first.unread().reader());
+        if (bytes < 0) {
+          slowest.remove();
+        }
+        return true;
+      };
+    }
+
+    private boolean isEnough() {
+      return budget.usedBytes() <= goalBytes + passBytes();
+    }
+
+    private void count(
+        Step step, long bytes, MemoryEviction partition, @Nullable PartitionReader reader) {
+      if (bytes > 0) {
+        freed.merge(step, bytes, Long::sum);
+        String subscription = reader instanceof Cursor cursor ? cursor.subscription().name() : "";
+        firstHolders.putIfAbsent(
+            step, new Holder(partition.partition().topic().name(), subscription));
+      }
+    }
+  }
+}

@@ -1,0 +1,251 @@
+package io.blipmq.core.topic;
+
+import io.blipmq.api.WhenFull;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Measures and frees the memory of a partition's messages, for the broker's order of giving way.
+ * Any thread that holds no partition's lock. It has no state of its own.
+ *
+ * <pre>
+ *     ▐▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▐█████████████████████▌
+ *      idle: every reader in  backlog: from the chunk of
+ *      memory has passed it   the reader that is furthest behind
+ * </pre>
+ */
+public final class MemoryEviction {
+  /** One eviction frees about this fraction of the idle bytes, and at least one chunk. */
+  private static final int STEP_DIVISOR = 8;
+
+  private final Partition partition;
+  private final ChunkChain chain;
+  private final History history;
+  private final PartitionMemory memory;
+  private final List<PartitionReader> readers;
+
+  /** What it means to evict a partition's idle messages. */
+  public enum Idle {
+    /** They are the default history, which nobody has asked for. */
+    HISTORY,
+
+    /** The topic keeps them, and the journal has them all. */
+    JOURNALED,
+
+    /** They are results that only memory has, and whose callers may not have read them. */
+    RESULTS,
+
+    /** The topic's options ask for them, and evicting them loses some. */
+    REQUESTED,
+
+    /** They cannot be evicted. */
+    FIXED
+  }
+
+  /**
+   * A reader's unread messages in memory.
+   *
+   * @param end the offset after them
+   * @param bytes their estimated memory
+   * @param journaled whether the journal has them all, so that the reader loses none by eviction
+   */
+  public record Unread(
+      PartitionReader reader, long position, long end, long bytes, boolean journaled) {}
+
+  /**
+   * The memory of a partition's messages at one moment.
+   *
+   * @param unread the backlogs that can be evicted
+   */
+  public record Usage(long bytes, Idle idle, long idleBytes, List<Unread> unread) {}
+
+  MemoryEviction(
+      Partition partition,
+      ChunkChain chain,
+      History history,
+      PartitionMemory memory,
+      List<PartitionReader> readers) {
+    this.partition = partition;
+    this.chain = chain;
+    this.history = history;
+    this.memory = memory;
+    this.readers = readers;
+  }
+
+  public Partition partition() {
+    return partition;
+  }
+
+  /** Measures the memory, and changes nothing. */
+  public Usage usage() {
+    return partition.locked(() -> {
+      boolean journaled = partition.services().journaled();
+      List<Unread> unread = new ArrayList<>(0);
+      for (PartitionReader reader : readers) {
+        Chunk chunk = reader.chunk();
+        long position = reader.position();
+        if (chunk != null && position < partition.visible() && (journaled || reader.isPassive())) {
+          unread.add(unread(reader, chunk, position));
+        }
+      }
+      return new Usage(memory.bytes(), idle(), idleBytes(), unread);
+    });
+  }
+
+  private Unread unread(PartitionReader reader, Chunk chunk, long position) {
+    // Messages may be packed, so adding up their sizes would be slow.
+    double share = (double) (chain.next() - position) / Math.max(1, chain.next() - chunk.base);
+    long bytes = (long) (Math.min(1, share) * (chain.bytes() - chunk.bytesBefore));
+    return new Unread(reader, position, partition.visible(), bytes, isJournaled(chunk));
+  }
+
+  private boolean isJournaled(Chunk from) {
+    return partition.services().journaled() && chain.droppable() == from.droppableBefore;
+  }
+
+  private Idle idle() {
+    BrokerTopic topic = partition.topic();
+    boolean requested = history.exact() || topic.options().whenFull() != WhenFull.EVICT_OLDEST;
+    if (partition.services().journaled()) {
+      return !requested
+          ? Idle.HISTORY
+          : isJournaled(history.head()) ? Idle.JOURNALED : Idle.REQUESTED;
+    }
+    if (requested) {
+      return history.exact() ? Idle.FIXED : Idle.REQUESTED;
+    }
+    return topic.hasFreshResults() ? Idle.RESULTS : Idle.HISTORY;
+  }
+
+  private long idleBytes() {
+    return Math.max(0, memory.bytes() - (chain.bytes() - backlogStart()));
+  }
+
+  /** Returns the partition's bytes before the first chunk that a reader in memory still needs. */
+  private long backlogStart() {
+    long start = chain.bytes();
+    for (PartitionReader reader : readers) {
+      Chunk chunk = reader.chunk();
+      if (chunk != null && reader.position() < chain.next()) {
+        start = Math.min(start, chunk.bytesBefore);
+      }
+    }
+    return start;
+  }
+
+  /** Evicts the oldest of the idle messages; returns the bytes that this has freed. */
+  public long evictIdle() {
+    return freedBy(() -> partition.runLocked(() -> shortenHistory(backlogStart())));
+  }
+
+  /** Evicts the history's oldest chunks, about a step of what precedes a byte count. */
+  private void shortenHistory(long endBytes) {
+    if (partition.isRemoved() || idle() == Idle.FIXED) {
+      return;
+    }
+    long from = history.head().bytesBefore;
+    long step = Math.max(1, (endBytes - from) / STEP_DIVISOR);
+    // History leaves in whole chunks, so the last one must not grow beyond a step.
+    if (from < endBytes && chain.bytes() - chain.tail().bytesBefore >= step) {
+      chain.divide();
+    }
+    Chunk first = history.head();
+    for (Chunk next = first.next;
+        next != null
+            && first.bytesBefore < from + step
+            && next.bytesBefore <= endBytes
+            && next.base <= partition.visible();
+        next = first.next) {
+      first = next;
+    }
+    history.leaveMemoryBefore(first);
+  }
+
+  /**
+   * Ends the last chunk if a reader is in its middle. Otherwise a reader that is always one message
+   * behind would keep the whole chunk in memory, however much of it has been read.
+   */
+  public void divideBehindReaders() {
+    partition.runLocked(() -> {
+      for (PartitionReader reader : readers) {
+        if (reader.chunk() == chain.tail() && reader.position() > chain.tail().base) {
+          chain.divide();
+          return;
+        }
+      }
+    });
+  }
+
+  /**
+   * Evicts the oldest part of a backlog, unless its reader has caught up. The reader continues from
+   * the journal, and counts the messages that it misses.
+   *
+   * @return the bytes that this has freed; negative if nothing more can be evicted
+   */
+  public long evict(Unread backlog) {
+    Idle idle = partition.locked(this::idle);
+    boolean historyGoes =
+        idle == Idle.HISTORY
+            || idle == Idle.JOURNALED
+            || (idle == Idle.REQUESTED && partition.services().journaled() && !backlog.journaled());
+    long passed = historyGoes ? evictIdle() : 0;
+    PartitionReader reader = backlog.reader();
+    Chunk chunk = reader.chunk();
+    long position = reader.position();
+    if (passed > 0 || idle == Idle.FIXED || chunk == null || position >= backlog.end()) {
+      return passed > 0 ? passed : -1;
+    }
+    if (backlog.journaled() && !partition.locked(() -> isJournaled(chunk))) {
+      return -1;
+    }
+    long bytes =
+        freedBy(() -> {
+          partition.runLocked(() -> {
+            chain.divide();
+            // A reader returns from the journal as soon as the history has its next message.
+            if (historyGoes && partition.services().journaled()) {
+              leaveThrough(position);
+            }
+          });
+          reader.enforce(MemoryPressure.OUT);
+        });
+    return bytes > 0 || reader.position() > position || reader.chunk() == null ? bytes : -1;
+  }
+
+  /** Evicts the history up to the end of an offset's chunk. */
+  private void leaveThrough(long offset) {
+    Chunk next = offset < history.head().base ? null : history.following(offset).next;
+    if (next != null && next.base <= partition.visible()) {
+      history.leaveMemoryBefore(next);
+    }
+  }
+
+  /**
+   * Charges a publication to the reserve, unless this partition is one of those that have filled
+   * the memory. Counts a refusal otherwise.
+   */
+  boolean tryTakeReserve(long bytes) {
+    long held =
+        partition.locked(
+            () -> idle() == Idle.HISTORY ? memory.bytes() - idleBytes() : memory.bytes());
+    return partition.services().budget().tryTakeReserve(bytes, held, partition.services().nanos());
+  }
+
+  /** Drops expired messages, and the pages of passive readers; returns the bytes freed here. */
+  public long evictUnused() {
+    return freedBy(() -> {
+      for (PartitionReader reader : partition.locked(() -> List.copyOf(readers))) {
+        if (reader.isPassive() && !reader.readsFromMemory()) {
+          reader.enforce(MemoryPressure.OUT);
+        }
+      }
+    });
+  }
+
+  private long freedBy(Runnable eviction) {
+    long before = partition.locked(memory::releasedBytes);
+    eviction.run();
+    partition.tend(MemoryPressure.NONE);
+    return partition.locked(memory::releasedBytes) - before;
+  }
+}

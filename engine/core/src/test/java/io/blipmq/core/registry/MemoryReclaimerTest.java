@@ -1,0 +1,194 @@
+package io.blipmq.core.registry;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.Engine;
+import io.blipmq.core.Engine.Got;
+import io.blipmq.core.Engine.Reader;
+import io.blipmq.core.MemoryLog;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The order in which memory gives way. */
+class MemoryReclaimerTest {
+  private static final int LIMIT = 4 << 20;
+  private static final BrokerConfig CONFIG = BrokerConfig.defaults(LIMIT);
+
+  private Engine engine = Engine.on(CONFIG, new MemoryLog());
+
+  private void open(boolean journaled) {
+    engine = journaled ? engine : Engine.inMemory(CONFIG);
+  }
+
+  private void publish(String topic, int bytes, QoS qos) {
+    engine.publish(topic, Message.builder(new byte[bytes]).qos(qos).build()).confirmed();
+  }
+
+  private void publishToEach(String prefix, int topics, int bytes, QoS qos) {
+    for (int i = 0; i < topics; i++) {
+      publish(prefix + i, bytes, qos);
+    }
+  }
+
+  private long used() {
+    return engine.broker.stats().memoryBytes();
+  }
+
+  private long dropped() {
+    return engine.broker.stats().drops().memory();
+  }
+
+  private List<Got> drain(Reader reader) {
+    List<Got> all = new ArrayList<>();
+    while (true) {
+      int signals = reader.signals;
+      List<Got> got = reader.poll();
+      reader.consumer.addCredit(got.size(), 0);
+      got.stream().filter(one -> one.message().qos() == QoS.AT_LEAST_ONCE).forEach(reader::ack);
+      if (got.isEmpty() && reader.signals == signals) {
+        return all;
+      }
+      all.addAll(got);
+    }
+  }
+
+  private List<Got> history(String topic) {
+    Reader late =
+        engine.reader(topic, SubscribeOptions.unnamed().from(new StartPosition.Earliest()));
+    List<Got> all = drain(late);
+    late.close();
+    return all;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void historyGivesWayGraduallyAndAPromptReaderLosesNothing(boolean journaled) {
+    open(journaled);
+    publishToEach("quiet/", 5, 400, QoS.AT_MOST_ONCE);
+    Reader prompt = engine.setReader("", "home/#");
+    long lowest = Long.MAX_VALUE;
+    for (int round = 0; round < 200; round++) {
+      publishToEach("home/", 100, 400, QoS.AT_MOST_ONCE);
+      assertThat(drain(prompt)).hasSize(100);
+      assertThat(used()).isLessThan(LIMIT / 100 * 80);
+      lowest = round < 100 ? lowest : Math.min(lowest, used());
+    }
+    assertThat(lowest).isGreaterThan(LIMIT / 100 * 70);
+    assertThat(dropped()).isZero();
+    assertThat(history("quiet/+")).hasSize(5);
+    assertThat(history("home/7").getLast().offset()).isEqualTo(199);
+  }
+
+  @Test
+  void historyKeepsItsLengthWhileThereIsRoom() {
+    for (int round = 0; round < 100; round++) {
+      publishToEach("home/", 50, 400, QoS.AT_MOST_ONCE);
+      engine.advance(Duration.ofSeconds(1));
+    }
+    assertThat(used()).isGreaterThan(LIMIT / 100 * 60);
+    assertThat(history("home/+")).hasSize(5_000);
+  }
+
+  @Test
+  void aReaderThatIsAlwaysOneMessageBehindDoesNotHoldItsHistory() {
+    Reader prompt = engine.setReader("", "home/#");
+    publishToEach("home/", 100, 400, QoS.AT_MOST_ONCE);
+    for (int round = 0; round < 200; round++) {
+      for (int i = 0; i < 100; i++) {
+        publish("home/" + i, 400, QoS.AT_MOST_ONCE);
+        prompt.consumer.addCredit(1, 0);
+        assertThat(prompt.poll(1)).extracting(Got::offset).containsExactly((long) round);
+      }
+    }
+    assertThat(dropped()).isZero();
+  }
+
+  @Test
+  void journaledHistoryThatLeavesMemoryCanStillBeRead() {
+    for (int round = 0; round < 100; round++) {
+      publishToEach("home/", 100, 400, QoS.AT_LEAST_ONCE);
+    }
+    assertThat(used()).isLessThan(LIMIT / 100 * 80);
+    assertThat(history("home/7")).extracting(Got::offset).isEqualTo(offsets(0, 100));
+  }
+
+  private static List<Long> offsets(long from, long to) {
+    return LongStream.range(from, to).boxed().toList();
+  }
+
+  @Test
+  void aJournaledBacklogGivesWayBeforeAnybodyLosesAMessage() {
+    Reader slow = engine.setReader("", "sensor");
+    engine.setReader("offline", "camera/#").close();
+    for (int round = 0; round < 50; round++) {
+      publish("sensor", 20_000, QoS.AT_MOST_ONCE);
+      publishToEach("camera/", 20, 10_000, QoS.AT_LEAST_ONCE);
+    }
+    assertThat(drain(slow)).hasSize(50);
+    assertThat(drain(engine.setReader("offline"))).hasSize(1_000);
+    assertThat(dropped()).isZero();
+  }
+
+  @Test
+  void onlyTheSlowestReaderLosesMessagesAndOnlyItsOldest() {
+    Reader stalled = engine.setReader("", "camera/#");
+    Reader slow = engine.setReader("", "sensor");
+    Reader prompt = engine.setReader("", "camera/#");
+    for (int round = 0; round < 100; round++) {
+      publish("sensor", 2_000, QoS.AT_MOST_ONCE);
+      publishToEach("camera/", 20, 5_000, QoS.AT_MOST_ONCE);
+      assertThat(drain(prompt)).hasSize(20);
+    }
+    assertThat(drain(slow)).hasSize(100);
+    List<Got> left = drain(stalled);
+    assertThat(left.size() * 5_000).isGreaterThan(LIMIT / 100 * 70);
+    assertThat(dropped()).isEqualTo(2_000 - left.size());
+  }
+
+  @Test
+  void delayedMessagesLeaveRoomForOtherQueues() {
+    Reader worker = engine.reader("other", SubscribeOptions.group("g"));
+    Message later =
+        Message.builder(new byte[1_000]).qos(QoS.AT_MOST_ONCE).delay(Duration.ofDays(1)).build();
+    while (engine.publish("later", later).refusal == null) {
+      assertThat(used()).isLessThan(LIMIT);
+    }
+    assertThat(used()).isGreaterThan(LIMIT / 100 * 96);
+
+    for (int i = 0; i < 100; i++) {
+      publish("other", 10_000, QoS.AT_LEAST_ONCE);
+    }
+    assertThat(drain(worker)).hasSize(100);
+  }
+
+  @Test
+  void aBacklogThatCannotGiveWayIsRefusedWhileAPromptReaderIsServed() {
+    open(false);
+    engine.reader("orders", SubscribeOptions.group("absent")).close();
+    Reader prompt = engine.setReader("", "light");
+    publish("light", 1, QoS.AT_MOST_ONCE);
+    drain(prompt);
+    Message order = Message.of(new byte[1_000]);
+    while (engine.publish("orders", order).refusal == null) {
+      assertThat(used()).isLessThanOrEqualTo(LIMIT);
+    }
+
+    for (int i = 0; i < 500; i++) {
+      publish("light", 2_000, QoS.AT_MOST_ONCE);
+      assertThat(engine.publish("orders", Message.of(new byte[2_000])).refusal)
+          .isEqualTo(ErrorCode.QUEUE_FULL);
+      assertThat(drain(prompt)).hasSize(1);
+    }
+  }
+}
