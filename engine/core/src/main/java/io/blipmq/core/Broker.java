@@ -24,6 +24,7 @@ import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.registry.Epochs;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.RegistryConfig;
@@ -270,6 +271,11 @@ public final class Broker implements AutoCloseable {
   public ConsumerState subscribeToFilters(
       Optional<String> name, SubscribeOptions options, Runnable ready) {
     return registry.subscribe("", name, options, ready);
+  }
+
+  /** Returns the epochs of this broker's runs, which bookmarks name. */
+  public Epochs epochs() {
+    return registry.epochs();
   }
 
   /** Whether a new subscription with these options could make publishers wait or fail. */
@@ -598,6 +604,7 @@ public final class Broker implements AutoCloseable {
       services.unwritten().writeAll();
       lastCheckpoint();
       timers.close();
+      registry.epochs().stop();
       services.log().ifPresent(MessageLog::close);
       services.unwritten().close();
     }

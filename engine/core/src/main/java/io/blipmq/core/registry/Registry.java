@@ -134,6 +134,10 @@ public final class Registry {
     return expiry;
   }
 
+  public Epochs epochs() {
+    return topics.epochs();
+  }
+
   public DelayedMessages delayed() {
     return delayed;
   }

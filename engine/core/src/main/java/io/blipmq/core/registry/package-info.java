@@ -7,6 +7,7 @@
  *       ├──────▶ MemoryReclaimer        the order in which memory gives way
  *       ├──────▶ PassiveReaders         ends readers whose memory publishers need
  *       ├──────▶ TopicExpiry            deletes idle implicit topics
+ *       ├──────▶ Epochs, RemovedTopics  what a subscriber with a bookmark has missed
  *       ├──────▶ PendingDeadLetters     which dead letters can still be resent
  *       └──────▶ RetryingLog ──▶ port.MessageLog
  * </pre>

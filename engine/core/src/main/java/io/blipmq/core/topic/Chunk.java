@@ -55,7 +55,7 @@ public final class Chunk {
 
   private long @Nullable [] deadlines;
 
-  /** An array, {@link PackedNumbers} once the whole chunk is packed, or null if all are 0. */
+  /** {@link SlotNumbers}, {@link PackedNumbers} once the chunk is packed, or null if all are 0. */
   private @Nullable Object arrivals;
 
   Chunk(long base, int size, long countBefore, long bytesBefore, long droppableBefore) {
@@ -156,8 +156,8 @@ public final class Chunk {
    */
   int pack(long from, long to) {
     packed = true;
-    if (to >= end && arrivals instanceof long[] all) {
-      arrivals = new PackedNumbers(all, (int) (end - base));
+    if (to >= end && arrivals instanceof SlotNumbers all) {
+      arrivals = new PackedNumbers(all.toArray(messages.length), (int) (end - base));
     }
     return PackedMessages.pack(
         messages, (int) (Math.max(from, base) - base), (int) (Math.min(to, end) - base));
@@ -193,8 +193,8 @@ public final class Chunk {
   public long arrival(long offset) {
     int slot = (int) (offset - base);
     Object all = arrivals;
-    if (all instanceof long[] plain) {
-      return plain[slot];
+    if (all instanceof SlotNumbers plain) {
+      return plain.get(slot);
     }
     return all instanceof PackedNumbers numbers ? numbers.get(slot) : 0;
   }
@@ -202,10 +202,10 @@ public final class Chunk {
   /** Sets the number of a message that is not visible yet. */
   void putArrival(long offset, long arrival) {
     if (arrivals == null && arrival != 0) {
-      arrivals = new long[messages.length];
+      arrivals = new SlotNumbers(messages.length, arrival);
     }
-    if (arrivals instanceof long[] all) {
-      all[(int) (offset - base)] = arrival;
+    if (arrivals instanceof SlotNumbers all) {
+      arrivals = all.with((int) (offset - base), arrival);
     }
   }
 
