@@ -67,6 +67,30 @@ final class ClusterFormatTest {
   }
 
   @Test
+  void bookmarksWaitForLevelFive() {
+    var epochs = new LogRecord.TablePut(LogRecord.TablePut.EPOCHS, "run", Message.of(""));
+    Message message = Message.of("due");
+    List<Long> times = List.of(0L, 5L, 6L);
+    var state = new LogRecord.PartitionState(1, 0, 3, 0, 9, List.of(), 5, times, List.of(3L, 40L));
+    format.read(OLD_TOPIC);
+    format.membersAre(OTHERS, Map.of("a", NEWEST, "c", 4));
+
+    assertThat(format.tryRaiseLevelFor(epochs)).isFalse();
+    assertThat(format.writable(new LogRecord.Release(1, 0, 3, 1, message, 41)))
+        .isEqualTo(new LogRecord.Release(1, 0, 3, 1, message));
+    assertThat(format.writable(state))
+        .isEqualTo(new LogRecord.PartitionState(1, 0, 3, 0, 9, List.of(), 5, times));
+
+    format.membersAre(OTHERS, Map.of("a", NEWEST, "c", NEWEST));
+    assertThat(format.needsCheckpoint()).isTrue();
+    assertThat(format.tryRaiseLevelFor(epochs)).isTrue();
+
+    var nextLeader = new ClusterFormat();
+    nextLeader.read(epochs);
+    assertThat(nextLeader.tryRaiseLevelFor(epochs)).isTrue();
+  }
+
+  @Test
   void aSilentMemberCountsAsOldUnlessTheLogOrTheClusterIsNew() {
     var newCluster = new ClusterFormat();
     newCluster.membersAre(OTHERS, Map.of());

@@ -149,7 +149,7 @@ public final class MemoryLog implements MessageLog {
         collect(record, request, offsets, messages);
         for (Message message : messages.subList(before, messages.size())) {
           bytes += message.memoryBytes();
-          arrivals.add(record instanceof LogRecord.Publish publish ? publish.arrival() : 0L);
+          arrivals.add(arrival(record));
         }
       }
     }
@@ -163,6 +163,14 @@ public final class MemoryLog implements MessageLog {
             next,
             1,
             List.of()));
+  }
+
+  private static long arrival(LogRecord record) {
+    return switch (record) {
+      case LogRecord.Publish publish -> publish.arrival();
+      case LogRecord.Release release -> release.arrival();
+      default -> 0;
+    };
   }
 
   private static void collect(

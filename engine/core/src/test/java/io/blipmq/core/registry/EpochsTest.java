@@ -1,0 +1,199 @@
+package io.blipmq.core.registry;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.Engine;
+import io.blipmq.core.MemoryLog;
+import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.topic.ArrivalMark;
+import io.blipmq.core.topic.Missed;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class EpochsTest {
+  private MemoryLog log = new MemoryLog();
+  private Engine engine = Engine.on(log);
+
+  private record Bookmark(long epoch, ArrivalMark mark) {}
+
+  private Epochs epochs() {
+    return engine.broker.epochs();
+  }
+
+  private Bookmark bookmark() {
+    long epoch = epochs().current();
+    long number = engine.services().arrivals().next();
+    engine.settle();
+    return new Bookmark(epoch, new ArrivalMark(number, Long.MAX_VALUE, number));
+  }
+
+  private Missed missed(Bookmark bookmark, String pattern) {
+    return epochs().resume(bookmark.epoch, bookmark.mark, pattern).missed();
+  }
+
+  private void open(MemoryLog stored) {
+    log = stored;
+    engine = Engine.on(engine.config, log, engine.time);
+    engine.settle();
+  }
+
+  private void stopAndStart() {
+    engine.broker.close();
+    open(log.crash(0));
+  }
+
+  private void checkpoint() {
+    engine.checkpoint().begin(true);
+    while (engine.checkpoint().isUnderWay()) {
+      engine.advance(Duration.ofMillis(5));
+    }
+  }
+
+  @Test
+  void numbersRiseAlthoughTheClockGoesBackAndNothingIsLogged() {
+    long highest = 0;
+    for (int run = 0; run < 4; run++) {
+      assertThat(bookmark().mark.arrival()).isGreaterThan(highest);
+      engine.publish("t", Engine.qos0("m"));
+      highest = engine.services().arrivals().last();
+      checkpoint();
+      engine.time.jumpWall(Duration.ofDays(-30));
+      open(log.crashAfterCheckpoint());
+    }
+  }
+
+  @Test
+  void aFollowerNumbersAboveWhatItHasFollowed() {
+    long ahead = engine.services().arrivals().last() + (1L << 50);
+    open(
+        MemoryLog.following(reader -> {
+          reader.read(new LogRecord.TopicCreated(1, "t", TopicOptions.defaults()), 64);
+          reader.read(new LogRecord.Release(1, 0, 0, 1, Message.of("m"), ahead), 64);
+        }));
+
+    assertThat(engine.services().arrivals().next()).isGreaterThan(ahead + 1_000_000_000);
+  }
+
+  @Test
+  void aCleanRestartIsAGapOnlyForTopicsWithQos0Messages() {
+    engine.publish("early", Engine.qos0("m"));
+    Bookmark bookmark = bookmark();
+    engine.publish("stored", "m");
+    engine.publish("fast", Engine.qos0("m"));
+    stopAndStart();
+    stopAndStart();
+
+    assertThat(missed(bookmark, "stored")).isEqualTo(Missed.NONE);
+    assertThat(missed(bookmark, "early")).isEqualTo(Missed.NONE);
+    assertThat(missed(bookmark, "#")).isEqualTo(Missed.CERTAIN);
+    assertThat(missed(bookmark(), "#")).isEqualTo(Missed.NONE);
+  }
+
+  @Test
+  void aCrashIsAPossibleGapEvenBetweenCleanRestarts() {
+    Bookmark bookmark = bookmark();
+    stopAndStart();
+    open(log.crash(0));
+    bookmark();
+    stopAndStart();
+
+    Epochs.Resumption resumed = epochs().resume(bookmark.epoch, bookmark.mark, "t");
+    assertThat(resumed.missed()).isEqualTo(Missed.POSSIBLE);
+    assertThat(resumed.mark()).isEqualTo(bookmark.mark);
+  }
+
+  @Test
+  void aBookmarkFromALostFutureSkipsNothingOfThisRun() {
+    bookmark();
+    MemoryLog backup = log.crash(0);
+    engine.time.jumpWall(Duration.ofDays(30));
+    stopAndStart();
+    Bookmark future = bookmark();
+    engine.time.jumpWall(Duration.ofDays(-30));
+    open(backup);
+    engine.publish("t", "m");
+
+    Epochs.Resumption resumed = epochs().resume(future.epoch, future.mark, "t");
+    assertThat(resumed.missed()).isEqualTo(Missed.POSSIBLE);
+    assertThat(resumed.mark().covers(engine.services().arrivals().last(), 0)).isFalse();
+  }
+
+  @Test
+  void aDeletedTopicIsAGapIfItHadUnfinishedMessages() {
+    engine.publish("a/read", "m");
+    Bookmark bookmark = bookmark();
+    engine.publish("b/unread", "m");
+    engine.broker.admin().delete("a/read");
+    engine.broker.admin().delete("b/unread");
+    stopAndStart();
+
+    assertThat(missed(bookmark, "a/+")).isEqualTo(Missed.NONE);
+    assertThat(missed(bookmark, "b/+")).isEqualTo(Missed.CERTAIN);
+  }
+
+  @Test
+  void expiredTopicsAreAGapUntilTheyAreForgottenAndThenAPossibleOne() {
+    engine = Engine.on(BrokerConfig.defaults(1 << 20), log);
+    Bookmark bookmark = bookmark();
+    engine.publish(
+        "first", Message.builder("m").createdMillis(engine.time.wall().toEpochMilli()).build());
+    for (int i = 0; i < 4; i++) {
+      engine.advance(Duration.ofDays(8));
+    }
+    assertThat(engine.broker.hasTopic("first")).isFalse();
+    assertThat(missed(bookmark, "first")).isEqualTo(Missed.CERTAIN);
+
+    for (int i = 0; i < 3_000; i++) {
+      engine.publish("reply/" + i, Engine.qos0("m"));
+    }
+
+    assertThat(missed(bookmark, "first")).isEqualTo(Missed.POSSIBLE);
+    assertThat(missed(bookmark(), "first")).isEqualTo(Missed.NONE);
+  }
+
+  @Test
+  void aBookmarkAmongAnOlderReleasesMessagesIsAPossibleGap() {
+    open(
+        new MemoryLog(
+            List.of(
+                new LogRecord.TopicCreated(1, "t", TopicOptions.defaults()),
+                new LogRecord.Publish(1, 0, 0, 0, 0, List.of(Message.of("a"), Message.of("b"))))));
+    checkpoint();
+    open(log.crashAfterCheckpoint());
+    Bookmark live = bookmark();
+
+    assertThat(missed(live, "t")).isEqualTo(Missed.NONE);
+    assertThat(missed(new Bookmark(live.epoch, new ArrivalMark(0, 0, 0)), "t"))
+        .isEqualTo(Missed.NONE);
+    assertThat(missed(new Bookmark(live.epoch, new ArrivalMark(0, 1, 0)), "t"))
+        .isEqualTo(Missed.POSSIBLE);
+  }
+
+  @Test
+  void anOlderMemberPreventsBookmarks() {
+    log.olderMember(true);
+    assertThat(epochs().allowsBookmarks()).isFalse();
+    log.olderMember(false);
+    assertThat(epochs().allowsBookmarks()).isTrue();
+  }
+
+  /** The entry is that of the journal's fixture for format level 5. */
+  @Test
+  void readsTheFirstVersionOfItsEntry() {
+    byte[] entry =
+        HexFormat.of()
+            .parseHex(
+                "01000000000000002a00000000000000000100000000000000070000000000000000"
+                    + "00000000000000290000000000000005010000000161");
+    open(new MemoryLog(List.of(new LogRecord.TablePut("epochs", "run", Message.of(entry)))));
+
+    assertThat(missed(new Bookmark(7, new ArrivalMark(41, 5, 1)), "a")).isEqualTo(Missed.CERTAIN);
+    assertThat(missed(new Bookmark(7, new ArrivalMark(41, 6, 1)), "a")).isEqualTo(Missed.NONE);
+    assertThat(missed(new Bookmark(9, new ArrivalMark(41, 6, 1)), "a")).isEqualTo(Missed.POSSIBLE);
+  }
+}

@@ -1,0 +1,213 @@
+package io.blipmq.core.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.Retention;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.Engine;
+import io.blipmq.core.MemoryLog;
+import io.blipmq.core.port.LogRecord;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PartitionArrivalsTest {
+  private MemoryLog log = new MemoryLog();
+  private Engine engine = Engine.on(log);
+
+  private Partition partition() {
+    return engine.broker.topic("t").partitions().getFirst();
+  }
+
+  /** The mark of a subscriber that has everything so far. */
+  private ArrivalMark now() {
+    long number = engine.services().arrivals().next();
+    return new ArrivalMark(number, Long.MAX_VALUE, number);
+  }
+
+  private void publish(int count) {
+    for (int i = 0; i < count; i++) {
+      engine.publish("t", "m");
+    }
+  }
+
+  private void restartFromCheckpoint() {
+    engine.checkpoint().begin(true);
+    while (engine.checkpoint().isUnderWay()) {
+      engine.advance(Duration.ofMillis(5));
+    }
+    log = log.crashAfterCheckpoint();
+    engine = Engine.on(engine.config, log, engine.time);
+  }
+
+  private Missed missedAtResume(ArrivalMark mark) {
+    PartitionArrivals.Seek seek = partition().arrivals().seek(mark);
+    return partition().arrivals().missed(seek.from(), seek.position().offset(), mark);
+  }
+
+  @Test
+  void findsEveryPlaceInMemoryInAnyOrder() {
+    List<ArrivalMark> marks = new ArrayList<>();
+    for (int i = 0; i < 400; i++) {
+      marks.add(now());
+      publish(1);
+    }
+    marks.add(now());
+
+    for (int i = 0; i < marks.size(); i++) {
+      int offset = i * 173 % marks.size();
+      PartitionArrivals.Seek seek = partition().arrivals().seek(marks.get(offset));
+      assertThat(seek.position().offset()).isEqualTo(offset);
+      assertThat(seek.position().chunk()).isNotNull();
+      assertThat(seek.from()).isEqualTo(offset);
+    }
+  }
+
+  @Test
+  void dividesABatch() {
+    engine.publish("t", Message.of("a"), Message.of("b"), Message.of("c"));
+    long batch = engine.services().arrivals().last();
+
+    assertThat(partition().arrivals().seek(new ArrivalMark(batch, 2, 0)).from()).isEqualTo(2);
+    assertThat(partition().arrivals().seek(new ArrivalMark(batch, 3, 0)).from()).isEqualTo(3);
+  }
+
+  @Test
+  void skipsNoMoreOfTheLogThanWasMissed() {
+    int count = 50_000;
+    List<ArrivalMark> marks = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      marks.add(now());
+      publish(1);
+    }
+    marks.add(now());
+    restartFromCheckpoint();
+
+    for (int missed : new int[] {0, 1, 10, 300, 5_000, 30_000, count}) {
+      int offset = count - missed;
+      assertThat(partition().arrivals().seek(marks.get(offset)).position().offset())
+          .isBetween(missed == 0 ? count : offset - missed - 256L, (long) offset);
+      assertThat(missedAtResume(marks.get(offset))).isEqualTo(Missed.NONE);
+    }
+    assertThat(log.reads()).isZero();
+    assertThat(log.records())
+        .filteredOn(record -> record instanceof LogRecord.PartitionState)
+        .allMatch(state -> ((LogRecord.PartitionState) state).arrivals().size() < 60);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void knowsToTheMessageWhatRetentionHasRemoved(int mode) {
+    engine = mode == 0 ? Engine.inMemory() : engine;
+    engine
+        .broker
+        .admin()
+        .create("t", TopicOptions.defaults().withRetention(Retention.ofMessages(5)));
+    publish(99);
+    ArrivalMark missesSix = now();
+    publish(1);
+    ArrivalMark missesFive = now();
+    publish(5);
+    engine.advance(Duration.ofSeconds(2));
+    if (mode == 2) {
+      restartFromCheckpoint();
+    }
+
+    assertThat(missedAtResume(missesFive)).isEqualTo(Missed.NONE);
+    assertThat(missedAtResume(missesSix)).isEqualTo(Missed.CERTAIN);
+  }
+
+  @Test
+  void aReplayHasNotMissedWhatWasPurgedBeforeItBegan() {
+    publish(10);
+    engine.broker.admin().purge("t", List.of(4L));
+    var replay = new ArrivalMark(0, 0, engine.topics().epochs().since("t"));
+    assertThat(missedAtResume(replay)).isEqualTo(Missed.NONE);
+
+    engine.broker.admin().purge("t", List.of(5L));
+
+    assertThat(missedAtResume(replay)).isEqualTo(Missed.CERTAIN);
+  }
+
+  @Test
+  void aHoleInTheLogIsAGapOnlyIfItHeldAMessage() {
+    ArrivalMark mark = now();
+    publish(1);
+    log.automatic(false);
+    log.failWith(new BlipException.StorageFull("full"));
+    Engine.Answer refused = engine.send("t", Message.of("refused"));
+    engine.send("t", Message.of("stored"));
+    log.answer();
+    log.failWith(null);
+    log.automatic(true);
+    engine.settle();
+    engine.publish("t", Engine.qos0("only in memory"));
+    publish(1);
+    engine.broker.topic("t").tend(MemoryPressure.OUT);
+
+    assertThat(refused.refusal).isNotNull();
+    assertThat(partition().arrivals().missed(1, 2, mark)).isEqualTo(Missed.NONE);
+    assertThat(partition().arrivals().missed(3, 4, mark)).isNotEqualTo(Missed.NONE);
+    assertThat(partition().arrivals().missed(3, 4, now())).isEqualTo(Missed.NONE);
+  }
+
+  @Test
+  void damageIsAGap() {
+    ArrivalMark mark = now();
+    publish(20);
+    restartFromCheckpoint();
+    partition().lost(16, 20);
+
+    assertThat(partition().arrivals().missed(16, 20, mark)).isEqualTo(Missed.CERTAIN);
+  }
+
+  @Test
+  void aDormantTopicKeepsItsNumbers() {
+    engine = Engine.on(BrokerConfig.defaults(1 << 20), log);
+    ArrivalMark first = now();
+    publish(1);
+    ArrivalMark second = now();
+    publish(2);
+    ArrivalMark last = now();
+    engine.broker.admin().purge("t", List.of(1L));
+    for (int i = 0; i < 700; i++) {
+      engine.publish("other/" + i, "m");
+    }
+    assertThat(engine.topics().entry("t")).isInstanceOf(DormantTopic.class);
+    restartFromCheckpoint();
+
+    assertThat(missedAtResume(first)).isNotEqualTo(Missed.NONE);
+    assertThat(partition().arrivals().seek(second).position().offset()).isOne();
+    assertThat(partition().arrivals().seek(last).position().offset()).isEqualTo(3);
+    assertThat(missedAtResume(last)).isEqualTo(Missed.NONE);
+  }
+
+  @Test
+  void aReleasedMessageKeepsItsNumber() {
+    engine.publish("t", Message.builder("later").delayMillis(1_000).build());
+    ArrivalMark before = now();
+    engine.advance(Duration.ofSeconds(2));
+    ArrivalMark after = now();
+    engine = engine.restart();
+
+    assertThat(partition().arrivals().seek(before).position().offset()).isZero();
+    assertThat(partition().arrivals().seek(after).position().offset()).isOne();
+  }
+
+  @Test
+  void numbersThatLieFarApartShareAChunk() {
+    long[] numbers = {1L << 60, 0, (1L << 60) + 5, (1L << 60) + (1L << 40), 7};
+    var slots = new SlotNumbers(numbers.length, numbers[0]);
+    for (int i = 0; i < numbers.length; i++) {
+      slots = slots.with(i, numbers[i]);
+      assertThat(slots.toArray(i + 1)).isEqualTo(Arrays.copyOf(numbers, i + 1));
+    }
+  }
+}
