@@ -7,6 +7,8 @@ import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.access.Receipt;
+import io.blipmq.core.delivery.Bookmark;
+import io.blipmq.core.delivery.Bookmark.Mark;
 import io.blipmq.core.keyspace.StreamId;
 import java.io.IOException;
 import java.time.ZoneId;
@@ -16,9 +18,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The texts that name a message or a position: job ids, receipts, stream IDs and start positions
- * with their times. A parser throws only {@link BlipException.InvalidRequest}, and a parsed value
- * prints as a text that gives the same value.
+ * The texts that name a message or a position: job ids, receipts, bookmarks, stream IDs and start
+ * positions with their times. A parser throws only {@link BlipException.InvalidRequest}, and a
+ * parsed value prints as a text that gives the same value.
  */
 final class IdTarget implements Target {
   private static final ZoneId ZONE = ZoneId.of("Europe/Berlin");
@@ -32,11 +34,14 @@ final class IdTarget implements Target {
                 "engine/api/src/test/java/io/blipmq/api/TimesTest.java",
                 "engine/core/src/test/java/io/blipmq/core/access/ReceiptTest.java"));
     Message job = Message.builder(new byte[1]).createdMillis(1_800_000_000_000L).build();
+    var replay = new Bookmark.Replay(5, 6, new StartPosition.Offset(4));
     for (String id :
         List.of(
             JobId.of(job, 3, 17).text(),
             JobId.of(job.toBuilder().delayMillis(1).build(), 0, 0).text(),
             new Receipt(-1, -1, 2, (short) 3, (short) 4, 5, 6).toString(),
+            new Bookmark(-1, Mark.through(1L << 60), Mark.through(0), null, false).text(),
+            new Bookmark(7, new Mark(0, 1, 2), new Mark(9, 0, 3), replay, true).text(),
             StreamId.MAX.toString())) {
       seeds.add(id.getBytes(UTF_8));
     }
@@ -50,6 +55,7 @@ final class IdTarget implements Target {
         List.of(
             roundTrip(text, JobId::parse, JobId::text),
             roundTrip(text, Receipt::parse, Receipt::toString),
+            roundTrip(text, Bookmark::parse, Bookmark::text),
             roundTrip(text, id -> StreamId.parseOrNull(id, 0), StreamId::toString),
             roundTrip(text, start -> StartPosition.parse(start, ZONE), StartPosition::text),
             roundTrip(

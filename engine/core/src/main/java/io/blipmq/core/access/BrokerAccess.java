@@ -36,7 +36,7 @@ public final class BrokerAccess {
   private final Registry registry;
   private final Administration admin;
   private final Caller caller;
-  private final Subscriber subscriber;
+  private final Attacher attacher;
 
   /**
    * Creates the access of a caller.
@@ -47,7 +47,7 @@ public final class BrokerAccess {
     this.registry = registry;
     this.admin = admin;
     this.caller = caller;
-    this.subscriber = new Subscriber(registry, caller);
+    this.attacher = new Attacher(registry, caller);
   }
 
   // ---- publishing
@@ -85,13 +85,32 @@ public final class BrokerAccess {
    */
   public ConsumerState subscribe(String pattern, SubscribeOptions options, Runnable ready) {
     caller.checkSubscribe(pattern);
-    return subscriber.attach(TopicName.checkPattern(pattern), options.group(), options, ready);
+    return attacher.attach(TopicName.checkPattern(pattern), options.group(), options, ready);
+  }
+
+  /**
+   * Attaches a subscriber without a group and without credit. One topic or pattern is read as by
+   * {@link #subscribe}, and several as by {@link #subscribeToFilter}.
+   *
+   * @param after a bookmark to resume after, which replaces the start position
+   * @param ready runs when a poll may find something; runs on any thread, and must not block
+   */
+  public Subscriber follow(
+      List<String> patterns, SubscribeOptions options, Optional<String> after, Runnable ready) {
+    var request = new Subscriber.Request(List.copyOf(patterns), options, after, true);
+    return Subscriber.open(registry, caller, request, ready);
+  }
+
+  /** Like {@link #follow}, for a subscriber that cannot be cut off, and so has no bookmarks. */
+  public Subscriber followLocally(String pattern, SubscribeOptions options, Runnable ready) {
+    var request = new Subscriber.Request(List.of(pattern), options, Optional.empty(), false);
+    return Subscriber.open(registry, caller, request, ready);
   }
 
   /** Like {@link #subscribe}, but has no group, creates no topic and outlives deleted topics. */
   public ConsumerState subscribeToFilter(String filter, SubscribeOptions options, Runnable ready) {
     caller.checkSubscribe(filter);
-    ConsumerState consumer = subscriber.attach("", Optional.empty(), options, ready);
+    ConsumerState consumer = attacher.attach("", Optional.empty(), options, ready);
     try {
       registry.addFilter(consumer, filter);
     } catch (BlipException e) {
@@ -156,7 +175,7 @@ public final class BrokerAccess {
   private GroupAccess createGroup(String topic, String name, StartPosition start) {
     TopicName.check(topic);
     SubscribeOptions options = SubscribeOptions.group(name).from(start);
-    ConsumerState first = subscriber.attach(topic, options.group(), options, () -> {});
+    ConsumerState first = attacher.attach(topic, options.group(), options, () -> {});
     first.close();
     return access(first.subscription())
         .orElseThrow(() -> new BlipException.TopicNotFound("topic " + topic + " was deleted"));
@@ -204,7 +223,7 @@ public final class BrokerAccess {
     }
     // A group's first consumer creates it and sets its filter.
     ConsumerState consumer =
-        subscriber.attach(TopicName.checkPattern(pattern), options.group(), wanted, () -> {});
+        attacher.attach(TopicName.checkPattern(pattern), options.group(), wanted, () -> {});
     try {
       declared.ifPresent(text -> declareFilter(pattern, name, text));
       admin.alterGroup(pattern, name, changes);
@@ -277,7 +296,7 @@ public final class BrokerAccess {
                 .flatMap(name -> registry.subscriptions().named(pattern, name))
                 .ifPresent(group -> group.requireFilter(options.filter()));
           }
-          return subscriber.attach(
+          return attacher.attach(
               TopicName.checkPattern(pattern), options.group(), options, () -> {});
         });
     return new Fetch(registry, receipts, consumer, options, worker, ready);

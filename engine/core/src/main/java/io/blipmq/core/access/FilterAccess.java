@@ -30,7 +30,7 @@ public final class FilterAccess {
    */
   public ConsumerState subscribe(
       Optional<String> session, SubscribeOptions options, Runnable ready) {
-    return new Subscriber(registry, caller).attach("", session, options, ready);
+    return new Attacher(registry, caller).attach("", session, options, ready);
   }
 
   /** Adds a filter, if the caller may subscribe to it. */

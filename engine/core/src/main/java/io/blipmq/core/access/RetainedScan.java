@@ -1,16 +1,19 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.TopicName;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.core.topic.table.RetainedStore;
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the retained messages for a consumer that started at the latest message and has not
- * polled yet. One thread.
+ * Iterates over the retained messages for a consumer that does not poll meanwhile. The consumer
+ * must be past the messages from before the broker started. One thread.
  *
  * <p>It skips a message that the consumer will receive anyway, so a client never gets an older
  * value of a topic after a newer one.
@@ -29,21 +32,35 @@ public final class RetainedScan {
   private final MessageFilter filter;
   private final EngineClock clock;
   private final Runnable ready;
-  private final Iterator<String> topics;
+  private final List<String> patterns;
+  private int begun;
+  private Iterator<String> topics = Collections.emptyIterator();
   private @Nullable String awaited;
 
   /** Begins a scan. {@code ready} runs on any thread when a waiting scan can continue. */
   public RetainedScan(
       FilterAccess access, ConsumerState consumer, EngineClock clock, Runnable ready) {
+    this(access, consumer, List.of(consumer.subscription().pattern()), clock, ready);
+  }
+
+  RetainedScan(
+      FilterAccess access,
+      ConsumerState consumer,
+      List<String> patterns,
+      EngineClock clock,
+      Runnable ready) {
     this.access = access;
     this.progress = new ConsumerProgress(consumer);
     this.filter = MessageFilter.parse(consumer.subscription().identity().filter());
     this.clock = clock;
     this.ready = ready;
-    this.topics = access.retainedTopics(consumer.subscription().pattern()).iterator();
+    this.patterns = patterns;
   }
 
   public boolean isDone() {
+    while (awaited == null && !topics.hasNext() && begun < patterns.size()) {
+      topics = access.retainedTopics(patterns.get(begun++)).iterator();
+    }
     return awaited == null && !topics.hasNext();
   }
 
@@ -54,6 +71,9 @@ public final class RetainedScan {
     }
     String topic = awaited == null ? topics.next() : awaited;
     awaited = null;
+    if (patterns.subList(0, begun - 1).stream().anyMatch(one -> TopicName.matches(one, topic))) {
+      return true;
+    }
     RetainedStore.Value value = access.retained(topic);
     var live =
         access

@@ -1,25 +1,307 @@
 package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Gap;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
 import io.blipmq.core.admin.Caller;
+import io.blipmq.core.delivery.Bookmark;
 import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.SubscriberState;
+import io.blipmq.core.registry.Epochs;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.topic.ArrivalMark;
+import io.blipmq.core.topic.Missed;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Attaches a caller's consumers. Every protocol's consumers come through here, so none can forget
- * that a caller is {@linkplain Caller#isPassive passive}. Any thread.
+ * A consumer without a group that gets every message or is told of a gap, can resume after a
+ * bookmark, and can begin with the retained values. One thread at a time.
+ *
+ * <p>A scan of the retained values has three phases. The subscriber first reads the stored changes,
+ * because a value's offset is unknown after a restart, and an older change must not follow it. The
+ * scan then skips the values that are still to come as changes. So the subscriber is in sync only
+ * once it has read those too. A gap starts the phases again.
  */
-record Subscriber(Registry registry, Caller caller) {
-  ConsumerState attach(
-      String pattern, Optional<String> group, SubscribeOptions options, Runnable ready) {
-    if (!caller.isPassive()) {
-      return registry.subscribe(pattern, group, options, ready);
+public final class Subscriber {
+  /** A connection's poll examines at most this many retained values, whatever the filter. */
+  private static final int MAX_STEPS = 1_024;
+
+  private enum Phase {
+    LIVE,
+    BEFORE_SCAN,
+    SCAN,
+    AFTER_SCAN
+  }
+
+  /**
+   * What a subscriber asks for.
+   *
+   * @param after the bookmark to resume after, which replaces the start position
+   * @param remote whether it has a connection, and so needs bookmarks and short polls
+   */
+  record Request(
+      List<String> patterns, SubscribeOptions options, Optional<String> after, boolean remote) {}
+
+  private record Value(String topic, int partition, long offset, Message message) {}
+
+  private final Registry registry;
+  private final FilterAccess filters;
+  private final Request request;
+  private final Runnable ready;
+  private final ConsumerState consumer;
+  private final SubscriberState state;
+  private final OptionalLong epoch;
+  private final Consumer<Gap> told = this::tell;
+
+  /** The sink of the running poll. */
+  private @Nullable SubscriberSink sink;
+
+  private boolean pollsAgain;
+
+  /** Whether the old bookmark must stay in use, because only it leads to a gap that is untold. */
+  private boolean holdsBookmark;
+
+  private Phase phase = Phase.LIVE;
+
+  /** The arrival number up to which it reads before the next phase. */
+  private long target;
+
+  private @Nullable RetainedScan scan;
+
+  /** The value that the scan has found and the sink has not taken. */
+  private @Nullable Value offered;
+
+  private Subscriber(
+      Registry registry, Caller caller, Request request, ConsumerState consumer, Runnable ready) {
+    this.registry = registry;
+    this.filters = new FilterAccess(registry, caller);
+    this.request = request;
+    this.ready = ready;
+    this.consumer = consumer;
+    this.epoch =
+        request.remote && registry.topics().epochs().allowsBookmarks()
+            ? OptionalLong.of(registry.topics().epochs().current())
+            : OptionalLong.empty();
+    this.state = SubscriberState.of(consumer, request.options, request.remote);
+  }
+
+  /** Returns whether a text is meant as a bookmark; no offset is. */
+  public static boolean isBookmark(String text) {
+    return Bookmark.resembles(text);
+  }
+
+  static Subscriber open(Registry registry, Caller caller, Request request, Runnable ready) {
+    check(caller, request);
+    Optional<Bookmark> after = request.after.map(Bookmark::parse);
+    StartPosition latest = new StartPosition.Latest();
+    StartPosition start = after.isPresent() ? latest : request.options.start().orElse(latest);
+    boolean single = request.patterns.size() == 1;
+    SubscribeOptions options = request.options.from(single ? start : latest);
+    // The lock keeps topics from being deleted between the steps.
+    return registry.locked(() -> {
+      long since = isLive(start) ? registry.services().arrivals().next() : since(registry, request);
+      String pattern = single ? request.patterns.getFirst() : "";
+      ConsumerState consumer =
+          new Attacher(registry, caller).attach(pattern, Optional.empty(), options, ready);
+      try {
+        var opened = new Subscriber(registry, caller, request, consumer, ready);
+        if (!single) {
+          request.patterns.forEach(filter -> registry.addFilter(consumer, filter));
+          if (!isLive(start)) {
+            consumer.seek(start);
+          }
+        }
+        after.ifPresentOrElse(opened::resume, () -> opened.state.begin(start, since));
+        if (opened.state.isScanOwed()) {
+          opened.enter(after.isPresent() ? Phase.BEFORE_SCAN : Phase.SCAN);
+        }
+        return opened;
+      } catch (RuntimeException e) {
+        registry.unsubscribe(consumer);
+        throw e;
+      }
+    });
+  }
+
+  private static long since(Registry registry, Request request) {
+    return request.patterns.stream().mapToLong(registry.topics().epochs()::since).max().orElse(0);
+  }
+
+  private static void check(Caller caller, Request request) {
+    request.patterns.forEach(caller::checkSubscribe);
+    request.patterns.forEach(TopicName::checkPattern);
+    SubscribeOptions options = request.options;
+    if (request.patterns.isEmpty() || options.group().isPresent()) {
+      throw new BlipException.InvalidRequest(
+          "a subscriber needs a topic or pattern, and no group; a group keeps its own position");
     }
-    if (group.isPresent()) {
-      throw new BlipException.NotPermitted("this client may not join a group; read without one");
+    if (options.hasRetained() && !options.start().map(Subscriber::isLive).orElse(true)) {
+      throw new BlipException.InvalidRequest(
+          "after the retained values, a subscriber gets new messages; omit the start position");
     }
-    return registry.subscribePassively(pattern, options, ready, caller::evicted);
+  }
+
+  private static boolean isLive(StartPosition start) {
+    return start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
+  }
+
+  private void resume(Bookmark given) {
+    ArrivalMark place = given.place();
+    Epochs.Resumption worst =
+        request.patterns.stream()
+            .map(pattern -> registry.topics().epochs().resume(given.epoch(), place, pattern))
+            .max(Comparator.comparing(Epochs.Resumption::missed))
+            .orElseThrow();
+    Bookmark usable = given.limitedTo(worst.mark(), registry.services().arrivals().last());
+    holdsBookmark =
+        (worst.missed() == Missed.NONE && !usable.equals(given))
+            ? state.resume(usable, Missed.POSSIBLE, "the bookmark is not from this broker")
+            : state.resume(usable, worst.missed(), worst.reason());
+  }
+
+  /** Returns the consumer, for everything but polling. */
+  public ConsumerState consumer() {
+    return consumer;
+  }
+
+  /**
+   * Takes the messages and notices that are available. A retained value counts as a message and
+   * costs credit; a notice does neither. Otherwise like {@link ConsumerState#poll}.
+   */
+  public int poll(SubscriberSink sink, int max) {
+    return poll(sink, max, false);
+  }
+
+  /** Like {@link #poll}, and see {@link ConsumerState#pollAndLinger}. */
+  public int pollAndLinger(SubscriberSink sink, int max) {
+    return poll(sink, max, true);
+  }
+
+  private int poll(SubscriberSink sink, int max, boolean lingers) {
+    if (this.sink != null) {
+      // The signal came during the poll, on this thread.
+      pollsAgain = true;
+      return 0;
+    }
+    this.sink = sink;
+    int taken;
+    try {
+      taken = pollPhases(sink, max, lingers);
+    } finally {
+      this.sink = null;
+    }
+    if (pollsAgain) {
+      pollsAgain = false;
+      ready.run();
+    }
+    return taken;
+  }
+
+  private int pollPhases(SubscriberSink sink, int max, boolean lingers) {
+    int taken = 0;
+    while (true) {
+      if (phase == Phase.SCAN && consumer.ended().isEmpty()) {
+        taken += scan(sink, max - taken);
+        if (phase == Phase.SCAN) {
+          return taken;
+        }
+      }
+      taken += state.poll(sink, told, max - taken, lingers);
+      if (phase == Phase.LIVE || consumer.ended().isPresent() || !state.hasReached(target)) {
+        return taken;
+      }
+      if (phase == Phase.AFTER_SCAN) {
+        phase = Phase.LIVE;
+        state.synced();
+        sink.synced();
+        return taken;
+      }
+      enter(Phase.SCAN);
+    }
+  }
+
+  private void tell(Gap gap) {
+    holdsBookmark = false;
+    if (state.isScanOwed() && phase != Phase.BEFORE_SCAN) {
+      enter(Phase.BEFORE_SCAN);
+    }
+    Objects.requireNonNull(sink).gap(gap);
+  }
+
+  private void enter(Phase next) {
+    phase = next;
+    target = registry.services().arrivals().last();
+    scan = null;
+  }
+
+  private int scan(SubscriberSink to, int max) {
+    RetainedScan values = scan;
+    if (values == null) {
+      values =
+          new RetainedScan(filters, consumer, request.patterns, registry.services().clock(), ready);
+      scan = values;
+      to.syncing();
+    }
+    int taken = 0;
+    for (int steps = 0; steps < MAX_STEPS || !request.remote; steps++) {
+      Value value = offered;
+      if (value != null) {
+        if (taken == max || !offer(to, value)) {
+          return taken;
+        }
+        offered = null;
+        taken++;
+      }
+      if (!values.step(this::found)) {
+        if (values.isDone()) {
+          enter(Phase.AFTER_SCAN);
+        }
+        return taken;
+      }
+    }
+    pollsAgain = true;
+    return taken;
+  }
+
+  private void found(String topic, int partition, long offset, Message message) {
+    List<Integer> chosen = request.options.partitions();
+    if (chosen.isEmpty() || offset < 0 || chosen.contains(partition)) {
+      offered = new Value(topic, partition, offset, message);
+    }
+  }
+
+  private boolean offer(SubscriberSink to, Value value) {
+    return state.offer(
+        value.message,
+        () -> to.retained(value.topic, value.partition, value.offset, value.message));
+  }
+
+  /** Returns false if a member of the cluster could not resume after a bookmark. */
+  public boolean hasBookmarks() {
+    return epoch.isPresent();
+  }
+
+  /**
+   * Returns the bookmark after everything that the sink has got, or is being offered. Empty if it
+   * has {@linkplain #hasBookmarks none}, and until the gap of a resume is told. Takes no lock.
+   */
+  public Optional<String> bookmark() {
+    return epoch.isEmpty() || holdsBookmark
+        ? Optional.empty()
+        : Optional.of(state.bookmark(epoch.getAsLong()).text());
+  }
+
+  /** Moves the bookmark over filtered messages and idle time. Call it outside a poll. */
+  public void advance() {
+    state.advance();
   }
 }

@@ -4,6 +4,7 @@
  * <pre>
  *   a protocol ──▶ BrokerAccess ──▶ GroupAccess ──▶ delivery.Leases
  *                   ├─▶ Fetch          one request for messages; Receipts signs a Receipt for each
+ *                   ├─▶ Subscriber     gaps, bookmarks and a RetainedScan, for a SubscriberSink
  *                   └─▶ ReceiptBatch   applies a worker's Disposition to its receipts
  *   a protocol ──▶ PublishBatcher      batches publishes whose permission has been checked
  *              └─▶ ConsumerProgress    shows how far a consumer's subscription has read

@@ -57,6 +57,9 @@ public final class ConsumerState implements AutoCloseable {
   /** Whether the last poll took from {@code owed}, so that the ready cursors go first next. */
   boolean tookOwed;
 
+  /** Whether it has asked for the order of publication. */
+  final boolean wantsOrder;
+
   final Poller poller;
   final ConnectedConsumer connection;
 
@@ -100,6 +103,7 @@ public final class ConsumerState implements AutoCloseable {
     this.subscription = subscription;
     this.inFlight = new AckDeadlines(this, subscription.services());
     this.qos = options.qos();
+    this.wantsOrder = options.hasPublicationOrder();
     this.poller = new Poller(this, options, ready);
     this.connection = new ConnectedConsumer(this);
     this.role = connection;
@@ -247,7 +251,13 @@ public final class ConsumerState implements AutoCloseable {
    * @param bytes 0 in every call if bytes are not limited
    */
   public void addCredit(int messages, long bytes) {
-    subscription.lock.run(() -> connection.addCredit(messages, bytes));
+    subscription.lock.run(() -> {
+      connection.addCredit(messages, bytes);
+      SubscriberState state = subscription.subscriber;
+      if (state != null) {
+        state.creditAdded();
+      }
+    });
   }
 
   /** Sets the name that reports show for this consumer. */
@@ -331,8 +341,13 @@ public final class ConsumerState implements AutoCloseable {
       Cursor cursor = null;
       long from = 0;
       int count = 0;
+      SubscriberState state = subscription.subscriber;
       // Consecutive offsets of one cursor are settled as one range.
       for (Delivery delivery : deliveries) {
+        if (delivery.isRetained() && state != null && state.wantsRetained) {
+          done++;
+          continue;
+        }
         boolean same = cursor != null && cursor.reads(delivery.topic(), delivery.partition());
         if (!same || delivery.offset() != from + count) {
           done += dispose(cursor, from, from + count - 1, how);

@@ -7,6 +7,7 @@ import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.runtime.DeferringLock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The consumers of a subscription, and what they do: attach, poll and leave. Those methods take the
@@ -44,6 +45,7 @@ final class Consumers {
       if (subscription.ended != null) {
         throw subscription.ended;
       }
+      refuseOtherOrder(consumer);
       subscription.services().budget().take(Subscription.CONSUMER_BYTES);
       if (consumers.isEmpty()) {
         subscription.useDefaults(wanted);
@@ -55,8 +57,31 @@ final class Consumers {
       }
       consumers.add(consumer);
       subscription.backlogs().attached();
+      if (consumer.wantsOrder) {
+        subscription.dispatcher.order(Dispatcher.Order.STRICT);
+      }
     });
     return consumer;
+  }
+
+  /** Priorities and chosen partitions need cursors that deliver independently. */
+  private void refuseOtherOrder(ConsumerState joining) {
+    boolean conflicts =
+        joining.wantsOrder
+            ? consumers.stream().anyMatch(Consumers::picksCursors)
+            : picksCursors(joining) && consumers.stream().anyMatch(one -> one.wantsOrder);
+    if (conflicts) {
+      throw new BlipException.Conflict(
+          "group "
+              + subscription.name()
+              + " cannot have consumers in publication order together with consumers that have"
+              + " priorities or chosen partitions; use the same options for all");
+    }
+  }
+
+  private static boolean picksCursors(ConsumerState consumer) {
+    return Stream.concat(Stream.of(consumer.poller), consumer.role.pollers().stream())
+        .anyMatch(poller -> poller.hasPartitionFilter() || !poller.priority.isEmpty());
   }
 
   /** Attaches the consumer of a lease owner, which asks for the stored filter unless restored. */
@@ -81,6 +106,12 @@ final class Consumers {
       subscription.services().timers().cancel(consumer.inFlight);
       consumer.leave();
       consumer.owed.clear();
+      if (consumer.wantsOrder
+          && subscription.named()
+          && subscription.ended == null
+          && consumers.stream().noneMatch(one -> one.wantsOrder)) {
+        subscription.dispatcher.order(Dispatcher.Order.TURNS);
+      }
       if (consumers.isEmpty()) {
         subscription
             .backlogs()

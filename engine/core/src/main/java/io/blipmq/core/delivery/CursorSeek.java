@@ -80,7 +80,7 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
     }
   }
 
-  private void reset(ReadPosition readPosition) {
+  void reset(ReadPosition readPosition) {
     partition.noteRead(cursor);
     long before = cursor.start;
     cursor.start = Long.MAX_VALUE;

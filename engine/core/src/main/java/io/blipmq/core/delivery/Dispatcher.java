@@ -32,6 +32,16 @@ import org.jspecify.annotations.Nullable;
 final class Dispatcher extends Timeout {
   private static final long PATIENCE_NANOS = 1_000_000;
 
+  /** The order in which several cursors deliver. */
+  enum Order {
+    /** They take turns. */
+    TURNS,
+    /** By arrival. */
+    STRICT,
+    /** By arrival, except that memory-only messages do not wait for the journal. */
+    OVERTAKING
+  }
+
   private final Subscription subscription;
 
   private final ArrayDeque<Cursor> ready = new ArrayDeque<>(1);
@@ -46,6 +56,7 @@ final class Dispatcher extends Timeout {
   /** Replaces {@code ready} if the cursors deliver in the order of arrival. */
   private @Nullable ArrivalMerge merge;
 
+  private Order order;
   private boolean lingers;
 
   private boolean timed;
@@ -55,6 +66,7 @@ final class Dispatcher extends Timeout {
 
   Dispatcher(Subscription subscription) {
     this.subscription = subscription;
+    this.order = subscription.pattern().isEmpty() ? Order.STRICT : Order.TURNS;
   }
 
   /**
@@ -65,10 +77,48 @@ final class Dispatcher extends Timeout {
     lingers = comesBack;
   }
 
-  /** Switches to delivery in the order of arrival; the merge already contains all cursors. */
-  void merge(ArrivalMerge ordered) {
-    merge = ordered;
-    ready.clear();
+  /** Changes the order; not during a poll. */
+  void order(Order wanted) {
+    if (wanted == order) {
+      return;
+    }
+    order = wanted;
+    if (merge != null) {
+      merge = null;
+      for (Cursor cursor : subscription.cursors()) {
+        cursor.head = null;
+        cursor.ready = false;
+      }
+      subscription.cursors().forEach(this::look);
+    }
+    beginMerge();
+  }
+
+  /** Adds a cursor that its partition has registered. */
+  void add(Cursor cursor) {
+    if (merge != null) {
+      merge.add(cursor);
+    } else {
+      beginMerge();
+    }
+    look(cursor);
+  }
+
+  /** A single cursor needs no merge, and its messages precede those of a later one. */
+  private void beginMerge() {
+    List<Cursor> cursors = subscription.cursors();
+    if (order != Order.TURNS && cursors.size() > 1) {
+      boolean overtakes = order == Order.OVERTAKING && subscription.services().journaled();
+      merge = new ArrivalMerge(subscription.services().arrivals(), overtakes);
+      ready.clear();
+      cursors.forEach(merge::add);
+      cursors.forEach(this::look);
+    }
+  }
+
+  /** Returns the merge; null while the cursors take turns, or there is only one. */
+  @Nullable ArrivalMerge merge() {
+    return merge;
   }
 
   private boolean isHalted() {
@@ -348,12 +398,15 @@ final class Dispatcher extends Timeout {
 
   /** Keeps the timer running while there may be a message for a waiting consumer. */
   private void watch() {
-    if (timed || waiting.isEmpty() || ready.isEmpty() || isHalted()) {
+    if (timed || waiting.isEmpty() || (ready.isEmpty() && merge == null) || isHalted()) {
       return;
     }
     if (waiting.stream().anyMatch(this::isReadyFor)) {
       timed = true;
       ready.forEach(cursor -> cursor.ignored = true);
+      if (merge != null) {
+        merge.ignored = true;
+      }
       subscription
           .services()
           .timers()
@@ -367,11 +420,13 @@ final class Dispatcher extends Timeout {
       timed = false;
       List<Cursor> ignored =
           isHalted() ? List.of() : ready.stream().filter(cursor -> cursor.ignored).toList();
-      if (ignored.isEmpty()) {
+      boolean merged = merge != null && merge.ignored && merge.isReady() && !isHalted();
+      if (ignored.isEmpty() && !merged) {
         burst = 1;
       } else {
         signal(
-            poller -> ignored.stream().anyMatch(cursor -> poller.reads(cursor.partition())), burst);
+            poller -> merged || ignored.stream().anyMatch(one -> poller.reads(one.partition())),
+            burst);
         burst = Math.min(2 * burst, waiting.size() + 1);
       }
       watch();

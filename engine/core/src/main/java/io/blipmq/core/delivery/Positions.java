@@ -12,11 +12,13 @@ import java.util.List;
  * thread: each method takes the subscription's lock.
  */
 public final class Positions {
+  private final Subscription subscription;
   private final DeferringLock lock;
   private final Cursors cursors;
   private final Consumers consumers;
 
   Positions(Subscription subscription) {
+    this.subscription = subscription;
     this.lock = subscription.lock;
     this.cursors = subscription.cursors;
     this.consumers = subscription.consumers;
@@ -32,7 +34,12 @@ public final class Positions {
 
   /** Returns whether the subscription has read all messages of its topics. */
   public boolean isCaughtUp() {
-    return lock.call(cursors::areCaughtUp);
+    return lock.call(() -> {
+      ArrivalMerge merge = subscription.dispatcher.merge();
+      return merge != null
+          ? merge.isEmpty()
+          : cursors.all().stream().allMatch(one -> one.position() >= one.partition().visible());
+    });
   }
 
   /** Returns the partitions that the subscription reads, ordered by topic and number. */
@@ -65,7 +72,16 @@ public final class Positions {
 
   /** Moves every cursor, and forgets the messages in flight. */
   public void seek(StartPosition position) {
-    lock.run(() -> cursors.seek(position));
+    lock.run(() -> {
+      SubscriberState state = subscription.subscriber;
+      if (state == null || position instanceof StartPosition.LastCommitted) {
+        cursors.seek(position);
+      } else {
+        long since = subscription.services().arrivals().next();
+        cursors.seek(position);
+        state.begin(position, since);
+      }
+    });
   }
 
   /** Moves the cursors of all partitions but the first to the latest message. */

@@ -42,6 +42,10 @@ public record RangeSettlement(
     if (end == 0) {
       return;
     }
+    SubscriberState state = subscription.subscriber;
+    if (state != null) {
+      state.gaps.purged(cursor, end);
+    }
     cursor.taken().settleBefore(end, false, Outcome.PURGED);
     long from = Math.min(cursor.trackedFrom(), end);
     long unread = end;

@@ -39,7 +39,7 @@ public final class Subscription {
   private final EngineServices services;
   final DeadLetterPublisher deadLetters;
   public final DeferringLock lock = new DeferringLock(this::flush);
-  final Dispatcher dispatcher = new Dispatcher(this);
+  final Dispatcher dispatcher;
   final DeliveryAdmission admission = new DeliveryAdmission(this);
   final WaitingSuspects suspects = new WaitingSuspects(this);
   private final BacklogScheduler backlogs;
@@ -67,6 +67,9 @@ public final class Subscription {
 
   final GroupFilter filter;
 
+  /** Null unless its consumer is told of gaps. Set once, under the lock. */
+  volatile @Nullable SubscriberState subscriber;
+
   private List<Integer> partitions = List.of();
   @Nullable BlipException ended;
 
@@ -77,6 +80,7 @@ public final class Subscription {
       EngineServices services,
       DeadLetterPublisher deadLetters) {
     this.identity = identity;
+    this.dispatcher = new Dispatcher(this);
     this.named = identity.group().isPresent();
     this.settings = settings;
     this.defaults = settings;
@@ -122,6 +126,11 @@ public final class Subscription {
   /** Returns whether the subscription is a group. */
   public boolean named() {
     return named;
+  }
+
+  /** Whether it can seek or resume; only MQTT's and Redis's sets of filters cannot. */
+  public boolean mayReadHistory() {
+    return named || !pattern().isEmpty() || subscriber != null;
   }
 
   /** Returns the key that orders a message; only groups order by key. */
@@ -279,6 +288,10 @@ public final class Subscription {
   /** Checks whether a cursor is ready, after it has moved or its messages have changed. */
   void look(Cursor cursor) {
     dispatcher.look(cursor);
+    SubscriberState state = subscriber;
+    if (state != null) {
+      state.looked(cursor);
+    }
   }
 
   public boolean isPaused() {
@@ -329,19 +342,13 @@ public final class Subscription {
       for (Partition partition : topic.partitions()) {
         if (ended == null && (partitions.isEmpty() || partitions.contains(partition.index()))) {
           Cursor cursor = cursors.add(partition, start);
-          cursors.order(cursor).ifPresent(this::beginMerge);
           journal.changed(cursor);
           partition.follow(cursor, settings.holdsPublishersBack());
           cursor.followed();
-          look(cursor);
+          dispatcher.add(cursor);
         }
       }
     });
-  }
-
-  private void beginMerge(ArrivalMerge merge) {
-    dispatcher.merge(merge);
-    look(cursors.all().getFirst());
   }
 
   /** Removes the cursors of a topic, and forgets their messages in flight. */
@@ -356,6 +363,10 @@ public final class Subscription {
 
   void topicDeleted(Cursor cursor) {
     lock.run(() -> {
+      SubscriberState state = subscriber;
+      if (state != null) {
+        state.gaps.topicDeleted(cursor);
+      }
       cursors.remove(cursor);
       cursor.forget();
       dispatcher.forget(cursor);

@@ -11,6 +11,7 @@
  *   a subscription   Subscription, Cursors, Consumers, Positions, SubscriptionJournal, GroupFilter
  *   a consumer       ConsumerState, Poller, AckDeadlines, InFlightRuns; ConnectedConsumer, Pace
  *   unread messages  Backlog, BacklogPosition, BacklogReader, BacklogScheduler, ArrivalMerge
+ *   without a group  SubscriberState, Bookmark, Resumption, GapDetector
  *   read messages    UnackedMessage, EntryState, KeyLanes, UnackedMemory, OutOfTurnMessages
  *   long waits       DeferredMessages, PositionReader, OffsetSet, OffsetRuns
  *   failures         Redeliveries, DeadLetters, DeadLetterWrite; Worker, Isolation, WaitingSuspects

@@ -3,6 +3,7 @@ package io.blipmq.core.embedded;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.Position;
 import io.blipmq.api.QoS;
@@ -13,9 +14,11 @@ import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.Subscriber;
+import io.blipmq.core.access.SubscriberSink;
+import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
-import io.blipmq.core.delivery.DeliverySink;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.registry.RecordedFuture;
@@ -43,8 +46,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The lock orders the receivers. The engine's signal takes it too, but never waits for it. While
  * it is held, the engine is only polled.
+ *
+ * <p>A gap holds later messages back until a receiver has taken the earlier ones and comes for the
+ * next. That receiver reports the gap. For a future, a virtual thread does, because the engine's
+ * signal may come from a thread that holds the registry lock.
  */
-final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Delivery> {
+final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<Delivery> {
   private static final int MAX_PREFETCH = 256;
 
   /** Spinning helps only if another processor can run the publisher meanwhile. */
@@ -62,6 +69,11 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
 
   private final Broker broker;
   private final ConsumerState consumer;
+
+  /** Null for a consumer in a group. */
+  private final @Nullable Subscriber subscriber;
+
+  private final Notices notices;
   private final CancelSignals cancelSignals;
   private final SubscribeOptions options;
   private final boolean takesAhead;
@@ -92,6 +104,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
    */
   private boolean signalled;
 
+  /** Whether a thread has been started to report a gap for the futures. */
+  private boolean reportsForFutures;
+
   /** The number of spin-wait hints between two polls. */
   private int pause = MIN_PAUSE;
 
@@ -106,7 +121,15 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     this.options = options;
     this.left = options.limit();
     this.takesAhead = options.group().isEmpty();
-    this.consumer = broker.subscribe(pattern, options, this::ready);
+    this.notices = new Notices(pattern, options);
+    this.subscriber =
+        takesAhead
+            ? broker.access(LocalCaller.BROKER).followLocally(pattern, options, this::ready)
+            : null;
+    this.consumer =
+        subscriber == null
+            ? broker.subscribe(pattern, options, this::ready)
+            : subscriber.consumer();
     this.cancelSignals =
         new CancelSignals(
             one -> consumer.isInFlight(one.topic(), one.partition(), one.offset(), one.attempt()));
@@ -211,7 +234,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
           left--;
           return Optional.of(found);
         }
-        if (take(MATCH_BATCH, false) == 0) {
+        if (take(MATCH_BATCH, false) == 0 && !reportGap()) {
           throwIfEnded();
           if (nanos <= 0) {
             return Optional.empty();
@@ -260,6 +283,9 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     int pauses = nanos > 0 && SPINS ? Math.max(MAX_SPINS, MIN_POLLS * pause) : 0;
     boolean paused = false;
     while (!poll(max, pauses > 0)) {
+      if (reportGap()) {
+        continue;
+      }
       throwIfEnded();
       if (nanos <= 0) {
         return false;
@@ -280,6 +306,39 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
       adapt(taken.size());
     }
     return true;
+  }
+
+  /**
+   * Reports a gap if one is due; false if none is. Requires the lock, and releases it meanwhile.
+   */
+  private boolean reportGap() {
+    if (left <= 0 || !notices.isReportDue()) {
+      return false;
+    }
+    Gap gap = notices.beginReport(Thread.currentThread());
+    mayHaveMore = false;
+    lock.unlock();
+    try {
+      notices.report(gap);
+    } finally {
+      lock.lock();
+      notices.endReport();
+      mayHaveMore = true;
+    }
+    return true;
+  }
+
+  private void reportGapForFutures() {
+    lock.lock();
+    try {
+      reportsForFutures = false;
+      if (taken.isEmpty()) {
+        reportGap();
+      }
+    } finally {
+      release();
+      serveFutures();
+    }
   }
 
   /** Spins without the lock, so that other receivers and the publisher can proceed. */
@@ -327,12 +386,23 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     if (allowed <= 0) {
       return 0;
     }
+    if (notices.awaitReport()) {
+      consumer.showRevoked(this);
+      return 0;
+    }
     wanted = (int) Math.min(max, allowed);
     int count = takesAhead ? (int) Math.min(Math.max(max, MAX_PREFETCH), allowed) : wanted;
     mayHaveMore = spinning;
-    int got = spinning ? consumer.pollAndLinger(this, count) : consumer.poll(this, count);
-    mayHaveMore |= got == count;
-    return got;
+    int got = pollEngine(count, spinning);
+    mayHaveMore |= got == count || notices.holdBack();
+    return notices.holdBack() ? got + notices.takeCleared(taken, left - taken.size()) : got;
+  }
+
+  private int pollEngine(int count, boolean spinning) {
+    if (subscriber != null) {
+      return spinning ? subscriber.pollAndLinger(this, count) : subscriber.poll(this, count);
+    }
+    return spinning ? consumer.pollAndLinger(this, count) : consumer.poll(this, count);
   }
 
   /** Hands the first taken delivery to a receiver. */
@@ -360,11 +430,13 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   @Override
   public boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
     boolean settled = qos == QoS.AT_MOST_ONCE;
-    if (wanted <= 0 && !(settled && !cursor.brokerTopic().expires(message))) {
+    if (notices.holdBack()
+        || (wanted <= 0 && (!settled || cursor.brokerTopic().expires(message)))) {
       mayHaveMore = true;
       return false;
     }
     wanted--;
+    notices.saw(cursor.topic(), message, false);
     cancelSignals.delivered(cursor.topic(), cursor.partitionIndex(), offset, attempt);
     taken.add(new Delivery(cursor.topic(), cursor.partitionIndex(), offset, attempt, message));
     if (settled) {
@@ -374,10 +446,40 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
   }
 
   @Override
+  public boolean retained(String topic, int partition, long offset, Message message) {
+    if (notices.holdBack() || wanted <= 0) {
+      mayHaveMore = true;
+      return false;
+    }
+    wanted--;
+    notices.saw(topic, message, true);
+    Message value = message.toBuilder().qos(QoS.AT_MOST_ONCE).build();
+    taken.add(new Delivery(topic, partition, offset, 0, value));
+    atMostOnceTaken++;
+    return true;
+  }
+
+  @Override
+  public void gap(Gap gap) {
+    notices.add(gap);
+  }
+
+  @Override
+  public void syncing() {
+    notices.syncing();
+  }
+
+  @Override
+  public void synced() {
+    notices.synced();
+  }
+
+  @Override
   public void revoked(Cursor cursor, long offset) {
     if (!taken.isEmpty()) {
       taken.removeIf(delivery ->
           delivery.offset() == offset
+              && !delivery.isRetained()
               && delivery.partition() == cursor.partitionIndex()
               && delivery.topic().equals(cursor.topic()));
     }
@@ -436,6 +538,11 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
         }
         if (poll(1, false)) {
           delivery = give();
+        } else if (left > 0 && notices.isReportDue()) {
+          if (!reportsForFutures) {
+            reportsForFutures = true;
+            Thread.ofVirtual().name("blipmq-gap").start(this::reportGapForFutures);
+          }
         } else {
           ended = ended();
         }
@@ -608,7 +715,7 @@ final class EmbeddedConsumer implements Consumer, DeliverySink, WorkTracker<Deli
     lock.lock();
     try {
       // QoS 1 deliveries are removed by the next poll; see revoked().
-      taken.removeIf(delivery -> !needsSettling(delivery));
+      taken.removeIf(delivery -> !needsSettling(delivery) && !delivery.isRetained());
     } finally {
       lock.unlock();
     }

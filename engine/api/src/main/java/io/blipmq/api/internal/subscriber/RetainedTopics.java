@@ -48,6 +48,6 @@ public final class RetainedTopics {
   public static Delivery cleared(String topic) {
     Message empty =
         Message.builder("").qos(QoS.AT_MOST_ONCE).header(BrokerTables.WAS_RETAINED, "1").build();
-    return new Delivery(topic, 0, -1, 1, empty);
+    return new Delivery(topic, 0, -1, 0, empty);
   }
 }

@@ -1,0 +1,25 @@
+package io.blipmq.core.access;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.admin.Caller;
+import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.registry.Registry;
+import java.util.Optional;
+
+/**
+ * Attaches a caller's consumers. Every protocol's consumers come through here, so none can forget
+ * that a caller is {@linkplain Caller#isPassive passive}. Any thread.
+ */
+record Attacher(Registry registry, Caller caller) {
+  ConsumerState attach(
+      String pattern, Optional<String> group, SubscribeOptions options, Runnable ready) {
+    if (!caller.isPassive()) {
+      return registry.subscribe(pattern, group, options, ready);
+    }
+    if (group.isPresent()) {
+      throw new BlipException.NotPermitted("this client may not join a group; read without one");
+    }
+    return registry.subscribePassively(pattern, options, ready, caller::evicted);
+  }
+}

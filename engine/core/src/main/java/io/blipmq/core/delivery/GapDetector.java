@@ -1,0 +1,187 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Gap;
+import io.blipmq.api.Message;
+import io.blipmq.core.delivery.Bookmark.Mark;
+import io.blipmq.core.delivery.Bookmark.Replay;
+import io.blipmq.core.port.Outcome;
+import io.blipmq.core.topic.ArrivalMark;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.Missed;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which of the offsets that a subscriber's cursors skip are gaps, and keeps one notice for
+ * all of them until it is told. Guarded by the subscription's lock.
+ *
+ * <p>In the log, a resume begins somewhat before its bookmark. A hole there is a gap only if no
+ * finished message follows it. The merge reads all finished messages before it delivers another, so
+ * the holes are judged at the first delivery, or once the cursors have caught up.
+ */
+final class GapDetector {
+  private static final String REMOVED = "the broker no longer has them";
+  private static final String PURGED = "their topic was purged";
+
+  private final Subscription subscription;
+  private final Runnable signal;
+
+  /** Where the subscriber began, or resumed. */
+  private Mark start = Mark.START;
+
+  private @Nullable Replay replay;
+
+  /** The holes that are not judged yet; null unless a resume is reading up to its bookmark. */
+  private @Nullable Map<Cursor, Missed> holes;
+
+  private @Nullable Gap untold;
+
+  GapDetector(Subscription subscription, Runnable signal) {
+    this.subscription = subscription;
+    this.signal = signal;
+  }
+
+  /** Sets the place before which nothing counts as missed. */
+  void begin(Mark mark, @Nullable Replay started) {
+    start = mark;
+    replay = started;
+    holes = null;
+  }
+
+  /** Returns a place as a partition understands it. */
+  ArrivalMark place(Mark mark, Cursor cursor) {
+    long since = replay == null ? mark.number() : replay.since();
+    int order = mark.number() == 0 ? Long.compare(Mark.source(cursor), mark.source()) : 0;
+    long offset = order == 0 ? mark.offset() : order < 0 ? Long.MAX_VALUE : 0;
+    return new ArrivalMark(mark.number(), offset, since);
+  }
+
+  /** Notes that a resume reads the log. */
+  void seeksInLog() {
+    holes = holes == null ? new HashMap<>() : holes;
+  }
+
+  /** Notes that a cursor has skipped a message from before its bookmark. */
+  void skippedFinished(Cursor cursor) {
+    if (holes != null) {
+      holes.remove(cursor);
+    }
+  }
+
+  boolean hasHolesToJudge() {
+    return holes != null;
+  }
+
+  void judgeHoles() {
+    Map<Cursor, Missed> left = holes;
+    if (left != null) {
+      holes = null;
+      left.values().forEach(missed -> add(missed, REMOVED));
+    }
+  }
+
+  /** Judges a range of offsets that ends without an acknowledgement. */
+  void ended(Cursor cursor, long from, long to, Outcome outcome) {
+    String reason = reason(outcome);
+    if (reason == null) {
+      return;
+    }
+    if (from < cursor.position()) {
+      // It waited for a delivery, which may have been its first.
+      add(Gap.possible(reason));
+      return;
+    }
+    Chunk chunk = cursor.backlog().walker.chunk;
+    boolean atHand = to == from + 1 && from >= chunk.base() && from < chunk.end();
+    Message message = atHand ? chunk.message(from) : null;
+    if (message != null) {
+      if (cursor.whyUnwanted(from, message) == null
+          && !expiredBeforeStart(cursor, chunk.arrival(from), message)) {
+        add(Gap.certain(reason));
+      }
+    } else if (!atHand || cursor.backlog().readsLog()) {
+      Missed missed = missed(cursor, from, to);
+      if (holes == null || !cursor.backlog().readsLog()) {
+        add(missed, reason);
+      } else if (missed != Missed.NONE) {
+        holes.merge(cursor, missed, Missed::or);
+      }
+    }
+  }
+
+  private static @Nullable String reason(Outcome outcome) {
+    return switch (outcome) {
+      case EXPIRED -> "their time to live ended";
+      case CAPACITY -> "the subscriber fell behind by more than its capacity";
+      case RETENTION -> "the topic's retention removed them";
+      case PURGED -> PURGED;
+      case MEMORY -> REMOVED;
+      case DAMAGE -> "the journal could not read them";
+      default -> null;
+    };
+  }
+
+  private boolean expiredBeforeStart(Cursor cursor, long number, Message message) {
+    long ttl = cursor.brokerTopic().ttlMillis(message);
+    return replay != null
+        && number <= replay.since()
+        && ttl > 0
+        && replay.startedMillis() - message.createdMillis() >= ttl;
+  }
+
+  /** Judges the offsets that were gone when a cursor was placed. */
+  void skippedGone(Cursor cursor, long from, long to) {
+    add(missed(cursor, from, to), REMOVED);
+  }
+
+  /** Judges a purge, before it moves the cursor. */
+  void purged(Cursor cursor, long end) {
+    add(missed(cursor, cursor.position(), end), PURGED);
+  }
+
+  /** Judges the deletion of a topic. A subscription of that topic alone ends with an error. */
+  void topicDeleted(Cursor cursor) {
+    if (holes != null) {
+      holes.remove(cursor);
+    }
+    if (cursor.lag() > 0 && !cursor.topic().equals(subscription.pattern())) {
+      boolean unread = cursor.position() < cursor.partition().visible();
+      add(unread ? Missed.CERTAIN : Missed.POSSIBLE, "topic " + cursor.topic() + " was deleted");
+    }
+  }
+
+  private Missed missed(Cursor cursor, long from, long to) {
+    return from >= to
+        ? Missed.NONE
+        : cursor.partition().arrivals().missed(from, to, place(start, cursor));
+  }
+
+  /** Adds a gap whose messages are unknown, so that a filter may have rejected all of them. */
+  void add(Missed missed, String reason) {
+    if (missed != Missed.NONE) {
+      boolean certain = missed == Missed.CERTAIN && subscription.identity().filter().isEmpty();
+      add(certain ? Gap.certain(reason) : Gap.possible(reason));
+    }
+  }
+
+  private void add(Gap gap) {
+    if (untold == null) {
+      untold = gap;
+      signal.run();
+    } else if (gap.isCertain() && !untold.isCertain()) {
+      untold = gap;
+    }
+  }
+
+  boolean hasUntold() {
+    return untold != null;
+  }
+
+  /** Returns the notice to tell now, if there is one. */
+  @Nullable Gap take() {
+    Gap gap = untold;
+    untold = null;
+    return gap;
+  }
+}

@@ -1,0 +1,92 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.core.delivery.Bookmark.Mark;
+import io.blipmq.core.delivery.Bookmark.Replay;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.Missed;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.ReadPosition;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Places a subscriber's cursors at a bookmark, and recognizes the messages that the bookmark
+ * covers. It never reads the log itself. Use it under the subscription's lock.
+ */
+record Resumption(Bookmark bookmark, GapDetector gaps) {
+  /** Moves a cursor back from the latest message. */
+  void place(Cursor cursor) {
+    var seek = cursor.partition().arrivals().seek(gaps.place(bookmark.finished(), cursor));
+    ReadPosition position = seek.position();
+    long from = Math.max(seek.from(), firstOffset());
+    ReadPosition start = replayStart(cursor);
+    if (start != null && start.offset() >= position.offset()) {
+      from = start.offset() > position.offset() ? start.offset() : from;
+      position = start;
+    }
+    if (position.offset() != cursor.position() || position.notBeforeMillis() > 0) {
+      if (position.chunk() == null) {
+        gaps.seeksInLog();
+      }
+      new CursorSeek(cursor).reset(position);
+    }
+    gaps.skippedGone(cursor, from, cursor.position());
+  }
+
+  /** Returns where a replay from an offset or a time began; null for any other start. */
+  private @Nullable ReadPosition replayStart(Cursor cursor) {
+    Replay replay = bookmark.replay();
+    Partition partition = cursor.partition();
+    ReadPosition start =
+        switch (replay == null ? null : replay.start()) {
+          case StartPosition.Offset(long offset) -> partition.place(offset);
+          case StartPosition.Time(Instant time) -> partition.placeAt(time.toEpochMilli());
+          case null, default -> null;
+        };
+    if (replay == null || start == null) {
+      return null;
+    }
+    // A start beyond a partition's end meant its next message.
+    ReadPosition next =
+        partition.arrivals().seek(gaps.place(Mark.through(replay.since()), cursor)).position();
+    return next.offset() < start.offset()
+        ? new ReadPosition(next.chunk(), next.offset(), start.notBeforeMillis())
+        : start;
+  }
+
+  private long firstOffset() {
+    Replay replay = bookmark.replay();
+    return replay != null && replay.start() instanceof StartPosition.Offset(long first) ? first : 0;
+  }
+
+  /** Leaves a cursor at the latest message, and notes a gap if that may skip any. */
+  void noteSkipped(Cursor cursor) {
+    var seek = cursor.partition().arrivals().seek(gaps.place(bookmark.finished(), cursor));
+    gaps.skippedGone(cursor, seek.from(), seek.position().offset());
+    if (seek.position().offset() < cursor.position()) {
+      gaps.add(Missed.POSSIBLE, "a subscriber with priorities resumes at the latest message");
+    }
+  }
+
+  /** Returns whether the subscriber has got the cursor's current message, or began after it. */
+  boolean covers(Cursor cursor, long offset, Message message) {
+    Chunk chunk = cursor.backlog().walker.chunk;
+    long number = chunk.arrival(offset);
+    Mark mark = Mark.after(number, cursor, offset);
+    Replay replay = bookmark.replay();
+    if (!mark.isAfter(bookmark.finished())) {
+      gaps.skippedFinished(cursor);
+      return true;
+    }
+    return (replay != null && number <= replay.since() && offset < firstOffset())
+        || (!mark.isAfter(bookmark.passed()) && cursor.partition().droppable(message));
+  }
+
+  /** Returns whether no message after a mark is covered. */
+  boolean endsBefore(Mark mark) {
+    Replay replay = bookmark.replay();
+    return mark.isAfter(bookmark.passed()) && mark.number() > (replay == null ? 0 : replay.since());
+  }
+}

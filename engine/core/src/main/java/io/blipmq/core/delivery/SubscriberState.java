@@ -1,0 +1,353 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Gap;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.delivery.Bookmark.Mark;
+import io.blipmq.core.delivery.Bookmark.Replay;
+import io.blipmq.core.topic.ArrivalClock;
+import io.blipmq.core.topic.Missed;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a subscriber without a group has got, and what it has missed. One thread at a time calls the
+ * public methods, and the subscription's lock guards the rest.
+ *
+ * <p>First deliveries come in the order of arrival, so one {@link Mark} says which of them are
+ * finished. A second mark covers the memory-only messages that have overtaken unconfirmed ones (see
+ * {@link ArrivalMerge}). No mark moves while a gap is untold: a subscriber that is cut off before
+ * the notice finds the gap again when it resumes.
+ *
+ * <p>Priorities break that order. Their mark moves only up to the oldest unread message, and a
+ * resume uses it only to detect a gap.
+ */
+public final class SubscriberState {
+  /** With priorities and at most this many cursors, every short poll moves the mark. */
+  private static final int MAX_CURSORS_TO_SCAN = 8;
+
+  private static final long NOT_AWAITED = -1;
+
+  private final ConsumerState consumer;
+  private final Subscription subscription;
+  private final ArrivalClock clock;
+  private final boolean keepsMarks;
+  private final boolean ordered;
+  final boolean wantsRetained;
+  private final Relay relay = new Relay();
+  final GapDetector gaps;
+
+  private Mark finished = Mark.START;
+  private Mark passed = Mark.START;
+  private @Nullable Replay replay;
+
+  /** Null once the cursors have left behind everything that the bookmark covers. */
+  private @Nullable Resumption resumption;
+
+  private boolean scanOwed;
+
+  /** The arrival number up to which the subscriber wants to catch up. */
+  private long awaited = NOT_AWAITED;
+
+  private boolean signalled;
+  private boolean awaitsCredit;
+
+  /**
+   * Takes over the only consumer of a subscription without a group, before its first poll.
+   *
+   * @param keepsMarks false if nobody asks for a {@link #bookmark}
+   */
+  public static SubscriberState of(
+      ConsumerState consumer, SubscribeOptions options, boolean keepsMarks) {
+    var state = new SubscriberState(consumer, options, keepsMarks);
+    Subscription subscription = consumer.subscription;
+    subscription.lock.run(() -> {
+      subscription.subscriber = state;
+      if (state.ordered) {
+        subscription.dispatcher.order(
+            options.hasPublicationOrder() ? Dispatcher.Order.STRICT : Dispatcher.Order.OVERTAKING);
+      }
+    });
+    return state;
+  }
+
+  private SubscriberState(ConsumerState consumer, SubscribeOptions options, boolean keepsMarks) {
+    this.consumer = consumer;
+    this.subscription = consumer.subscription;
+    this.clock = subscription.services().arrivals();
+    this.keepsMarks = keepsMarks;
+    this.ordered = options.priority().isEmpty();
+    this.wantsRetained = options.hasRetained();
+    this.scanOwed = wantsRetained;
+    this.gaps = new GapDetector(subscription, this::signal);
+  }
+
+  // ---- starting
+
+  /**
+   * Notes that the cursors are at a start position.
+   *
+   * @param since an arrival number that was drawn before they were placed
+   */
+  public void begin(StartPosition start, long since) {
+    subscription.lock.run(() -> {
+      boolean live =
+          start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
+      resumption = null;
+      passed = Mark.START;
+      if (live) {
+        long through = finishedThrough(false);
+        replay = null;
+        finished = Mark.through(through < 0 ? since : through);
+      } else {
+        replay = new Replay(since, subscription.services().millis(), start);
+        finished = Mark.START;
+      }
+      gaps.begin(finished, replay);
+      if (start instanceof StartPosition.Offset(long offset) && offset > 0) {
+        noteGone(offset);
+      }
+    });
+  }
+
+  /** Whoever names an offset of one partition has usually read up to it. */
+  private void noteGone(long offset) {
+    if (subscription.cursors().size() == 1) {
+      Cursor cursor = subscription.cursors().getFirst();
+      if (cursor.position() > offset && cursor.topic().equals(subscription.pattern())) {
+        gaps.add(Missed.CERTAIN, "the broker no longer has offset " + offset);
+      }
+    }
+  }
+
+  /**
+   * Moves the cursors from the latest message back to a bookmark.
+   *
+   * @param missed what is known to be lost apart from the subscription's present topics
+   * @return whether there is a gap to tell
+   */
+  public boolean resume(Bookmark bookmark, Missed missed, String reason) {
+    return subscription.lock.call(() -> {
+      Resumption resumed = new Resumption(bookmark, gaps);
+      if (ordered) {
+        finished = bookmark.finished();
+        passed = bookmark.passed();
+        replay = bookmark.replay();
+        resumption = resumed;
+        gaps.begin(finished, replay);
+        subscription.cursors().forEach(resumed::place);
+      } else {
+        gaps.begin(bookmark.finished(), bookmark.replay());
+        subscription.cursors().forEach(resumed::noteSkipped);
+        begin(new StartPosition.Latest(), clock.last());
+      }
+      scanOwed = wantsRetained && bookmark.scanOwed();
+      gaps.add(missed, reason);
+      return gaps.hasUntold();
+    });
+  }
+
+  // ---- delivering
+
+  /** Like {@link ConsumerState#poll}, and tells {@code told} of each gap in its place. */
+  public int poll(DeliverySink sink, Consumer<Gap> told, int max, boolean lingers) {
+    return subscription.lock.call(() -> {
+      relay.sink = sink;
+      relay.told = told;
+      // This poll tells whatever it finds.
+      signalled = true;
+      try {
+        int taken = max > 0 ? subscription.consumers.poll(consumer.poller, relay, max, lingers) : 0;
+        if (keepsMarks && !ordered && subscription.cursors().size() <= MAX_CURSORS_TO_SCAN) {
+          advance();
+        }
+        if (gaps.hasHolesToJudge() && finishedThrough(true) >= finished.number()) {
+          gaps.judgeHoles();
+        }
+        relay.tellGap();
+        return taken;
+      } finally {
+        signalled = false;
+      }
+    });
+  }
+
+  /** Passes deliveries on, each after the gap before it, and moves the marks. */
+  private final class Relay implements DeliverySink {
+    DeliverySink sink = (cursor, offset, attempt, qos, message) -> false;
+    Consumer<Gap> told = gap -> {};
+
+    @Override
+    public boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
+      if (gaps.hasHolesToJudge() && isFirstDelivery(cursor, offset)) {
+        gaps.judgeHoles();
+      }
+      tellGap();
+      if (!keepsMarks || !ordered || !isFirstDelivery(cursor, offset)) {
+        return sink.accept(cursor, offset, attempt, qos, message);
+      }
+      Mark finishedBefore = finished;
+      Mark passedBefore = passed;
+      finish(Mark.after(cursor.backlog().walker.arrival(), cursor, offset));
+      if (!sink.accept(cursor, offset, attempt, qos, message)) {
+        finished = finishedBefore;
+        passed = passedBefore;
+        return false;
+      }
+      if (resumption != null && resumption.endsBefore(finished)) {
+        resumption = null;
+      }
+      return true;
+    }
+
+    private static boolean isFirstDelivery(Cursor cursor, long offset) {
+      return offset >= cursor.position();
+    }
+
+    private void finish(Mark mark) {
+      ArrivalMerge merge = subscription.dispatcher.merge();
+      if (merge == null || !merge.isOvertaking()) {
+        finished = finished.max(mark);
+      } else if (merge.overtakesOnlyJournaled(mark.number())) {
+        passed = passed.max(mark);
+      }
+    }
+
+    void tellGap() {
+      Gap gap = gaps.take();
+      if (gap != null) {
+        scanOwed = wantsRetained;
+        told.accept(gap);
+      }
+    }
+
+    @Override
+    public void revoked(Cursor cursor, long offset) {
+      sink.revoked(cursor, offset);
+    }
+
+    @Override
+    public void gone(Cursor cursor) {
+      sink.gone(cursor);
+    }
+  }
+
+  /** Returns whether the subscriber got an unread message before it resumed. */
+  boolean hasFinished(Cursor cursor, long offset, Message message) {
+    return resumption != null && resumption.covers(cursor, offset, message);
+  }
+
+  // ---- the bookmark
+
+  /** Returns the place after everything that the sink has got. Takes no lock. */
+  public Bookmark bookmark(long epoch) {
+    Replay unfinished = replay != null && finished.number() < replay.since() ? replay : null;
+    return new Bookmark(epoch, finished, passed, unfinished, scanOwed);
+  }
+
+  /** Moves the bookmark up to the next message that the subscriber may get. */
+  public void advance() {
+    subscription.lock.run(() -> {
+      long through = finishedThrough(false);
+      if (through >= finished.number()) {
+        gaps.judgeHoles();
+      }
+      if (through > 0 && !gaps.hasUntold() && consumer.ended == null) {
+        finished = finished.max(Mark.through(through));
+      }
+    });
+  }
+
+  /** See {@link ArrivalMerge#finishedThrough}. */
+  private long finishedThrough(boolean confirmedOnly) {
+    ArrivalMerge merge = subscription.dispatcher.merge();
+    if (merge != null) {
+      return merge.finishedThrough(confirmedOnly);
+    }
+    long through = clock.last();
+    for (Cursor cursor : subscription.cursors()) {
+      through = Math.min(through, nextArrival(cursor, confirmedOnly) - 1);
+    }
+    return through;
+  }
+
+  /** Returns a lower bound for the number of a cursor's next message. */
+  private long nextArrival(Cursor cursor, boolean confirmedOnly) {
+    if (cursor.pending().hasMore()) {
+      return 0;
+    }
+    long unconfirmed = cursor.partition().awaitArrival(cursor, cursor.position());
+    if (cursor.position() >= cursor.partition().visible()) {
+      return confirmedOnly ? ArrivalClock.NONE : unconfirmed;
+    }
+    long next = cursor.backlog().readableArrival();
+    subscription.dispatcher.look(cursor);
+    return Math.max(0, next);
+  }
+
+  // ---- retained values
+
+  /** Returns whether the retained values must be sent, or sent again. */
+  public boolean isScanOwed() {
+    return scanOwed;
+  }
+
+  /** Notes that the subscriber has all retained values. */
+  public void synced() {
+    scanOwed = false;
+  }
+
+  /**
+   * Returns whether the subscriber has read the confirmed messages up to an arrival number. If it
+   * has not, it is signalled when it may have.
+   */
+  public boolean hasReached(long number) {
+    return subscription.lock.call(() -> {
+      boolean reached = finishedThrough(true) >= number;
+      awaited = reached ? NOT_AWAITED : number;
+      return reached;
+    });
+  }
+
+  /**
+   * Offers a message that no cursor delivers, if the consumer has credit for it. If it has none, it
+   * is signalled when it gets more.
+   */
+  public boolean offer(Message message, BooleanSupplier sink) {
+    return subscription.lock.call(() -> {
+      awaitsCredit = !consumer.connection.hasCredit(message.size());
+      if (awaitsCredit || !sink.getAsBoolean()) {
+        return false;
+      }
+      consumer.connection.took(message.size(), QoS.AT_MOST_ONCE);
+      return true;
+    });
+  }
+
+  // ---- signals
+
+  void creditAdded() {
+    if (awaitsCredit) {
+      awaitsCredit = false;
+      consumer.poller.signal();
+    }
+  }
+
+  /** A cursor can reach its end without a delivery, and so without the dispatcher's signal. */
+  void looked(Cursor cursor) {
+    if ((awaited != NOT_AWAITED || gaps.hasHolesToJudge())
+        && cursor.position() >= cursor.partition().visible()) {
+      signal();
+    }
+  }
+
+  private void signal() {
+    if (!signalled) {
+      signalled = true;
+      consumer.poller.signal();
+    }
+  }
+}
