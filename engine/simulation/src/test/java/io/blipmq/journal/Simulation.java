@@ -221,7 +221,7 @@ final class Simulation implements SimulationWorld {
 
   private void addMessageActions() {
     actions.always(25, () -> publisher.publish(anyTopic()));
-
+    actions.add(2, () -> publishForPacking(anyTopic()));
     actions.add(
         1,
         () -> {
@@ -231,6 +231,18 @@ final class Simulation implements SimulationWorld {
     actions.add(2, new SimulationVisitor(this, random)::step);
     actions.add(1, () -> purge(anyTopic()));
     actions.add(1, () -> recreate(anyTopic()));
+  }
+
+  /** The first advance packs what the groups have read, and the second deflates it. */
+  private void publishForPacking(String topic) {
+    publisher.publishAlike(topic);
+    pump();
+    groups.forEach(SimulationGroup::drainSome);
+    pump();
+    advance(Duration.ofSeconds(1));
+    advance(Duration.ofMillis(10));
+    pump();
+    readLate(topic);
   }
 
   private void recreate(String topic) {

@@ -10,6 +10,7 @@ import io.blipmq.testkit.SentBatch;
 import io.blipmq.testkit.Terms;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -44,9 +45,19 @@ public final class SimulationPublisher {
       int key = random.nextInt(6);
       keys.add(key < 3 ? "k" + key : null);
     }
+    publish(topic, terms, keys);
+  }
+
+  /** Publishes messages that differ only in their payloads, which the broker packs and deflates. */
+  public void publishAlike(String topic) {
+    Terms terms = random.nextBoolean() ? Terms.AT_MOST_ONCE : Terms.AT_LEAST_ONCE;
+    publish(topic, terms, Collections.nCopies(4 + random.nextInt(8), "k" + random.nextInt(3)));
+  }
+
+  private void publish(String topic, Terms terms, List<@Nullable String> keys) {
     SentBatch batch = simulation.promises().sends(topic, terms, keys);
     List<Message> messages = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < keys.size(); i++) {
       messages.add(message(batch.numbers().get(i), terms, keys.get(i)));
     }
     boolean synced = random.nextInt(15) == 0;
