@@ -5,6 +5,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.AppendListener;
 import io.blipmq.core.port.MessageLog.Margin;
+import io.blipmq.journal.SupersededValues;
 import io.blipmq.journal.format.RecordCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -46,6 +47,9 @@ final class Proposals {
 
   /** Whether the waiting records must not wait for a publish. */
   private boolean urgent;
+
+  /** The size of the retained values that were added since superseded ones were last dropped. */
+  private long retainedBytes;
 
   private long bytes;
   private long lastNumber;
@@ -122,6 +126,12 @@ final class Proposals {
     }
     bytes += next.bytes;
     waiting.add(next);
+    if (SupersededValues.isRetained(next.record)) {
+      retainedBytes += SupersededValues.RECORD_BYTES + next.bytes;
+      if (retainedBytes > SupersededValues.MAX_UNCOUNTED_BYTES) {
+        dropSuperseded();
+      }
+    }
     boolean wasUrgent = urgent;
     urgent |= carriesMessages(next.record) || waiting.size() >= MAX_LINGERING_RECORDS;
     if (!wasUrgent && carriesMessages(next.record) && next.listener.margin() == Margin.NONE) {
@@ -131,6 +141,20 @@ final class Proposals {
       monitor.wake();
     }
     return Optional.empty();
+  }
+
+  private void dropSuperseded() {
+    retainedBytes = 0;
+    var superseded = new SupersededValues();
+    List<Waiting> newestFirst = List.copyOf(waiting).reversed();
+    waiting.clear();
+    for (Waiting one : newestFirst) {
+      if (superseded.isSuperseded(one.record, one.listener)) {
+        bytes -= one.bytes;
+      } else {
+        waiting.addFirst(one);
+      }
+    }
   }
 
   /** Whether a record has messages that the cluster does not have yet. */
@@ -195,6 +219,7 @@ final class Proposals {
       size += one.bytes;
     }
     urgent = !waiting.isEmpty();
+    retainedBytes = urgent ? retainedBytes : 0;
     lastNumber++;
     var proposed =
         new Proposed(new Batch(term, lastNumber, records), size, listeners, threads.nanos());

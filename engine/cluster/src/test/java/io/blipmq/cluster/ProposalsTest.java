@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.AppendListener;
+import io.blipmq.core.topic.table.Table;
+import io.blipmq.core.topic.table.Tables;
+import io.blipmq.journal.SupersededValues;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -36,6 +40,19 @@ final class ProposalsTest {
   void refusesWhatNoEntryTakes() {
     append(1, Replicator.MAX_ENTRY_BYTES);
     assertThat(answers).containsExactly("1 TOO_LARGE");
+  }
+
+  @Test
+  void replacedRetainedValuesDoNotPileUp() {
+    Message picture = Message.builder(new byte[1 << 20]).qos(QoS.AT_MOST_ONCE).build();
+    long untilDropped = SupersededValues.MAX_UNCOUNTED_BYTES / picture.size() + 1;
+    for (long i = 0; i < untilDropped * (1 + 128 / untilDropped); i++) {
+      proposals.append(new LogRecord.TablePut(Tables.RETAINED, "camera", picture), Table.NOBODY);
+    }
+
+    append(1, 1);
+
+    assertThat(answers).as("refusals").isEmpty();
   }
 
   @Test

@@ -28,6 +28,7 @@ final class AppendBatch {
   private int[] payloadBytes = new int[INITIAL];
   private int size;
   private long bytes;
+  private long stateBytes;
   private boolean syncWanted;
   private boolean beginsCheckpoint;
   private boolean promised;
@@ -45,6 +46,7 @@ final class AppendBatch {
     listeners[size] = listener;
     payloadBytes[size] = payload;
     bytes += payload;
+    stateBytes += stateBytes(record, payload);
     syncWanted |= synced;
     beginsCheckpoint |= record instanceof LogRecord.CheckpointBegin;
     promised = promised || !isRetainedAtQos0(record, listener);
@@ -56,6 +58,49 @@ final class AppendBatch {
         && Table.NOBODY.equals(listener)
         && put.value().qos() == QoS.AT_MOST_ONCE
         && put.table().equals(Tables.RETAINED);
+  }
+
+  /** Drops the retained values that later ones replace; returns the size of their payloads. */
+  long dropSuperseded() {
+    var superseded = new SupersededValues();
+    long before = bytes;
+    int first = size;
+    for (int i = size - 1; i >= 0; i--) {
+      if (superseded.isSuperseded(record(i), there(listeners[i]))) {
+        bytes -= payloadBytes[i];
+        stateBytes -= stateBytes(record(i), payloadBytes[i]);
+      } else {
+        move(i, --first);
+      }
+    }
+    for (int i = first; i < size; i++) {
+      move(i, i - first);
+    }
+    Arrays.fill(records, size - first, size, null);
+    Arrays.fill(listeners, size - first, size, null);
+    size -= first;
+    return before - bytes;
+  }
+
+  private void move(int from, int to) {
+    records[to] = records[from];
+    listeners[to] = listeners[from];
+    payloadBytes[to] = payloadBytes[from];
+  }
+
+  /** Returns the memory of the records that the broker's memory limit does not count. */
+  long stateBytes() {
+    return stateBytes;
+  }
+
+  /** Messages and current retained values are counted by the broker, however long they wait. */
+  private static long stateBytes(LogRecord record, int payload) {
+    if (record instanceof LogRecord.Publish
+        || record instanceof LogRecord.Delay
+        || record instanceof LogRecord.Release) {
+      return 0;
+    }
+    return SupersededValues.RECORD_BYTES + (SupersededValues.isRetained(record) ? 0 : payload);
   }
 
   /** Returns whether the fsync policy's guarantee applies to any of the records. */
@@ -82,9 +127,11 @@ final class AppendBatch {
     return bytes + (long) size * RecordDescriptor.HEADER_BYTES;
   }
 
-  /** Returns whether one short write without a sync stores the batch. */
+  /**
+   * Returns whether somebody may wait for the batch, and one short write without a sync stores it.
+   */
   boolean isQuick() {
-    return !syncWanted && !beginsCheckpoint && storedBytes() <= QUICK_BYTES;
+    return promised && !syncWanted && !beginsCheckpoint && storedBytes() <= QUICK_BYTES;
   }
 
   LogRecord record(int index) {
@@ -120,6 +167,7 @@ final class AppendBatch {
     size = 0;
     told = 0;
     bytes = 0;
+    stateBytes = 0;
     syncWanted = false;
     beginsCheckpoint = false;
     promised = false;

@@ -84,9 +84,7 @@ public final class Journal implements MessageLog {
             ? Optional.of(
                 new IntervalSync(syncer, interval.interval(), config.nanos(), this::syncFailed))
             : Optional.empty();
-    var queue =
-        new AppendQueue(
-            config.outstandingBytes(), space, waitsForSync && threaded ? SPIN_NANOS : 0);
+    var queue = new AppendQueue(config, space, waitsForSync && threaded ? SPIN_NANOS : 0);
     context =
         new JournalContext(
             disk,
@@ -231,11 +229,7 @@ public final class Journal implements MessageLog {
             && (record instanceof LogRecord.Settle
                 ? loop.beforeSending(writeHere)
                 : loop.afterTasks(writeHere));
-    Optional<BlipException> refused =
-        context.queue().offer(record, (int) payload, synced, listener, here);
-    if (refused.isPresent()) {
-      listener.failed(refused.get());
-    }
+    context.queue().offer(record, (int) payload, synced, listener, here);
   }
 
   /**
@@ -294,7 +288,11 @@ public final class Journal implements MessageLog {
 
   @Override
   public Health health() {
-    return space.health(context.health().health());
+    return context
+        .queue()
+        .stall()
+        .map(reason -> new Health(false, String.valueOf(reason.getMessage())))
+        .orElseGet(() -> space.health(context.health().health()));
   }
 
   @Override

@@ -35,9 +35,10 @@ import org.jspecify.annotations.Nullable;
  * from before the failure was reported is stored after the failed ones.
  *
  * <p>Writing on the event loop saves a lone publish two wake-ups, which take longer than the write.
- * A write can block for milliseconds during a sync, so an event loop never writes then. Threads of
- * a program that embeds the broker never write: an interrupt would close the segment's channel, and
- * other publishers' callbacks would run under the program's locks.
+ * But a write that stalls there stops all of the loop's connections. So an event loop never writes
+ * during a sync, and only while writes follow each other so closely that the wake-ups matter.
+ * Threads of a program that embeds the broker never write: an interrupt would close the segment's
+ * channel, and other publishers' callbacks would run under the program's locks.
  */
 final class JournalWriter implements Runnable {
   private static final Logger LOG = Logger.of(JournalWriter.class);
@@ -52,6 +53,11 @@ final class JournalWriter implements Runnable {
   private static final long SLOW_SHARE = 100;
 
   private static final long MAX_SLOW_NANOS = 1_000_000_000;
+
+  /** The journal is busy after this many writes that each ended soon after the previous one. */
+  static final int BUSY_WRITES = 64;
+
+  private static final long BUSY_GAP_NANOS = 10_000_000;
 
   /** Held by the thread that writes. Guards the fields below, unless they are thread-safe. */
   private final ReentrantLock writing = new ReentrantLock();
@@ -82,6 +88,11 @@ final class JournalWriter implements Runnable {
   /** Each slow write moves this time ahead; event loops stop writing while it is too far ahead. */
   private long slowUntilNanos;
 
+  /** When the last write ended, and how many have followed each other closely until then. */
+  private long wroteAtNanos;
+
+  private int closeWrites;
+
   private long retryAtNanos;
   private long checkedAtNanos;
   private boolean spaceFound;
@@ -90,6 +101,7 @@ final class JournalWriter implements Runnable {
     this.config = config;
     checkedAtNanos = config.nanos().getAsLong();
     slowUntilNanos = checkedAtNanos;
+    wroteAtNanos = checkedAtNanos;
     disk = context.disk();
     queue = context.queue();
     this.segments = segments;
@@ -141,8 +153,8 @@ final class JournalWriter implements Runnable {
 
   /**
    * Like {@link #step}, for an event loop that holds no other lock. It writes only a small batch
-   * that fits into the active segment, while no other write or sync is running. Otherwise it wakes
-   * the journal's thread.
+   * that fits into the active segment, while the journal is busy and no other write or sync is
+   * running. Otherwise it wakes the journal's thread.
    */
   void writeHere() {
     if (queue.isFilled() && !(writing.tryLock() && wroteHere())) {
@@ -156,6 +168,8 @@ final class JournalWriter implements Runnable {
       if (!group.isEmpty()
           || health.failure().isPresent()
           || syncer.isSyncing()
+          || closeWrites < BUSY_WRITES
+          || start - wroteAtNanos > BUSY_GAP_NANOS
           || slowUntilNanos - start >= MAX_SLOW_NANOS
           || reserve.isDue(log.usedBytes())
           || !take(queue.pollQuick(spare(), segments.room()))) {
@@ -246,15 +260,17 @@ final class JournalWriter implements Runnable {
     } else {
       syncer.closeSealed();
     }
-    checkExists();
+    long now = config.nanos().getAsLong();
+    closeWrites = now - wroteAtNanos > BUSY_GAP_NANOS ? 0 : Math.min(BUSY_WRITES, closeWrites + 1);
+    wroteAtNanos = now;
+    checkExists(now);
     segments.mark();
     for (AppendBatch batch : group) {
       confirm(batch, batch.size(), sync ? Durability.SYNCED : Durability.LOG);
     }
   }
 
-  private void checkExists() throws IOException {
-    long now = config.nanos().getAsLong();
+  private void checkExists(long now) throws IOException {
     if (now - checkedAtNanos >= CHECK_NANOS) {
       checkedAtNanos = now;
       segments.checkExists();

@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.core.port.EventLoopThread;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.topic.table.Table;
+import io.blipmq.core.topic.table.Tables;
 import io.blipmq.journal.disk.DiskFullException;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,6 +29,8 @@ import org.junit.jupiter.api.Test;
 /** Event loops write what they append, and share that with the journal's thread. */
 final class EventLoopWritesTest {
   private static final int ROUNDS = 1_500;
+
+  private static final LogRecord FILLER = new LogRecord.TableRemoved("table", "key");
 
   private final MemoryDisk disk = new MemoryDisk();
   private final AtomicLong clock = new AtomicLong();
@@ -101,7 +107,21 @@ final class EventLoopWritesTest {
     return written;
   }
 
+  /** Opens a journal that is busy, as long as the clock stands still. */
   private Journal open(String policy) {
+    Journal journal = openIdle(policy);
+    makeBusy(journal);
+    return journal;
+  }
+
+  private static void makeBusy(Journal journal) {
+    for (int i = 0; i <= JournalWriter.BUSY_WRITES; i++) {
+      journal.append(FILLER, Durability.MEMORY, Table.NOBODY);
+      journal.stepWriter();
+    }
+  }
+
+  private Journal openIdle(String policy) {
     JournalConfig config = LogOnDisk.config(policy).withSegmentBytes(1 << 20).withNanos(clock::get);
     Journal journal = Journal.openStepped(config, disk);
     journal.replay((_, _) -> {});
@@ -120,6 +140,29 @@ final class EventLoopWritesTest {
     }
   }
 
+  /** A write that stalls would stop every connection of the loop. */
+  @Test
+  void writesOnlyWhileTheJournalIsBusy() {
+    Journal journal = openIdle("none");
+    assertThat(written(journal, "first of a segment", "a", "b")).isEmpty();
+    makeBusy(journal);
+    assertThat(written(journal, "c")).containsExactly("c");
+    clock.addAndGet(Duration.ofMillis(11).toNanos());
+    assertThat(written(journal, "d", "e")).isEmpty();
+    journal.close();
+  }
+
+  @Test
+  void leavesRetainedValuesAtQos0ToTheJournalsThread() {
+    Journal journal = open("none");
+    Message value = Message.builder("on").qos(QoS.AT_MOST_ONCE).build();
+    journal.append(
+        new LogRecord.TablePut(Tables.RETAINED, "lamp", value), Durability.MEMORY, Table.NOBODY);
+    journal.stepEventLoop();
+    assertThat(journal.stepWriter()).isTrue();
+    journal.close();
+  }
+
   @Test
   void writesNothingWhereConfirmationsWaitForASync() {
     Journal journal = open("always");
@@ -130,7 +173,7 @@ final class EventLoopWritesTest {
   @Test
   void writesASettlementOnlyIfThatPrecedesTheNextDelivery() {
     Journal journal = open("none");
-    assertThat(written(journal, "first of a segment", "a")).containsExactly("a");
+    assertThat(written(journal, "a")).containsExactly("a");
     var settle = new LogRecord.Settle(1, 1, 0, 1, List.of());
     for (boolean beforeSending : List.of(true, false)) {
       var answers = new Answers();
@@ -146,11 +189,12 @@ final class EventLoopWritesTest {
   @Test
   void losesLittleTimeToASlowDisk() {
     Journal journal = open("none");
-    assertThat(written(journal, "first of a segment", "a")).containsExactly("a");
+    assertThat(written(journal, "a")).containsExactly("a");
     disk.onCall((call, _) -> clock.addAndGet(call.equals("write") ? 6_000_000 : 0));
     assertThat(written(journal, "b", "c", "d", "e")).containsExactly("b", "c");
     disk.onCall((_, _) -> {});
     clock.addAndGet(Duration.ofSeconds(1).toNanos());
+    makeBusy(journal);
     assertThat(written(journal, "f")).containsExactly("f");
     journal.close();
   }
@@ -159,7 +203,7 @@ final class EventLoopWritesTest {
   @Test
   void doesNotWriteWhileASyncIsUnderWay() {
     Journal journal = open("interval_ms:20");
-    assertThat(written(journal, "first of a segment", "a")).containsExactly("a");
+    assertThat(written(journal, "a")).containsExactly("a");
     var answers = new Answers();
     disk.onCall((call, _) -> {
       if (call.equals("sync")) {
@@ -178,13 +222,14 @@ final class EventLoopWritesTest {
   @Test
   void leavesAFailedWriteToTheJournalsThread() throws IOException {
     Journal journal = open("none");
-    assertThat(written(journal, "first of a segment", "a")).containsExactly("a");
+    assertThat(written(journal, "a")).containsExactly("a");
     disk.freeBytes(10);
     assertThat(written(journal, "refused", "refused too")).isEmpty();
     assertThat(journal.health().healthy()).isFalse();
     journal.close();
     assertThat(LogOnDisk.read(LogOnDisk.config("none"), disk.afterProcessEnd()))
-        .containsExactly("first of a segment", "a");
+        .filteredOn(text -> !text.equals(FILLER.toString()))
+        .containsExactly("a");
   }
 
   /** Each waits for its answers before it goes on, so that nobody makes up for a lost wake-up. */
