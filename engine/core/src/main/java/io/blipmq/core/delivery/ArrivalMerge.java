@@ -46,10 +46,6 @@ final class ArrivalMerge {
   /** Whether no consumer has polled since the dispatcher's timer was set. */
   boolean ignored;
 
-  ArrivalMerge(ArrivalClock clock) {
-    this(clock, false);
-  }
-
   ArrivalMerge(ArrivalClock clock, boolean overtakes) {
     this.clock = clock;
     this.unconfirmed = overtakes ? new TreeSet<>() : null;

@@ -218,6 +218,10 @@ public final class Cursor extends PartitionReader {
    * that is already settled keeps its outcome.
    */
   @Nullable Outcome whyUnwanted(long offset, Message message) {
+    SubscriberState subscriber = subscription.subscriber;
+    if (subscriber != null && subscriber.hasFinished(this, offset, message)) {
+      return Outcome.FILTERED;
+    }
     return offset < recoveredEnd && settled().contains(offset)
         ? Outcome.FILTERED
         : DropRules.ofMessage(this, message, storedAttempts(offset) != null);
@@ -264,6 +268,10 @@ public final class Cursor extends PartitionReader {
    * @param to exclusive
    */
   void end(long from, long to, Outcome outcome) {
+    SubscriberState subscriber = outcome == Outcome.ACKNOWLEDGED ? null : subscription.subscriber;
+    if (subscriber != null) {
+      subscriber.gaps.ended(this, from, to, outcome);
+    }
     if (outcome.endsDelivery() || (!keepsSettled && to <= backlog.position())) {
       ledger.outcomes.set(from, to, outcome);
     } else if (outcome != Outcome.FILTERED || subscription.named()) {
@@ -423,8 +431,9 @@ public final class Cursor extends PartitionReader {
 
   @Override
   protected void arrived() {
-    if (head != null) {
-      head.arrived();
+    ArrivalMerge.Head merged = head;
+    if (merged != null) {
+      merged.arrived();
     }
   }
 

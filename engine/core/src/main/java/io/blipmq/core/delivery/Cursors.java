@@ -24,7 +24,6 @@ final class Cursors {
   private final Subscription subscription;
   private final List<Cursor> cursors = new ArrayList<>();
   private final IdentityHashMap<Partition, Cursor> byPartition = new IdentityHashMap<>(1);
-  private @Nullable ArrivalMerge merge;
   private int last;
   private boolean released;
 
@@ -44,33 +43,8 @@ final class Cursors {
     return cursor;
   }
 
-  /**
-   * Adds a new cursor to the {@link ArrivalMerge}. Only a subscription with a set of filters has a
-   * merge, and only from its second cursor on, because the first cursor's earlier messages precede
-   * all others.
-   *
-   * @return the merge, if this cursor has started it
-   */
-  Optional<ArrivalMerge> order(Cursor cursor) {
-    if (merge != null) {
-      merge.add(cursor);
-    } else if (cursors.size() > 1 && subscription.pattern().isEmpty()) {
-      merge = new ArrivalMerge(subscription.services().arrivals());
-      cursors.forEach(merge::add);
-      return Optional.of(merge);
-    }
-    return Optional.empty();
-  }
-
   long lag() {
     return cursors.stream().mapToLong(Cursor::lag).sum();
-  }
-
-  /** Returns whether no cursor has unread messages. */
-  boolean areCaughtUp() {
-    return merge != null
-        ? merge.isEmpty()
-        : cursors.stream().allMatch(cursor -> cursor.position() >= cursor.partition().visible());
   }
 
   /** Returns the cursor that a commit refers to. */

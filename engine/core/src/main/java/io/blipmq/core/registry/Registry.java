@@ -323,6 +323,12 @@ public final class Registry {
   }
 
   private static void refuseWrongPriority(String pattern, SubscribeOptions options) {
+    boolean sharesPartitions = options.group().isPresent() && !options.partitions().isEmpty();
+    if (options.hasPublicationOrder() && (sharesPartitions || !options.priority().isEmpty())) {
+      throw new BlipException.InvalidRequest(
+          "the order of publication excludes priorities, and chosen partitions in a group;"
+              + " omit one of the options");
+    }
     for (String topic : options.priority()) {
       if (!TopicName.matches(pattern, topic)) {
         throw new BlipException.InvalidRequest(
@@ -372,7 +378,7 @@ public final class Registry {
     TopicName.checkPattern(filter);
     locked(() ->
         expiry.withRoomToSpare(() -> {
-          if (TopicExpiry.mayReadHistory(consumer.subscription())) {
+          if (consumer.subscription().mayReadHistory()) {
             wake(filter);
           }
           subscriptions.addFilter(consumer.subscription(), filter);

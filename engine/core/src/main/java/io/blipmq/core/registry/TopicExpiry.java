@@ -365,18 +365,13 @@ public final class TopicExpiry {
         topic.isSubscribed() ? registry.subscriptions().reading(topic.name()) : List.of();
     Optional<DormantTopic> compact = partition(topic).recovery().dormant();
     if (compact.isEmpty()
-        || readers.stream().anyMatch(TopicExpiry::mayReadHistory)
+        || readers.stream().anyMatch(Subscription::mayReadHistory)
         || !partition(topic).close(end)) {
       return false;
     }
     topics.sleep(topic, compact.get());
     dormant.add(compact.get());
     return true;
-  }
-
-  /** Whether a subscription can seek or resume from the log; only unnamed filter sets cannot. */
-  static boolean mayReadHistory(Subscription subscription) {
-    return subscription.named() || !subscription.pattern().isEmpty();
   }
 
   // ---- dormant topics
