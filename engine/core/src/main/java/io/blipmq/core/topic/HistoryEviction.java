@@ -2,6 +2,8 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.api.WhenFull;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
@@ -15,6 +17,8 @@ import java.util.function.Consumer;
  * partition's lock.
  */
 public final class HistoryEviction {
+  private static final Logger LOG = Logger.of(HistoryEviction.class);
+
   /** History is evicted by age in at most this many steps per age limit. */
   private static final int AGE_STEPS = 64;
 
@@ -26,6 +30,11 @@ public final class HistoryEviction {
 
   /** The offset of the last eviction record, whether or not the log has confirmed it. */
   private long evicting;
+
+  /** The removals before this offset are counted; -1 until a reader has made room unread. */
+  private long countedTo = -1;
+
+  private boolean warned;
 
   HistoryEviction(Partition partition, History history, List<PartitionReader> readers) {
     this.partition = partition;
@@ -76,12 +85,42 @@ public final class HistoryEviction {
         }));
   }
 
-  /** Counts the unsettled dead letters that their limit has pushed out. Requires the lock. */
-  void countDroppedDeadLetters() {
+  /**
+   * Notes a new reader. If it starts after unread messages, they no longer hold publishers back.
+   * Requires the lock.
+   */
+  void followed(PartitionReader reader) {
+    if (countedTo < 0 && holdsBack() && reader.position() > history.firstKept()) {
+      countedTo = history.firstKept();
+    }
+  }
+
+  private boolean holdsBack() {
+    return topic.options().whenFull() != WhenFull.EVICT_OLDEST;
+  }
+
+  /**
+   * Counts the unsettled dead letters that their limit has pushed out, and the unread messages that
+   * have left a topic that blocks or fails when full. Requires the lock.
+   */
+  void countDropped() {
+    long kept = history.firstKept();
     if (topic.hasDeadLetters()) {
-      long kept = history.firstKept();
       countUnread(read.missing(0, kept, readers));
       read.add(0, kept);
+    } else if (countedTo >= 0 && countedTo < kept) {
+      long unread = holdsBack() ? read.missing(countedTo, kept, readers) : 0;
+      countedTo = holdsBack() ? kept : -1;
+      countUnread(unread);
+      if (unread > 0 && !warned) {
+        warned = true;
+        LOG.warn(
+            "event=unread_discarded topic={} partition={} messages={} reason=\"a subscription"
+                + " started after them; create a group before other readers subscribe\"",
+            topic.name(),
+            partition.index(),
+            unread);
+      }
     }
   }
 

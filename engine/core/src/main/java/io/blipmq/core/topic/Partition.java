@@ -302,6 +302,7 @@ public final class Partition {
     runLocked(() -> {
       readers.add(reader);
       followed = true;
+      eviction.followed(reader);
       backpressure.changed(limits);
     });
   }
@@ -464,7 +465,7 @@ public final class Partition {
       chain.tended();
       history.trim(visible, chain.bytes(), topic);
       memory.leave(pressure, visible);
-      eviction.countDroppedDeadLetters();
+      eviction.countDropped();
       if (retireTail) {
         memory.retireTail();
       }

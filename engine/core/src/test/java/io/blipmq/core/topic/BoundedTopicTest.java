@@ -69,6 +69,19 @@ class BoundedTopicTest {
   }
 
   @Test
+  void countsTheUnreadMessagesThatALateSubscriberLetsGo() {
+    create("t", most(3, WhenFull.FAIL));
+    IntStream.range(0, 3).forEach(i -> publish(i).confirmed());
+    Reader late = engine.reader("t", SubscribeOptions.unnamed());
+    for (int from = 3; from < 9; from += 3) {
+      IntStream.range(from, from + 3).forEach(i -> publish(i).confirmed());
+      assertThat(late.texts()).isEqualTo(texts(from, from + 3));
+      engine.advance(Duration.ofSeconds(2));
+      assertThat(engine.broker.stats().drops().unread()).isEqualTo(3);
+    }
+  }
+
+  @Test
   void takesSeveralAtOnceOrNone() {
     create("t", most(3, WhenFull.FAIL));
     BrokerTopic topic = engine.broker.topic("t");
