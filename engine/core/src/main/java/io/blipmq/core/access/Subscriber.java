@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A scan of the retained values has three phases. The subscriber first reads the stored changes,
  * because a value's offset is unknown after a restart, and an older change must not follow it. The
  * scan then skips the values that are still to come as changes. So the subscriber is in sync only
- * once it has read those too. A gap starts the phases again.
+ * once it has read those too. A gap starts the phases again, and so does a value that an
+ * administrator clears.
  */
 public final class Subscriber {
   /** A connection's poll examines at most this many retained values, whatever the filter. */
@@ -162,10 +163,13 @@ public final class Subscriber {
             .max(Comparator.comparing(Epochs.Resumption::missed))
             .orElseThrow();
     Bookmark usable = given.limitedTo(worst.mark(), registry.services().arrivals().last());
+    boolean cleared =
+        !epoch.equals(OptionalLong.of(given.epoch()))
+            || registry.subscriptions().clearedRetainedAfter(place.arrival());
     holdsBookmark =
         (worst.missed() == Missed.NONE && !usable.equals(given))
-            ? state.resume(usable, Missed.POSSIBLE, "the bookmark is not from this broker")
-            : state.resume(usable, worst.missed(), worst.reason());
+            ? state.resume(usable, Missed.POSSIBLE, "the bookmark is not from this broker", cleared)
+            : state.resume(usable, worst.missed(), worst.reason(), cleared);
   }
 
   /** Returns the consumer, for everything but polling. */
@@ -216,6 +220,9 @@ public final class Subscriber {
         }
       }
       taken += state.poll(sink, told, max - taken, lingers);
+      if (state.takeRescan() && phase != Phase.BEFORE_SCAN) {
+        enter(Phase.BEFORE_SCAN);
+      }
       if (phase == Phase.LIVE || consumer.ended().isPresent() || !state.hasReached(target)) {
         return taken;
       }

@@ -272,7 +272,7 @@ public final class Administration
 
   /** Returns the operations on retained messages, sessions, connections and keys. */
   public ClientAdministration clients() {
-    return new ClientAdministration(registry.tables().retained(), caller);
+    return new ClientAdministration(registry, caller);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.blipmq.core.admin;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.registry.RecordedFuture;
+import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.table.RetainedStore;
 import java.time.Instant;
 import java.util.Map;
@@ -17,14 +18,16 @@ import java.util.function.Predicate;
 public final class ClientAdministration {
   private static final String CLEARED = "retained.cleared";
 
+  private final Registry registry;
   private final RetainedStore retained;
   private final Caller caller;
 
   /** The retained messages that were cleared, or would be, and the size of their payloads. */
   public record Cleared(long messages, long bytes) {}
 
-  ClientAdministration(RetainedStore retained, Caller caller) {
-    this.retained = retained;
+  ClientAdministration(Registry registry, Caller caller) {
+    this.registry = registry;
+    this.retained = registry.tables().retained();
     this.caller = caller;
   }
 
@@ -61,9 +64,7 @@ public final class ClientAdministration {
     return change(
         new AuditEvent(CLEARED, topic, Map.of()),
         recorded ->
-            retained
-                .matching(topic, "")
-                .anyMatch(one -> retained.remove(topic, one.getValue(), recorded)));
+            retained.matching(topic, "").anyMatch(one -> remove(topic, one.getValue(), recorded)));
   }
 
   /** Clears the retained messages that a pattern matches, except those created after a time. */
@@ -76,7 +77,7 @@ public final class ClientAdministration {
       Message message = each.getValue();
       RecordedFuture recorded = new RecordedFuture();
       if (!message.created().isAfter(upTo)
-          && (dryRun || retained.remove(each.getKey(), message, recorded))) {
+          && (dryRun || remove(each.getKey(), message, recorded))) {
         last = recorded;
         count++;
         bytes += message.size();
@@ -88,5 +89,13 @@ public final class ClientAdministration {
       new PendingChange(last, caller, Optional.of(event)).finish();
     }
     return new Cleared(count, bytes);
+  }
+
+  private boolean remove(String topic, Message message, RecordedFuture recorded) {
+    return retained.remove(topic, message, recorded)
+        && registry.locked(() -> {
+          registry.subscriptions().retainedCleared(topic);
+          return true;
+        });
   }
 }

@@ -49,6 +49,9 @@ public final class SubscriberState {
 
   private boolean scanOwed;
 
+  /** Whether a value was cleared without a message since the last scan began. */
+  private volatile boolean rescanDue;
+
   /** The arrival number up to which the subscriber wants to catch up. */
   private long awaited = NOT_AWAITED;
 
@@ -127,9 +130,10 @@ public final class SubscriberState {
    * Moves the cursors from the latest message back to a bookmark.
    *
    * @param missed what is known to be lost apart from the subscription's present topics
+   * @param cleared whether a retained value may have been cleared without a message
    * @return whether there is a gap to tell
    */
-  public boolean resume(Bookmark bookmark, Missed missed, String reason) {
+  public boolean resume(Bookmark bookmark, Missed missed, String reason, boolean cleared) {
     return subscription.lock.call(() -> {
       Resumption resumed = new Resumption(bookmark, gaps);
       if (ordered) {
@@ -144,7 +148,7 @@ public final class SubscriberState {
         subscription.cursors().forEach(resumed::noteSkipped);
         begin(new StartPosition.Latest(), clock.last());
       }
-      scanOwed = wantsRetained && bookmark.scanOwed();
+      scanOwed = wantsRetained && (bookmark.scanOwed() || cleared);
       gaps.add(missed, reason);
       return gaps.hasUntold();
     });
@@ -245,7 +249,7 @@ public final class SubscriberState {
   /** Returns the place after everything that the sink has got. Takes no lock. */
   public Bookmark bookmark(long epoch) {
     Replay unfinished = replay != null && finished.number() < replay.since() ? replay : null;
-    return new Bookmark(epoch, finished, passed, unfinished, scanOwed);
+    return new Bookmark(epoch, finished, passed, unfinished, scanOwed || rescanDue);
   }
 
   /** Moves the bookmark up to the next message that the subscriber may get. */
@@ -293,6 +297,27 @@ public final class SubscriberState {
   /** Returns whether the retained values must be sent, or sent again. */
   public boolean isScanOwed() {
     return scanOwed;
+  }
+
+  /** Makes a subscription's subscriber scan again, if it wants retained values. Any thread. */
+  public static void rescan(Subscription subscription) {
+    SubscriberState state = subscription.subscriber;
+    if (state != null && state.wantsRetained) {
+      subscription.lock.run(() -> {
+        state.rescanDue = true;
+        state.signal();
+      });
+    }
+  }
+
+  /** Returns whether {@link #rescan} was called since the last time; a scan is then owed. */
+  public boolean takeRescan() {
+    if (!rescanDue) {
+      return false;
+    }
+    scanOwed = true;
+    rescanDue = false;
+    return true;
   }
 
   /** Notes that the subscriber has all retained values. */

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.delivery.SubscriberState;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.delivery.attempt.AttemptStore;
@@ -42,6 +43,9 @@ public final class SubscriptionRegistry {
   private final Subscription.DeadLetterPublisher deadLetters;
   private final Table attempts;
   private int lastId;
+
+  /** The arrival number that followed the last {@link #retainedCleared}. */
+  private long lastClear;
 
   SubscriptionRegistry(
       TopicRegistry topics,
@@ -329,6 +333,17 @@ public final class SubscriptionRegistry {
   /** Returns the subscriptions that name this topic without a pattern; they are deleted with it. */
   public List<Subscription> of(String topic) {
     return reading(topic).stream().filter(one -> one.pattern().equals(topic)).toList();
+  }
+
+  /** Sends the retained values again to a topic's subscribers, because no message cleared it. */
+  public void retainedCleared(String topic) {
+    reading(topic).forEach(SubscriberState::rescan);
+    lastClear = services.arrivals().next();
+  }
+
+  /** Returns whether this run has cleared a retained value after an arrival number. */
+  public boolean clearedRetainedAfter(long number) {
+    return lastClear > number;
   }
 
   // ---- recovery

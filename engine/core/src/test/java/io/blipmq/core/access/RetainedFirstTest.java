@@ -1,0 +1,114 @@
+package io.blipmq.core.access;
+
+import static io.blipmq.api.SubscribeOptions.unnamed;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.core.Engine;
+import org.junit.jupiter.api.Test;
+
+/** A subscriber gets the current values, then the changes, and the values again after a gap. */
+final class RetainedFirstTest {
+  private Engine engine = Engine.journaled();
+  private final Page page = new Page(unnamed().withRetained(), "f/#");
+
+  private void set(String topic, String value) {
+    engine.publish("f/" + topic, Message.builder(value).retained().build());
+  }
+
+  @Test
+  void aPlainCutRepeatsNoValue() {
+    set("a", "1");
+    set("b", "2");
+    assertThat(page.connect(engine).read()).containsExactly("SYNCING", "f/a=1", "f/b=2", "SYNCED");
+    page.cut();
+    set("a", "3");
+    assertThat(page.connect(engine).read()).containsExactly("3");
+  }
+
+  @Test
+  void aScanThatIsCutIsRepeatedAfterTheChanges() {
+    set("a", "1");
+    set("b", "2");
+    assertThat(page.connect(engine).read(1)).containsExactly("SYNCING", "f/a=1");
+    page.cut();
+    set("a", "3");
+    assertThat(page.connect(engine).read())
+        .containsExactly("3", "SYNCING", "f/a=3", "f/b=2", "SYNCED");
+  }
+
+  @Test
+  void itIsInSyncOnlyAfterAValueThatTheScanLeftToTheChanges() {
+    set("a", "1");
+    set("b", "2");
+    assertThat(page.connect(engine).read(0)).isEmpty();
+    set("b", "3");
+    set("b", "4");
+    assertThat(page.read()).containsExactly("SYNCING", "f/a=1", "3", "4", "SYNCED");
+  }
+
+  @Test
+  void afterACrashNoOlderChangeFollowsTheValue() {
+    page.connect(engine).read();
+    set("a", "1");
+    set("a", "2");
+    engine = engine.restart();
+    assertThat(page.connect(engine).read())
+        .containsExactly("GAP?", "1", "2", "SYNCING", "f/a=2", "SYNCED");
+  }
+
+  @Test
+  void aCutRightAfterAGapStillLeadsToAScan() {
+    page.connect(engine).read();
+    set("a", "1");
+    engine.broker.admin().purge("f/a");
+    set("b", "2");
+    set("b", "3");
+    assertThat(page.read(1)).containsExactly("GAP", "2");
+    assertThat(page.reconnect().read()).containsExactly("3", "SYNCING", "f/a=1", "f/b=3", "SYNCED");
+  }
+
+  @Test
+  void aValueThatAnAdministratorClearsLeadsToAScan() {
+    engine = Engine.inMemory();
+    set("a", "1");
+    set("b", "2");
+    set("c", "3");
+    page.connect(engine).read();
+    clear("f/a");
+    assertThat(page.read()).containsExactly("SYNCING", "f/b=2", "f/c=3", "SYNCED");
+    page.heartbeat();
+    assertThat(page.reconnect().read()).isEmpty();
+    page.cut();
+    clear("f/b");
+    assertThat(page.connect(engine).read()).containsExactly("SYNCING", "f/c=3", "SYNCED");
+    clear("f/c");
+    page.heartbeat();
+    assertThat(page.reconnect().read()).containsExactly("SYNCING", "SYNCED");
+  }
+
+  private void clear(String topic) {
+    assertThat(engine.broker.admin().clients().clearRetained(topic)).isTrue();
+  }
+
+  @Test
+  void moreValuesThanCreditAndPatternsThatOverlap() {
+    for (int i = 0; i < 2_100; i++) {
+      set("" + i, "v");
+    }
+    Page both = new Page(unnamed().withRetained(), "f/1", "f/#").connect(engine);
+    assertThat(both.read()).hasSize(2_102).doesNotHaveDuplicates().endsWith("SYNCED");
+    Page none = new Page(unnamed().withRetained().withFilter("key == 'k'"), "f/#").connect(engine);
+    assertThat(none.read()).containsExactly("SYNCING", "SYNCED");
+  }
+
+  @Test
+  void itCannotReplayToo() {
+    Page replay = new Page(unnamed().withRetained().from(StartPosition.earliest()), "f/#");
+    assertThatThrownBy(() -> replay.connect(engine))
+        .isInstanceOf(BlipException.InvalidRequest.class);
+  }
+}
