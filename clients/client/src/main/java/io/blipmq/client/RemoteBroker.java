@@ -16,12 +16,14 @@ import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
+import io.blipmq.wire.TokenCall;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -117,6 +119,14 @@ final class RemoteBroker implements BlipMQ, ConnectionClaims {
   @Override
   public Schedules schedules() {
     return admin.schedules();
+  }
+
+  @Override
+  public String browserToken(Duration ttl, String... topics) {
+    return clientSession
+        .call(TokenCall.OPERATION, new TokenCall(ttl, List.of(topics)).tags())
+        .getFirst()
+        .require(TokenCall.TOKEN);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
+import java.time.Duration;
 import java.util.OptionalInt;
 
 /** A broker whose topics observe their publishes. Thread-safe. */
@@ -44,6 +45,11 @@ final class ObservedBroker implements BlipMQ {
   @Override
   public Schedules schedules() {
     return broker.schedules();
+  }
+
+  @Override
+  public String browserToken(Duration ttl, String... topics) {
+    return broker.browserToken(ttl, topics);
   }
 
   @Override

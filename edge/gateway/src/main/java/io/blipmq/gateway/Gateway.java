@@ -16,6 +16,7 @@ import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.MqttConfig;
+import io.blipmq.gateway.connection.token.Tokens;
 import io.blipmq.gateway.http.Routes;
 import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.gateway.relay.Claim;
@@ -264,6 +265,11 @@ public final class Gateway implements AutoCloseable {
           ConnectionInitializer.of(
               config, services, listener, spoken.apply(listener), tls, protocols.servesProbes()));
     }
+  }
+
+  /** Returns a browser token on behalf of the program that embeds the broker. */
+  public static String browserToken(Broker broker, List<String> topics, Duration ttl) {
+    return Tokens.issueAsProgram(broker, topics, ttl);
   }
 
   /** Returns all protocols, so that their names and properties can be inspected. */

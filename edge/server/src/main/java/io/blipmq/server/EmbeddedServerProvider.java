@@ -6,8 +6,10 @@ import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.spi.BrokerProvider;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.Broker;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.gateway.CannotListenException;
+import io.blipmq.gateway.Gateway;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.EmbeddedConfig;
 import io.blipmq.server.config.ServerConfig;
@@ -33,7 +35,12 @@ public final class EmbeddedServerProvider implements BrokerProvider {
       Logger log = Logger.of(EmbeddedServerProvider.class);
       config.warnings().forEach(each -> log.warn("event=config_warning reason=\"{}\"", each));
       BlipServer server = BlipServer.embed(config);
-      return EmbeddedBroker.listening(server.broker(), server.port(), server::close);
+      Broker broker = server.broker();
+      return EmbeddedBroker.listening(
+          broker,
+          server.port(),
+          server::close,
+          (topics, ttl) -> Gateway.browserToken(broker, topics, ttl));
     } catch (ConfigException e) {
       throw new BlipException.InvalidRequest(String.join("\n", e.problems()));
     } catch (StartFailedException e) {

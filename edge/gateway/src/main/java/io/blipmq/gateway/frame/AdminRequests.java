@@ -18,6 +18,7 @@ import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.StreamConnection;
+import io.blipmq.gateway.connection.token.Tokens;
 import io.blipmq.wire.AdminCalls;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.JobTags;
@@ -25,6 +26,7 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.blipmq.wire.StatsReply;
 import io.blipmq.wire.Tags;
+import io.blipmq.wire.TokenCall;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -103,6 +105,14 @@ final class AdminRequests {
       JobWait wait = new JobWait(correlationId, call.arguments());
       jobWaits.add(wait);
       wait.read();
+      return;
+    }
+    if (call.operation().equals(TokenCall.OPERATION)) {
+      TokenCall asked = TokenCall.of(call.arguments());
+      String token =
+          new Tokens(connection.services()).issue(connection.access(), asked.topics(), asked.ttl());
+      var result = new ServerFrame.Result(true, List.of(Tags.NONE.with(TokenCall.TOKEN, token)));
+      ServerFrameEncoder.encode(outbound.buffer(), correlationId, result);
       return;
     }
     if (call.operation().equals(ConnectionClaims.OPERATION)) {

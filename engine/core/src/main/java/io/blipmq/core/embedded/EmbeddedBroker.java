@@ -16,8 +16,11 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.topic.table.Table;
+import java.time.Duration;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.OptionalInt;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link BlipMQ} that is a broker in this process. */
@@ -26,6 +29,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   private final @Nullable Worker worker;
   private final OptionalInt port;
   private final Runnable close;
+  private final @Nullable BiFunction<List<String>, Duration, String> tokens;
 
   /** Takes ownership of the broker, and closes it when this instance is closed. */
   public EmbeddedBroker(Broker broker) {
@@ -34,10 +38,16 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   /** If a worker is given, a crash of the program counts against the messages it was handling. */
   EmbeddedBroker(Broker broker, @Nullable Worker worker) {
-    this(broker, worker, OptionalInt.empty(), broker::close);
+    this(broker, worker, OptionalInt.empty(), broker::close, null);
   }
 
-  private EmbeddedBroker(Broker broker, @Nullable Worker worker, OptionalInt port, Runnable close) {
+  private EmbeddedBroker(
+      Broker broker,
+      @Nullable Worker worker,
+      OptionalInt port,
+      Runnable close,
+      @Nullable BiFunction<List<String>, Duration, String> tokens) {
+    this.tokens = tokens;
     this.broker = broker;
     this.worker = worker;
     this.port = port;
@@ -48,9 +58,18 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
    * Returns an embedded broker that also listens on a port.
    *
    * @param close closes the port and then the broker; must be idempotent
+   * @param tokens issues a browser token for some topics and a lifetime
    */
-  public static EmbeddedBroker listening(Broker broker, int port, Runnable close) {
-    return new EmbeddedBroker(broker, Worker.embedded(), OptionalInt.of(port), close);
+  public static EmbeddedBroker listening(
+      Broker broker, int port, Runnable close, BiFunction<List<String>, Duration, String> tokens) {
+    return new EmbeddedBroker(broker, Worker.embedded(), OptionalInt.of(port), close, tokens);
+  }
+
+  @Override
+  public String browserToken(Duration ttl, String... topics) {
+    return tokens == null
+        ? BlipMQ.super.browserToken(ttl, topics)
+        : tokens.apply(List.of(topics), ttl);
   }
 
   @Override
