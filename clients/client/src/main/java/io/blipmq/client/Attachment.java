@@ -2,9 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
-import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
@@ -13,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Inbox} and the {@link UnackedDeliveries} have their own locks and are shared with the
  * application's threads.
  *
- * <p>The broker resumes a group at its committed position. An unnamed subscription ends with its
- * connection. If all its deliveries came from one partition, the next one starts after the last
- * delivery that the application took. Otherwise it starts at the latest message, and misses the
- * messages published in between. If nothing was ever delivered, it uses its original start
- * position.
+ * <p>The broker resumes a group at its committed position. A subscription without a group ends with
+ * its connection, and a {@link Resumption} continues it.
  *
  * <p>While deliveries are unsettled, a timer tells the broker which ones the application has
  * started on, so that time in the inbox does not count towards their deadline. The first start
@@ -50,7 +44,13 @@ final class Attachment {
   private final ConsumerRegistry consumers;
   private final ClientSession session;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
-  private @Nullable StartPosition sought;
+
+  /** Null for a group. */
+  private final @Nullable Resumption resumption;
+
+  /** The credit that deliveries of the last connection hold while they wait in the inbox. */
+  private int creditCarried;
+
   private @Nullable Connection connection;
   private int number;
   private long creditLeft;
@@ -82,6 +82,7 @@ final class Attachment {
       SubscribeOptions options,
       Inbox inbox,
       UnackedDeliveries unacked,
+      @Nullable Resumption resumption,
       ClientSession session) {
     this.pattern = pattern;
     this.options = options;
@@ -89,6 +90,7 @@ final class Attachment {
     this.unacked = unacked;
     this.carried = new CarriedDeliveries(unacked);
     this.cancelSignals = new CancelSignals(carried::isInFlight);
+    this.resumption = resumption;
     this.session = session;
     this.consumers = session.subscriptions();
   }
@@ -111,7 +113,7 @@ final class Attachment {
     connection = to;
     attached = false;
     creditLeft = 0;
-    creditKept = options.prefetch();
+    creditKept = (long) options.prefetch() - creditCarried;
     boolean adapts = to.isTagged() && options.group().isPresent() && !options.hasFixedPrefetch();
     prefetch = adapts ? new Prefetch(options.prefetch()) : null;
     inbox.brokerCredit(Long.MAX_VALUE);
@@ -123,14 +125,15 @@ final class Attachment {
     to.ask(
         new ClientFrame.Subscribe(
             pattern,
-            resumeOptions(),
+            resumption == null ? options : resumption.options(),
             credit,
             0,
             to.isTagged(),
             resumes,
             carries ? Optional.of(running) : Optional.empty(),
             carries ? WorkerName.VALUE : "",
-            carries),
+            carries,
+            Optional.ofNullable(to.isTagged() ? resumption : null).map(Resumption::bookmark)),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {
@@ -141,24 +144,11 @@ final class Attachment {
 
           @Override
           public void failed(BlipException reason) {
-            refused(reason);
+            if (!CarriedDeliveries.endsConnection(reason)) {
+              end(reason);
+            }
           }
         });
-  }
-
-  private SubscribeOptions resumeOptions() {
-    StartPosition moved = sought;
-    SubscribeOptions asked = moved == null ? options : options.from(moved);
-    if (options.group().isPresent()) {
-      return options;
-    }
-    if (!inbox.hasBegun()) {
-      return asked;
-    }
-    OptionalLong resumeAt = inbox.resumeAt();
-    boolean onePartition = resumeAt.isPresent() && !TopicName.isPattern(pattern);
-    return options.from(
-        onePartition ? new StartPosition.Offset(resumeAt.getAsLong()) : new StartPosition.Latest());
   }
 
   private void attached(
@@ -172,6 +162,9 @@ final class Attachment {
     }
     consumers.attached(number, this);
     carried.attached(answer.resumed().isPresent(), claimed, answer.resumed().orElse(List.of()));
+    if (resumption != null) {
+      resumption.attached(answer.bookmark());
+    }
     if (!extendUpTo.isZero() || concurrency > 0) {
       extendUpTo(extendUpTo);
     }
@@ -179,22 +172,19 @@ final class Attachment {
     flush();
   }
 
-  private void refused(BlipException reason) {
-    boolean comesAgain =
-        reason instanceof BlipException.Disconnected
-            || reason instanceof BlipException.ShuttingDown
-            || reason instanceof BlipException.NotLeader;
-    if (!comesAgain) {
-      end(reason);
-    }
-  }
-
   /** Handles a CURSOR frame. */
   void cursor(ServerFrame.Cursor cursor) {
     if (cursor.isMoved()) {
-      unacked.forget(inbox.restart());
+      List<Delivery> discarded = inbox.restart();
+      if (resumption != null) {
+        resumption.moved(discarded);
+      }
+      unacked.forget(Inbox.countAtMostOnce(discarded));
     } else if (cursor.topic().isEmpty()) {
-      unacked.cursorGone(cursor.cursor());
+      CursorState gone = unacked.cursorGone(cursor.cursor());
+      if (resumption != null && gone != null) {
+        resumption.gone(gone);
+      }
     } else {
       unacked.cursor(new CursorState(cursor.cursor(), cursor.topic(), cursor.partition()));
     }
@@ -228,10 +218,24 @@ final class Attachment {
       inbox.hold();
       consumers.afterRead(this::readComplete);
     }
-    inbox.add(deliveries);
+    if (resumption == null) {
+      inbox.add(deliveries);
+    } else if (resumption.delivered(deliveries)) {
+      flush();
+    }
     if (!heldForRead) {
       renewSpentCredit();
     }
+    return true;
+  }
+
+  /** Handles a notice; returns false if the broker must not have sent it. */
+  boolean noticed(ServerFrame.Notice notice) {
+    creditLeft -= notice instanceof ServerFrame.Retained ? 1 : 0;
+    if (resumption == null || creditLeft < 0) {
+      return false;
+    }
+    resumption.noticed(notice);
     return true;
   }
 
@@ -400,6 +404,9 @@ final class Attachment {
     for (PendingRequests request : batch.outgoing()) {
       send(to, request);
     }
+    if (resumption != null) {
+      resumption.watch();
+    }
     creditKept += batch.credit();
     int credit = releasing ? 0 : grant();
     if (credit > 0) {
@@ -416,7 +423,8 @@ final class Attachment {
         prefetch == null
             ? creditKept
             : prefetch.credit(inbox.demand(), creditLeft, session.nanoTime());
-    int credit = (int) Math.clamp(Math.min(wanted, inbox.room() - creditLeft), 0, creditKept);
+    int credit =
+        (int) Math.max(0, Math.min(Math.min(wanted, inbox.room() - creditLeft), creditKept));
     creditKept -= credit;
     creditLeft += credit;
     if (prefetch != null) {
@@ -432,8 +440,8 @@ final class Attachment {
       frame = new ClientFrame.Return(number, back.action(), back.ranges());
     }
     Optional<? extends ReplyHandler> reply = request.reply();
-    if (request instanceof PendingRequests.Move move) {
-      to.ask(frame, move.answer(() -> sought = move.position()));
+    if (request instanceof PendingRequests.Move move && resumption != null) {
+      to.ask(frame, move.answer(resumption::sought));
     } else if (reply.isPresent()) {
       to.ask(frame, reply.get());
     } else if (to.isTagged() || frame.needsTags().isEmpty()) {
@@ -447,8 +455,13 @@ final class Attachment {
     attached = false;
     cancelTimer.run();
     reportDue = false;
-    carried.lost(inbox.discard());
-    unacked.reset(reason);
+    if (resumption == null) {
+      carried.lost(inbox.discard());
+      unacked.reset(reason);
+    } else {
+      unacked.reset(reason);
+      creditCarried = resumption.lost();
+    }
   }
 
   /** Ends the consumer for good, and fails its pending calls. */

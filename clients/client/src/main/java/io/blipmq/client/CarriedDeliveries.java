@@ -72,7 +72,8 @@ final class CarriedDeliveries {
         });
   }
 
-  private static boolean endsConnection(Throwable failure) {
+  /** Returns whether a request failed only because its connection is ending. */
+  static boolean endsConnection(Throwable failure) {
     return failure instanceof BlipException.Disconnected
         || failure instanceof BlipException.ShuttingDown
         || failure instanceof BlipException.NotLeader;

@@ -211,6 +211,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
       case ServerFrame.Cursor cursor -> listener.received(cursor);
       case ServerFrame.Revoked revoked -> listener.received(revoked);
       case ServerFrame.Canceled canceled -> listener.received(canceled);
+      case ServerFrame.Notice notice -> listener.received(notice);
       case ServerFrame.Closed closed -> listener.received(closed);
       case ServerFrame.Goodbye goodbye -> listener.received(goodbye);
       case StatsReply reply -> answered(id, reply, reply.last());

@@ -82,7 +82,7 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     List.copyOf(wanted).forEach(Attachment::detach);
   }
 
-  /** Handles CURSOR, REVOKED, CANCELED and CLOSED frames. Ignores those of ended subscriptions. */
+  /** Handles a subscription's frames other than DELIVER. Ignores those of ended subscriptions. */
   void received(ServerFrame frame) {
     if (frame instanceof ServerFrame.Cursor cursor) {
       Attachment attachment = byNumber.get(cursor.subscription());
@@ -98,6 +98,11 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
       Attachment attachment = byNumber.get(canceled.subscription());
       if (attachment != null) {
         attachment.canceled(canceled);
+      }
+    } else if (frame instanceof ServerFrame.Notice notice) {
+      Attachment attachment = byNumber.get(notice.subscription());
+      if (attachment != null && !attachment.noticed(notice)) {
+        violated("a notice or a retained value that the client had not asked for");
       }
     } else if (frame instanceof ServerFrame.Closed closed) {
       closed(closed);

@@ -2,8 +2,11 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Gap;
+import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.internal.Plural;
+import io.blipmq.api.internal.subscriber.GapReporter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,11 +30,19 @@ import org.jspecify.annotations.Nullable;
  * Buffers deliveries until the application takes them; the credit bounds their number. The event
  * loop adds, and any thread takes. One lock guards the state, and no future is completed while it
  * is held.
+ *
+ * <p>A gap has its place among the deliveries, and is reported when a receiver reaches it: on the
+ * thread of a blocking receiver, and otherwise on a virtual thread. Other receivers wait meanwhile.
  */
 final class Inbox {
   /** A receiver with at least this timeout has time for a fetch from the broker. */
   private static final long PATIENT_NANOS = 1_000_000_000;
 
+  /** Stands for the next of {@link #gaps} among the deliveries. No topic has its name. */
+  private static final Delivery GAP = new Delivery("", 0, -1, 0, Message.of(""));
+
+  private final GapReporter reporter;
+  private final Deque<Gap> gaps = new ArrayDeque<>(0);
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final Deque<Delivery> deliveries = new ArrayDeque<>();
@@ -80,7 +91,13 @@ final class Inbox {
    * @param wantsMore called when receivers want more than the broker has credit for; must not block
    * @param firstStart called for the first start after {@link #tellNextStart}; must not block
    */
-  Inbox(long limit, IntConsumer taken, Runnable wantsMore, Runnable firstStart) {
+  Inbox(
+      long limit,
+      IntConsumer taken,
+      Runnable wantsMore,
+      Runnable firstStart,
+      GapReporter reporter) {
+    this.reporter = reporter;
     this.firstStart = firstStart;
     this.wantsMore = wantsMore;
     this.limit = limit;
@@ -218,7 +235,7 @@ final class Inbox {
   int size() {
     lock.lock();
     try {
-      return deliveries.size();
+      return deliveries.size() - gaps.size();
     } finally {
       lock.unlock();
     }
@@ -247,7 +264,58 @@ final class Inbox {
   }
 
   private boolean hasNext() {
-    return holds == 0 && !deliveries.isEmpty();
+    return holds == 0 && !deliveries.isEmpty() && takenOut < limit;
+  }
+
+  private static boolean isGap(@Nullable Delivery entry) {
+    return entry != null && entry.topic().isEmpty();
+  }
+
+  /** Adds a gap after the buffered deliveries. Event loop. */
+  void addGap(Gap gap) {
+    lock.lock();
+    try {
+      if (isGap(deliveries.peekLast())) {
+        // Gaps in a row are one, so that they cannot pile up.
+        Gap earlier = gaps.removeLast();
+        gaps.addLast(earlier.isCertain() ? earlier : gap);
+      } else if (ended == null) {
+        gaps.addLast(gap);
+        deliveries.addLast(GAP);
+        changed.signalAll();
+      }
+    } finally {
+      lock.unlock();
+    }
+    serveWaiters();
+  }
+
+  /**
+   * Reports the first gap, whose place the caller has removed. Requires the lock.
+   *
+   * @param here whether to report on this thread, releasing the lock meanwhile
+   */
+  private void reportGap(boolean here) {
+    Gap gap = gaps.removeFirst();
+    holds++;
+    Runnable report =
+        () -> {
+          try {
+            reporter.report(gap);
+          } finally {
+            resume();
+          }
+        };
+    if (!here) {
+      Thread.ofVirtual().name("blipmq-gap-listener").start(report);
+      return;
+    }
+    lock.unlock();
+    try {
+      report.run();
+    } finally {
+      lock.lock();
+    }
   }
 
   /** Discards a buffered redelivery of a message that has been settled. */
@@ -256,6 +324,7 @@ final class Inbox {
     try {
       deliveries.removeIf(other ->
           other.offset() == settled.offset()
+              && other.message().qos() == QoS.AT_LEAST_ONCE
               && other.partition() == settled.partition()
               && other.topic().equals(settled.topic()));
     } finally {
@@ -265,6 +334,12 @@ final class Inbox {
 
   /** Adds the deliveries of one frame. Event loop. */
   void add(List<Delivery> batch) {
+    buffer(batch);
+    serveWaiters();
+  }
+
+  /** Like {@link #add}, but completes no future until {@link #serveWaiters}. */
+  void buffer(List<Delivery> batch) {
     lock.lock();
     try {
       if (ended != null) {
@@ -276,10 +351,10 @@ final class Inbox {
     } finally {
       lock.unlock();
     }
-    serveWaiters();
   }
 
-  private void serveWaiters() {
+  /** Completes the futures for which there are deliveries. */
+  void serveWaiters() {
     while (true) {
       CompletableFuture<Delivery> waiter;
       Delivery delivery;
@@ -291,6 +366,12 @@ final class Inbox {
         waiter = waiters.removeFirst();
         if (waiter.isDone()) {
           continue;
+        }
+        if (isGap(deliveries.peekFirst())) {
+          waiters.addFirst(waiter);
+          deliveries.removeFirst();
+          reportGap(false);
+          return;
         }
         delivery = removeFirst();
       } finally {
@@ -325,15 +406,16 @@ final class Inbox {
   /**
    * Takes 1 to {@code max} deliveries, waiting for the first. Returns an empty list on timeout.
    *
+   * @param mayBlock whether the gap listener may run on this thread
    * @throws BlipException if this consumer has ended
    */
-  List<Delivery> take(int max, long timeoutNanos) throws InterruptedException {
+  List<Delivery> take(int max, long timeoutNanos, boolean mayBlock) throws InterruptedException {
     List<Delivery> batch = new ArrayList<>(Math.min(max, 16));
     lock.lockInterruptibly();
     try {
-      await(max, timeoutNanos);
+      await(max, timeoutNanos, mayBlock);
       throwIfEnded();
-      while (batch.size() < max && hasNext()) {
+      while (batch.size() < max && hasNext() && !isGap(deliveries.peekFirst())) {
         batch.add(removeFirst());
       }
     } finally {
@@ -343,7 +425,7 @@ final class Inbox {
     return batch;
   }
 
-  private void await(int max, long timeoutNanos) throws InterruptedException {
+  private void await(int max, long timeoutNanos, boolean mayBlock) throws InterruptedException {
     demand += max;
     try {
       boolean patient = timeoutNanos >= PATIENT_NANOS;
@@ -354,8 +436,15 @@ final class Inbox {
               ? Style.WAITS
               : timeoutNanos == 0 || style == Style.POLLS ? Style.POLLS : Style.WAITS);
       long left = timeoutNanos;
-      while (!hasNext() && ended == null && left > 0) {
-        left = changed.awaitNanos(left);
+      while (true) {
+        if (hasNext() && isGap(deliveries.peekFirst())) {
+          deliveries.removeFirst();
+          reportGap(mayBlock);
+        } else if (hasNext() || ended != null || left <= 0) {
+          break;
+        } else {
+          left = changed.awaitNanos(left);
+        }
       }
       if (!patient && !found && style != Style.PICKS) {
         // A wait that is shorter than a round trip finds only prefetched messages.
@@ -366,23 +455,19 @@ final class Inbox {
     }
   }
 
-  Optional<Delivery> takeOne(long timeoutNanos) throws InterruptedException {
-    List<Delivery> one = take(1, timeoutNanos);
-    return one.isEmpty() ? Optional.empty() : Optional.of(one.getFirst());
-  }
-
   /** Waits for the first delivery that the predicate accepts. The others stay in the buffer. */
-  Optional<Delivery> takeMatching(Predicate<? super Delivery> wanted, long timeoutNanos)
+  Optional<Delivery> takeMatching(
+      Predicate<? super Delivery> wanted, long timeoutNanos, boolean mayBlock)
       throws InterruptedException {
     Delivery found;
     lock.lockInterruptibly();
     try {
       receives(Style.PICKS);
       long left = timeoutNanos;
-      found = removeFirst(wanted);
+      found = removeFirst(wanted, mayBlock);
       while (found == null && ended == null && left > 0) {
         left = changed.awaitNanos(left);
-        found = removeFirst(wanted);
+        found = removeFirst(wanted, mayBlock);
       }
       if (found == null) {
         throwIfEnded();
@@ -395,11 +480,15 @@ final class Inbox {
     return Optional.of(found);
   }
 
-  private @Nullable Delivery removeFirst(Predicate<? super Delivery> wanted) {
+  private @Nullable Delivery removeFirst(Predicate<? super Delivery> wanted, boolean mayBlock) {
     Iterator<Delivery> each = deliveries.iterator();
-    while (holds == 0 && each.hasNext()) {
+    while (hasNext() && each.hasNext()) {
       Delivery delivery = each.next();
-      if (wanted.test(delivery)) {
+      if (isGap(delivery)) {
+        each.remove();
+        reportGap(mayBlock);
+        each = deliveries.iterator();
+      } else if (wanted.test(delivery)) {
         each.remove();
         return takenOut(delivery);
       }
@@ -468,7 +557,17 @@ final class Inbox {
     }
   }
 
-  private static int countAtMostOnce(Collection<Delivery> some) {
+  /** Returns how many buffered deliveries have QoS 0. */
+  int countAtMostOnce() {
+    lock.lock();
+    try {
+      return countAtMostOnce(deliveries.stream().filter(entry -> !isGap(entry)).toList());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  static int countAtMostOnce(Collection<Delivery> some) {
     int atMostOnce = 0;
     for (Delivery delivery : some) {
       atMostOnce += delivery.message().qos() == QoS.AT_MOST_ONCE ? 1 : 0;
@@ -480,7 +579,7 @@ final class Inbox {
   long room() {
     lock.lock();
     try {
-      return limit - takenOut - deliveries.size();
+      return limit - takenOut - deliveries.size() + gaps.size();
     } finally {
       lock.unlock();
     }
@@ -521,29 +620,53 @@ final class Inbox {
   List<Delivery> discard() {
     lock.lock();
     try {
-      for (Delivery delivery : deliveries) {
-        resumeAt = resumeAt < 0 ? delivery.offset() : Math.min(resumeAt, delivery.offset());
-      }
-      List<Delivery> discarded = List.copyOf(deliveries);
-      deliveries.clear();
-      return discarded;
+      return resumeBefore(removeAllButGaps());
     } finally {
       lock.unlock();
     }
   }
 
   /**
-   * Empties the buffer and forgets the resume position, after a seek.
-   *
-   * @return the number of discarded QoS 0 deliveries
+   * Like {@link #discard}, but only from the first QoS 1 delivery after the last gap or retained
+   * value. The broker may not be able to send the entries before that again.
    */
-  int restart() {
+  List<Delivery> discardUnsettledTail() {
     lock.lock();
     try {
-      int atMostOnce = countAtMostOnce(deliveries);
+      List<Delivery> all = new ArrayList<>(deliveries);
+      int kept = all.size();
+      for (int i = kept - 1; i >= 0 && !isGap(all.get(i)) && !all.get(i).isRetained(); i--) {
+        kept = all.get(i).message().qos() == QoS.AT_LEAST_ONCE ? i : kept;
+      }
       deliveries.clear();
+      deliveries.addAll(all.subList(0, kept));
+      deliveries.forEach(
+          entry -> resumeAt = Math.max(resumeAt, isGap(entry) ? -1 : entry.offset() + 1));
+      return resumeBefore(all.subList(kept, all.size()));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private List<Delivery> resumeBefore(List<Delivery> discarded) {
+    for (Delivery delivery : discarded) {
+      resumeAt = resumeAt < 0 ? delivery.offset() : Math.min(resumeAt, delivery.offset());
+    }
+    return discarded;
+  }
+
+  private List<Delivery> removeAllButGaps() {
+    List<Delivery> removed = deliveries.stream().filter(entry -> !isGap(entry)).toList();
+    deliveries.removeIf(entry -> !isGap(entry));
+    return removed;
+  }
+
+  /** Empties the buffer and forgets the resume position, after a seek; returns what it had. */
+  List<Delivery> restart() {
+    lock.lock();
+    try {
       resumeAt = -1;
-      return atMostOnce;
+      return removeAllButGaps();
     } finally {
       lock.unlock();
     }
@@ -572,6 +695,15 @@ final class Inbox {
     }
   }
 
+  boolean hasEnded() {
+    lock.lock();
+    try {
+      return ended != null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Fails all current and future receivers. Only the first reason counts. */
   void end(BlipException reason) {
     List<CompletableFuture<Delivery>> all;
@@ -581,6 +713,7 @@ final class Inbox {
         return;
       }
       ended = reason;
+      gaps.clear();
       deliveries.clear();
       all = List.copyOf(waiters);
       waiters.clear();

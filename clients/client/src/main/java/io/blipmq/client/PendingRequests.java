@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** A consumer's request that waits to be sent. Requests keep the application's order. */
 sealed interface PendingRequests {
@@ -53,12 +54,14 @@ sealed interface PendingRequests {
       return Optional.of(mover);
     }
 
-    /** Returns a handler that, on success, runs a task before it completes the future. */
-    ReplyHandler answer(Runnable first) {
+    /**
+     * Returns a handler that, on success, passes the position on before it completes the future.
+     */
+    ReplyHandler answer(Consumer<StartPosition> first) {
       return new ReplyHandler() {
         @Override
         public void succeeded(ServerFrame frame) {
-          first.run();
+          first.accept(position);
           mover.succeeded(frame);
         }
 

@@ -10,6 +10,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.api.internal.subscriber.GapReporter;
 import io.blipmq.wire.ClientFrame;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A consumer of a remote broker. Thread-safe. A callback of one of this client's futures must not
@@ -34,13 +36,26 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   private final UnackedDeliveries unacked;
   private final Attachment attachment;
 
+  /** Null for a group. */
+  private final @Nullable Resumption resumption;
+
   private RemoteConsumer(String pattern, SubscribeOptions options, ClientSession clientSession) {
     this.pattern = pattern;
     this.options = options;
     this.clientSession = clientSession;
     unacked = new UnackedDeliveries(options.prefetch(), this::wake, this::superseded);
-    inbox = new Inbox(options.limit(), unacked::taken, this::wake, this::started);
-    attachment = new Attachment(pattern, options, inbox, unacked, clientSession);
+    inbox =
+        new Inbox(
+            options.limit(),
+            unacked::taken,
+            this::wake,
+            this::started,
+            new GapReporter(pattern, options));
+    resumption =
+        options.group().isPresent()
+            ? null
+            : new Resumption(pattern, options, inbox, unacked, clientSession);
+    attachment = new Attachment(pattern, options, inbox, unacked, resumption, clientSession);
   }
 
   /** Subscribes, and waits for the broker's answer. */
@@ -74,22 +89,17 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   }
 
   @Override
-  public Optional<Delivery> receive(Duration timeout) throws InterruptedException {
-    return inbox.takeOne(waiting(timeout));
-  }
-
-  @Override
   public List<Delivery> receiveBatch(int max, Duration timeout) throws InterruptedException {
     if (max < 1) {
       throw new BlipException.InvalidRequest("the batch size is " + max + "; use 1 or more");
     }
-    return inbox.take(max, waiting(timeout));
+    return inbox.take(max, waiting(timeout), clientSession.mayWait());
   }
 
   @Override
   public Optional<Delivery> receiveMatching(Predicate<? super Delivery> wanted, Duration timeout)
       throws InterruptedException {
-    return inbox.takeMatching(wanted, waiting(timeout));
+    return inbox.takeMatching(wanted, waiting(timeout), clientSession.mayWait());
   }
 
   /** Prepares a blocking receive, and returns its timeout in nanoseconds. */
@@ -124,6 +134,9 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public CompletableFuture<Void> settle(Settlement settlement, String reason) {
+    if (resumption != null) {
+      return resumption.settle(settlement, () -> send(settlement, reason));
+    }
     List<Delivery> deliveries =
         switch (settlement) {
           case Settlement.Accept accept -> accept.deliveries();
@@ -224,6 +237,9 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public void ack(Collection<Delivery> deliveries) {
+    if (resumption != null) {
+      resumption.acknowledge(deliveries);
+    }
     if (attachment.carried().isKept() && !deliveries.isEmpty()) {
       // Only an acknowledgement with an answer can be repeated on the next connection.
       var ignored = settle(new Settlement.Accept(List.copyOf(deliveries)));

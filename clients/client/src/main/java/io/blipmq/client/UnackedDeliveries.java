@@ -87,13 +87,14 @@ final class UnackedDeliveries {
     lastUsed = cursor;
   }
 
-  /** Removes a cursor. The broker has already revoked its deliveries. Event loop. */
-  synchronized void cursorGone(int id) {
+  /** Removes and returns a cursor. The broker has already revoked its deliveries. Event loop. */
+  synchronized @Nullable CursorState cursorGone(int id) {
     CursorState gone = byCursor.remove(id);
     if (gone != null) {
       byName.remove(new Name(gone.topic(), gone.partition()), gone);
       lastUsed = null;
     }
+    return gone;
   }
 
   /** Returns the state of a cursor, or null if the broker has not announced it. Event loop. */

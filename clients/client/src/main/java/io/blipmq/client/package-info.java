@@ -22,7 +22,8 @@
  * <p>A {@code ClientSession} outlives its connections. When one is lost it reconnects, with
  * exponential backoff and jitter, and restores its state in this order: subscriptions, unconfirmed
  * publishes unchanged and in order, requests that waited. Buffered deliveries are discarded,
- * because the broker delivers them again in order.
+ * because the broker delivers them again in order. For a subscriber without a group, a {@code
+ * Resumption} keeps the bookmark from which the broker does that.
  */
 @NullMarked
 package io.blipmq.client;

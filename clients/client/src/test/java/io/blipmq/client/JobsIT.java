@@ -434,7 +434,9 @@ final class JobsIT {
           connect(proxy.address(), ClientConfig.defaults())
               .subscribe("t", SubscribeOptions.unnamed());
       first.publish("before");
-      assertThat(reader.receive(LONG).orElseThrow().text()).isEqualTo("before");
+      Delivery before = reader.receive(LONG).orElseThrow();
+      assertThat(before.text()).isEqualTo("before");
+      reader.ack(before);
       proxy.cut();
       first.publish("meanwhile");
       assertThat(reader.receive(LONG).orElseThrow().text()).isEqualTo("meanwhile");

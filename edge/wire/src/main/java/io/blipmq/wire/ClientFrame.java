@@ -41,6 +41,8 @@ public sealed interface ClientFrame {
    * @param running the deliveries that the client has from an earlier connection; empty if it
    *     cannot carry any over, and expects the short form of SUBSCRIBED
    * @param worker the name of the client's process; empty for none
+   * @param bookmark present if the client understands {@link ServerFrame.Notice}: the bookmark to
+   *     resume from, which replaces the start position, or an empty string
    */
   record Subscribe(
       String pattern,
@@ -51,7 +53,8 @@ public sealed interface ClientFrame {
       boolean resumes,
       Optional<List<Running>> running,
       String worker,
-      boolean hearsCancels)
+      boolean hearsCancels,
+      Optional<String> bookmark)
       implements ClientFrame {
     /** Creates the frame for a client that carries no deliveries over. */
     public Subscribe(
@@ -70,7 +73,8 @@ public sealed interface ClientFrame {
           resumes,
           Optional.empty(),
           "",
-          false);
+          false,
+          Optional.empty());
     }
 
     /** Creates the frame for a client that sends no PROGRESS. */
@@ -83,6 +87,12 @@ public sealed interface ClientFrame {
     public Optional<String> needsTags() {
       if (options.isForJobs()) {
         return Optional.of("the settings for jobs");
+      }
+      if (options.hasRetained()) {
+        return Optional.of("starting with retained values");
+      }
+      if (options.hasPublicationOrder()) {
+        return Optional.of("publication order");
       }
       return options.priority().isEmpty() ? Optional.empty() : Optional.of("priorities");
     }

@@ -99,7 +99,23 @@ public final class ClientFrameDecoder {
     int creditMessages = Fields.readCount(in);
     int creditBytes = Fields.readCount(in);
     options = options.withFilter(Fields.readText(in)).withPartitions(partitions(in));
-    Tags tags = Tags.read(in).knowing(TagNames.PRIORITY, TagNames.PRESET);
+    Tags tags =
+        Tags.read(in)
+            .knowing(
+                TagNames.PRIORITY, TagNames.PRESET, TagNames.RETAINED, TagNames.PUBLICATION_ORDER);
+    Optional<String> bookmark = tags.text(TagNames.BOOKMARK);
+    if (bookmark.isPresent() && !group.isEmpty()) {
+      throw MalformedFrameException.payload("a group has no bookmarks; leave the tag out");
+    }
+    if (tags.bytes(TagNames.RETAINED).isPresent()) {
+      if (bookmark.isEmpty()) {
+        throw MalformedFrameException.payload("retained values need the tag " + TagNames.BOOKMARK);
+      }
+      options = options.withRetained();
+    }
+    if (tags.bytes(TagNames.PUBLICATION_ORDER).isPresent()) {
+      options = options.withPublicationOrder();
+    }
     Optional<String> preset = tags.text(TagNames.PRESET);
     if (preset.isPresent() && !preset.get().equals(TagNames.JOBS)) {
       throw MalformedFrameException.payload("the only preset is " + TagNames.JOBS);
@@ -118,7 +134,8 @@ public final class ClientFrameDecoder {
         tags.bytes(TagNames.RESUME).isPresent(),
         tags.bytes(TagNames.RUNNING).map(ClientFrameDecoder::running),
         tags.text(TagNames.WORKER).orElse(""),
-        tags.bytes(TagNames.CANCELS).isPresent());
+        tags.bytes(TagNames.CANCELS).isPresent(),
+        bookmark);
   }
 
   private static List<ClientFrame.Running> running(byte[] bytes) {

@@ -136,6 +136,9 @@ public final class ClientFrameEncoder {
     tags = options.isForJobs() ? tags.with(TagNames.PRESET, TagNames.JOBS) : tags;
     tags = frame.worker().isEmpty() ? tags : tags.with(TagNames.WORKER, frame.worker());
     tags = frame.hearsCancels() ? tags.with(TagNames.CANCELS, "") : tags;
+    tags = tags.with(TagNames.BOOKMARK, frame.bookmark());
+    tags = options.hasRetained() ? tags.with(TagNames.RETAINED, "") : tags;
+    tags = options.hasPublicationOrder() ? tags.with(TagNames.PUBLICATION_ORDER, "") : tags;
     if (frame.running().isPresent()) {
       tags = tags.with(TagNames.RUNNING, running(frame.running().get()));
     }

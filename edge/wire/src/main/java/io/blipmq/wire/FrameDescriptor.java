@@ -87,9 +87,13 @@ public final class FrameDescriptor {
   public static final int RESULT = 0x3B;
   public static final int PROGRESS = 0x3C;
   public static final int CANCELED = 0x3D;
+  public static final int BOOKMARK = 0x3E;
+  public static final int GAP = 0x3F;
+  public static final int SCAN = 0x40;
+  public static final int RETAINED = 0x41;
 
   /** The highest frame type; those of version 2 run from {@link #WELCOME} to this one. */
-  public static final int LAST_TYPE = CANCELED;
+  public static final int LAST_TYPE = RETAINED;
 
   private FrameDescriptor() {}
 }

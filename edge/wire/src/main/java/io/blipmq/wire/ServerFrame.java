@@ -1,6 +1,8 @@
 package io.blipmq.wire;
 
 import io.blipmq.api.Durability;
+import io.blipmq.api.Gap;
+import io.blipmq.api.Message;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +22,7 @@ public sealed interface ServerFrame
         ServerFrame.Cursor,
         ServerFrame.Revoked,
         ServerFrame.Canceled,
+        ServerFrame.Notice,
         ServerFrame.Closed,
         ServerFrame.Goodbye,
         StatsReply {
@@ -95,8 +98,16 @@ public sealed interface ServerFrame
    *
    * @param resumed present if the client has named its running deliveries and the group keeps its
    *     leases: for each delivery its cursor, or 0 if it is not in flight again
+   * @param bookmark present if the client has asked for bookmarks and gets them: the first one, or
+   *     an empty string if a gap comes first. Never present together with {@code resumed}.
    */
-  record Subscribed(int subscription, Optional<List<Integer>> resumed) implements ServerFrame {
+  record Subscribed(int subscription, Optional<List<Integer>> resumed, Optional<String> bookmark)
+      implements ServerFrame {
+    /** Creates the answer for a subscription without bookmarks. */
+    public Subscribed(int subscription, Optional<List<Integer>> resumed) {
+      this(subscription, resumed, Optional.empty());
+    }
+
     /** Creates the short form, for a group that does not keep its leases. */
     public Subscribed(int subscription) {
       this(subscription, Optional.empty());
@@ -125,6 +136,28 @@ public sealed interface ServerFrame
 
   /** Reports that the job of a delivery has been canceled. The delivery stays in flight. */
   record Canceled(int subscription, int cursor, long offset) implements ServerFrame {}
+
+  /** A frame that only a subscriber gets that has asked for bookmarks. */
+  sealed interface Notice extends ServerFrame {
+    int subscription();
+  }
+
+  /** The point at which to resume after everything that has been sent so far. */
+  record Bookmark(int subscription, String text) implements Notice {}
+
+  /** The GAP frame: messages before the next delivery were missed, or may have been. */
+  record Missed(int subscription, Gap gap) implements Notice {}
+
+  /** Begins or ends a scan. A topic that has had no message in between has no retained value. */
+  record Scan(int subscription, boolean done) implements Notice {}
+
+  /**
+   * A topic's retained value. It costs one credit, and is delivered at QoS 0.
+   *
+   * @param offset -1 if unknown
+   */
+  record Retained(int subscription, String topic, int partition, long offset, Message message)
+      implements Notice {}
 
   /** Reports that the server has ended a subscription. */
   record Closed(int subscription, int code, String text) implements ServerFrame {}

@@ -1,5 +1,8 @@
 package io.blipmq.wire;
 
+import io.blipmq.api.Gap;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -41,7 +44,24 @@ public final class ServerFrameDecoder {
     for (int left = Fields.readElements(in, Integer.BYTES); left > 0; left--) {
       cursors.add(in.readInt());
     }
-    return new ServerFrame.Subscribed(subscription, Optional.of(List.copyOf(cursors)));
+    return cursors.isEmpty() && in.isReadable()
+        ? new ServerFrame.Subscribed(
+            subscription, Optional.empty(), Optional.of(Fields.readText(in)))
+        : new ServerFrame.Subscribed(subscription, Optional.of(List.copyOf(cursors)));
+  }
+
+  private static Gap gap(ByteBuf in) {
+    boolean certain = Fields.readByte(in) != 0;
+    String reason = Fields.readText(in);
+    return certain ? Gap.certain(reason) : Gap.possible(reason);
+  }
+
+  private static Message retained(ByteBuf in) {
+    Message message = new MessageDecoder().decode(in);
+    if (message.qos() != QoS.AT_MOST_ONCE) {
+      throw MalformedFrameException.payload("a retained value at QoS 1; use 0");
+    }
+    return message;
   }
 
   private static ServerFrame read(int type, ByteBuf in) {
@@ -61,6 +81,18 @@ public final class ServerFrameDecoder {
           new ServerFrame.Revoked(Fields.readInt(in), ClientFrameDecoder.ranges(in));
       case FrameDescriptor.CANCELED ->
           new ServerFrame.Canceled(Fields.readInt(in), Fields.readInt(in), Fields.readLong(in));
+      case FrameDescriptor.BOOKMARK ->
+          new ServerFrame.Bookmark(Fields.readInt(in), Fields.readText(in));
+      case FrameDescriptor.GAP -> new ServerFrame.Missed(Fields.readInt(in), gap(in));
+      case FrameDescriptor.SCAN ->
+          new ServerFrame.Scan(Fields.readInt(in), Fields.readByte(in) != 0);
+      case FrameDescriptor.RETAINED ->
+          new ServerFrame.Retained(
+              Fields.readInt(in),
+              Fields.readText(in),
+              Fields.readShort(in),
+              Fields.readLong(in),
+              retained(in));
       case FrameDescriptor.CLOSED ->
           new ServerFrame.Closed(Fields.readInt(in), Fields.readShort(in), Fields.readText(in));
       case FrameDescriptor.GOODBYE ->

@@ -1,5 +1,6 @@
 package io.blipmq.wire;
 
+import io.blipmq.api.QoS;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 
@@ -52,6 +53,10 @@ public final class ServerFrameEncoder {
       case ServerFrame.Cursor f -> FrameDescriptor.CURSOR;
       case ServerFrame.Revoked f -> FrameDescriptor.REVOKED;
       case ServerFrame.Canceled f -> FrameDescriptor.CANCELED;
+      case ServerFrame.Bookmark f -> FrameDescriptor.BOOKMARK;
+      case ServerFrame.Missed f -> FrameDescriptor.GAP;
+      case ServerFrame.Scan f -> FrameDescriptor.SCAN;
+      case ServerFrame.Retained f -> FrameDescriptor.RETAINED;
       case ServerFrame.Closed f -> FrameDescriptor.CLOSED;
       case ServerFrame.Goodbye f -> FrameDescriptor.GOODBYE;
       case StatsReply f -> FrameDescriptor.STATS_REPLY;
@@ -87,6 +92,18 @@ public final class ServerFrameEncoder {
               out.writeInt(cursors.size());
               cursors.forEach(out::writeInt);
             });
+        f.bookmark().ifPresent(text -> Fields.writeText(out.writeInt(0), text));
+      }
+      case ServerFrame.Bookmark f -> Fields.writeText(out.writeInt(f.subscription()), f.text());
+      case ServerFrame.Missed f -> {
+        out.writeInt(f.subscription()).writeBoolean(f.gap().isCertain());
+        Fields.writeNotice(out, f.gap().reason());
+      }
+      case ServerFrame.Scan f -> out.writeInt(f.subscription()).writeBoolean(f.done());
+      case ServerFrame.Retained f -> {
+        Fields.writeText(out.writeInt(f.subscription()), f.topic());
+        out.writeShort(f.partition()).writeLong(f.offset());
+        MessageEncoder.encode(out, f.message(), QoS.AT_MOST_ONCE);
       }
       case ServerFrame.Cursor f -> {
         out.writeInt(f.subscription()).writeInt(f.cursor()).writeShort(f.partition());

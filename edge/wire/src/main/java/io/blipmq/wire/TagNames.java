@@ -10,6 +10,9 @@ final class TagNames {
   static final String REASON = "reason";
   static final String WORKER = "worker";
   static final String CANCELS = "cancels";
+  static final String BOOKMARK = "bookmark";
+  static final String RETAINED = Tags.REQUIRED + "retained";
+  static final String PUBLICATION_ORDER = Tags.REQUIRED + "publication_order";
 
   /** The only value of {@link #PRESET}. */
   static final String JOBS = "jobs";

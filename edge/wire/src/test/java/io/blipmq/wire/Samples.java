@@ -1,6 +1,7 @@
 package io.blipmq.wire;
 
 import io.blipmq.api.Durability;
+import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
@@ -113,7 +114,7 @@ final class Samples {
 
   ServerFrame serverFrame() {
     int code = random.nextInt(65_536);
-    return switch (random.nextInt(11)) {
+    return switch (random.nextInt(15)) {
       case 0 ->
           new ServerFrame.Welcome(
               2, random.nextBoolean(), random.nextBoolean(), count(), count(), text(20));
@@ -126,6 +127,14 @@ final class Samples {
       case 7 -> new ServerFrame.Goodbye(code, text(90));
       case 8 -> new ServerFrame.Revoked(random.nextInt(), ranges());
       case 9 -> new ServerFrame.Canceled(random.nextInt(), random.nextInt(), random.nextLong());
+      case 10 -> new ServerFrame.Bookmark(random.nextInt(), text(40));
+      case 11 ->
+          new ServerFrame.Missed(
+              random.nextInt(),
+              random.nextBoolean() ? Gap.certain(text(90)) : Gap.possible(text(90)));
+      case 12 -> new ServerFrame.Scan(random.nextInt(), random.nextBoolean());
+      case 13 ->
+          new ServerFrame.Subscribed(random.nextInt(), Optional.empty(), Optional.of(text(40)));
       default -> statsReply();
     };
   }

@@ -72,6 +72,25 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
   protected abstract boolean write(
       ByteBuf out, Cursor cursor, long offset, int attempt, QoS qos, Message message);
 
+  /** Polls the engine for at most this many messages, and returns how many were taken. */
+  protected int take(int max) {
+    return consumer().poll(this, max);
+  }
+
+  /** Returns whether the outbound buffer takes another message; if not, another poll follows. */
+  protected final boolean hasRoom() {
+    if (scheduler.outbound().isFull()) {
+      polled = Polled.MORE;
+      return false;
+    }
+    return true;
+  }
+
+  /** Returns whether the feed has been started and not removed. */
+  protected final boolean isStarted() {
+    return started;
+  }
+
   /** Called after each poll, to complete the output that {@link #write} has begun. */
   protected void polled() {}
 
@@ -138,7 +157,7 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
     ConsumerState consumer = consumer();
     int taken;
     try {
-      taken = consumer.poll(this, POLL_MESSAGES);
+      taken = take(POLL_MESSAGES);
     } finally {
       polled();
     }
@@ -227,8 +246,7 @@ public abstract class Feed extends Mailbox.Letter implements DeliverySink {
         starvedOn(cursor.brokerTopic());
       }
     }
-    if (scheduler.outbound().isFull()) {
-      polled = Polled.MORE;
+    if (!hasRoom()) {
       return false;
     }
     if (!write(scheduler.outbound().buffer(), cursor, offset, attempt, qos, message)) {

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -281,6 +283,16 @@ public abstract class StreamConnection extends Connection {
    *     server is going down
    */
   public final ConsumerState subscribe(String pattern, SubscribeOptions options, Feed feed) {
+    return subscribe(
+        pattern, options, feed, broker -> broker.subscribe(pattern, options, feed::ready));
+  }
+
+  /** Like {@link #subscribe(String, SubscribeOptions, Feed)}, with another way to open it. */
+  public final ConsumerState subscribe(
+      String pattern,
+      SubscribeOptions options,
+      Feed feed,
+      Function<BrokerAccess, ConsumerState> open) {
     GatewayServices services = services();
     // A missing permission is reported before any other refusal.
     access().subscribe(pattern);
@@ -290,7 +302,7 @@ public abstract class StreamConnection extends Connection {
     }
     services.refuseIfFull(scheduler.size());
     services.refuseIfGoingDown();
-    ConsumerState consumer = checkedBroker().subscribe(pattern, options, feed::ready);
+    ConsumerState consumer = open.apply(checkedBroker());
     feed.attach(consumer);
     scheduler.add(feed);
     return consumer;

@@ -22,9 +22,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** A session of protocol version 2. On the connection's event loop. */
 final class PushSession implements FrameSession {
+  /** How often bookmarks move over idle time and filtered messages. */
+  private static final long ADVANCE_SECONDS = 10;
+
   private final GatewayServices services;
   private final StreamConnection connection;
   private final OutboundBuffer outbound;
@@ -35,6 +41,18 @@ final class PushSession implements FrameSession {
   private final Map<Integer, PushSubscription> subscriptions = new HashMap<>();
   private final Worker worker = Worker.remote();
   private int lastSubscription;
+  private @Nullable Future<?> advancing;
+
+  private final Mailbox.Letter advance =
+      new Mailbox.Letter() {
+        @Override
+        protected void read() {
+          if (outbound.writable()) {
+            subscriptions.values().forEach(PushSubscription::advance);
+          }
+          advanceLater();
+        }
+      };
 
   PushSession(StreamConnection connection) {
     this.connection = connection;
@@ -76,13 +94,14 @@ final class PushSession implements FrameSession {
       case ClientFrame.Seek f -> {
         PushSubscription subscription = require(f.subscription());
         admin.seek(subscription.consumer(), f.position());
-        ServerFrameEncoder.encode(outbound.buffer(), 0, ServerFrame.Cursor.moved(f.subscription()));
+        subscription.moved();
         recorded(correlationId, subscription, 0);
       }
       case ClientFrame.Commit f -> {
         PushSubscription subscription = require(f.subscription());
         subscription.consumer().settle(f.what(), "");
         subscription.tellOfRevoked();
+        subscription.advance();
         recorded(correlationId, subscription, 0);
       }
       case ClientFrame.Positions f ->
@@ -115,8 +134,11 @@ final class PushSession implements FrameSession {
 
   private void subscribe(long correlationId, ClientFrame.Subscribe frame) {
     int id = lastSubscription + 1;
-    PushSubscription subscription = new PushSubscription(id, this, outbound, services.limits());
-    ConsumerState consumer = connection.subscribe(frame.pattern(), frame.options(), subscription);
+    PushSubscription subscription =
+        frame.bookmark().isPresent()
+            ? new ResumableSubscription(id, this, outbound, services.limits())
+            : new PushSubscription(id, this, outbound, services.limits());
+    ConsumerState consumer = subscription.open(connection, frame);
     consumer.workerName(frame.worker());
     if (frame.reportsProgress()) {
       // Only clients that report progress know to unsubscribe to avoid counting as lost workers.
@@ -125,13 +147,13 @@ final class PushSession implements FrameSession {
     } else {
       consumer.lacksProgress();
     }
-    if (frame.resumes()) {
-      consumer.skipLaterPartitions();
+    if (frame.bookmark().isPresent() && advancing == null) {
+      advanceLater();
     }
     lastSubscription = id;
     subscriptions.put(id, subscription);
     if (frame.running().isEmpty() || !consumer.keepsLeases()) {
-      var answer = new ServerFrame.Subscribed(id);
+      var answer = subscription.subscribed();
       services
           .broker()
           .afterRecorded(consumer, new SubscribeAnswer(correlationId, subscription, frame, answer));
@@ -153,6 +175,15 @@ final class PushSession implements FrameSession {
                   .afterRecorded(
                       consumer, new SubscribeAnswer(correlationId, subscription, frame, answer));
             });
+  }
+
+  private void advanceLater() {
+    if (!connection.isClosing()) {
+      advancing =
+          connection
+              .executor()
+              .schedule(() -> mailbox.postOnce(advance), ADVANCE_SECONDS, TimeUnit.SECONDS);
+    }
   }
 
   /** Writes SUBSCRIBED, and then applies the initial credit. */
@@ -342,6 +373,7 @@ final class PushSession implements FrameSession {
 
   @Override
   public void goingDown() {
+    subscriptions.values().forEach(PushSubscription::advance);
     ServerFrameEncoder.encode(
         outbound.buffer(),
         0,
@@ -354,6 +386,9 @@ final class PushSession implements FrameSession {
   @Override
   public void closed() {
     admin.closed();
+    if (advancing != null) {
+      advancing.cancel(false);
+    }
     if (!services.goingDown().get()) {
       // A client that closes normally has unsubscribed, so any remaining consumers were lost.
       worker.lose();

@@ -3,9 +3,11 @@ package io.blipmq.gateway.frame;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.gateway.connection.Feed;
 import io.blipmq.gateway.connection.OutboundBuffer;
+import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.gateway.connection.config.Limits;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.DeliverEncoder;
@@ -21,7 +23,7 @@ import java.util.List;
  * A subscription of version 2, which writes its messages as DELIVER frames, one for each cursor. On
  * the connection's event loop.
  */
-final class PushSubscription extends Feed {
+sealed class PushSubscription extends Feed permits ResumableSubscription {
   private static final int NO_CURSOR = 0;
 
   /** The most ranges in one REVOKED frame. */
@@ -47,6 +49,33 @@ final class PushSubscription extends Feed {
 
   int id() {
     return id;
+  }
+
+  /** Attaches the consumer that a SUBSCRIBE asks for. */
+  ConsumerState open(StreamConnection connection, ClientFrame.Subscribe frame) {
+    ConsumerState consumer = connection.subscribe(frame.pattern(), frame.options(), this);
+    if (frame.resumes()) {
+      consumer.skipLaterPartitions();
+    }
+    return consumer;
+  }
+
+  /** Returns the answer to a SUBSCRIBE that carries no deliveries over. */
+  ServerFrame.Subscribed subscribed() {
+    return new ServerFrame.Subscribed(id);
+  }
+
+  /** Writes the marker of a seek. */
+  void moved() {
+    ServerFrameEncoder.encode(outbound.buffer(), 0, ServerFrame.Cursor.moved(id));
+  }
+
+  /** Tells a client that keeps its own position how far it has come without deliveries. */
+  void advance() {}
+
+  /** Handles a message that cannot be encoded. */
+  void undeliverable(int cursor, long offset) {
+    session.undeliverable(this, cursor, offset);
   }
 
   /** Notes that SUBSCRIBED has told the client which partition a cursor's number stands for. */
@@ -120,7 +149,7 @@ final class PushSubscription extends Feed {
       // The key or a header's name is too long for the protocol, so no native client can get this
       // message.
       out.writerIndex(before);
-      session.undeliverable(this, cursor.id(), offset);
+      undeliverable(cursor.id(), offset);
     }
     return true;
   }
@@ -143,7 +172,8 @@ final class PushSubscription extends Feed {
     frameCount = 0;
   }
 
-  private void endFrame() {
+  /** Completes the open DELIVER frame, if there is one. */
+  final void endFrame() {
     if (cursorId == NO_CURSOR) {
       return;
     }

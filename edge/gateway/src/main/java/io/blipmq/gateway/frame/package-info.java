@@ -7,7 +7,7 @@
  *                                                     └──▶ PushSession  version 2
  *                                                           ├─ PublishRequests ─▶ engine
  *                                                           │      ◀─ PublishAnswer, in turn
- *                                                           ├─ PushSubscription × n
+ *                                                           ├─ PushSubscription or ResumableSubscription × n
  *                                                           │      ◀─ ready; ─▶ poll ─▶ OutboundBuffer
  *                                                           └─ AdminRequests
  * </pre>

@@ -33,6 +33,14 @@ public abstract class ApiContracts {
   }
 
   @Nested
+  final class Subscribers extends SubscriberContract {
+    @Override
+    protected BlipMQ open() {
+      return ApiContracts.this.open();
+    }
+  }
+
+  @Nested
   final class Jobs extends JobContract {
     @Override
     protected BlipMQ open() {

@@ -1,0 +1,316 @@
+package io.blipmq.client;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Gap;
+import io.blipmq.api.Message;
+import io.blipmq.api.Position;
+import io.blipmq.api.Settlement;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.subscriber.RetainedTopics;
+import io.blipmq.wire.ServerFrame;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Continues a subscription without a group on the next connection, and reports a gap if it cannot.
+ * The program's threads call {@link #acknowledge} and {@link #settle}, and the event loop calls the
+ * rest. This object's lock guards the {@link ResumePoint}, and comes before the inbox's lock.
+ *
+ * <p>A broker with bookmarks resumes exactly, and reports gaps itself. With any other broker, the
+ * next subscription starts after the last delivery that the program took, if all deliveries came
+ * from one partition; at the original start position, if nothing was delivered; and otherwise at
+ * the latest message. Such a broker cannot say what it has lost, so each reconnect is a possible
+ * gap.
+ */
+final class Resumption {
+  private static final long CHECK_NANOS = 1_000_000_000;
+
+  /** Asking for many positions is expensive, so each one lengthens the pause. */
+  private static final long CHECK_NANOS_PER_POSITION = 1_000_000;
+
+  private static final Message ANY_VALUE = Message.of("value");
+
+  private final String pattern;
+  private final SubscribeOptions options;
+  private final Inbox inbox;
+  private final UnackedDeliveries unacked;
+  private final ClientSession session;
+  private final ResumePoint point;
+  private final RetainedTopics retained = new RetainedTopics();
+
+  /** Whether the broker of the last connection sends bookmarks. */
+  private volatile boolean bookmarks;
+
+  private @Nullable StartPosition sought;
+  private boolean everAttached;
+  private boolean checkDue;
+  private long checkNanos = CHECK_NANOS;
+
+  /** Whether a scan is owed for a gap that the safe bookmark may not know of. */
+  private boolean scanOwed;
+
+  Resumption(
+      String pattern,
+      SubscribeOptions options,
+      Inbox inbox,
+      UnackedDeliveries unacked,
+      ClientSession session) {
+    this.pattern = pattern;
+    this.options = options;
+    this.inbox = inbox;
+    this.unacked = unacked;
+    this.session = session;
+    this.point = new ResumePoint(inbox::removeRetryOf);
+  }
+
+  /** Returns the bookmark for the next SUBSCRIBE, or an empty string if there is none. */
+  synchronized String bookmark() {
+    return point.bookmark();
+  }
+
+  /** Returns the options for the next SUBSCRIBE. Their start applies only without a bookmark. */
+  SubscribeOptions options() {
+    if (options.hasRetained()) {
+      return options;
+    }
+    if (!inbox.hasBegun()) {
+      return sought == null ? options : options.from(sought);
+    }
+    OptionalLong resumeAt = inbox.resumeAt();
+    boolean onePartition = resumeAt.isPresent() && !TopicName.isPattern(pattern);
+    return options.from(
+        onePartition ? new StartPosition.Offset(resumeAt.getAsLong()) : new StartPosition.Latest());
+  }
+
+  /** Handles SUBSCRIBED, with the broker's first bookmark. */
+  void attached(Optional<String> first) {
+    boolean exact = first.isPresent() && !bookmark().isEmpty();
+    bookmarks = first.isPresent();
+    synchronized (this) {
+      if (!exact) {
+        point.clear();
+      }
+      first.filter(text -> !text.isEmpty()).ifPresent(point::mark);
+    }
+    if (everAttached && !exact) {
+      inbox.addGap(
+          Gap.possible(
+              "the connection was lost, and the broker cannot resume this subscription"
+                  + (bookmarks ? "" : "; upgrade the broker")));
+    }
+    everAttached = true;
+  }
+
+  /** Passes the deliveries of one frame to the inbox; returns whether it left some out. */
+  boolean delivered(List<Delivery> deliveries) {
+    List<Delivery> fresh = deliveries;
+    List<Delivery> finished = new ArrayList<>(0);
+    if (bookmarks) {
+      synchronized (this) {
+        fresh = point.received(deliveries, finished);
+        // Under the lock, so that an acknowledgement either precedes a repeat or finds it.
+        inbox.buffer(fresh);
+      }
+    } else {
+      inbox.buffer(fresh);
+    }
+    if (options.hasRetained()) {
+      fresh.forEach(one -> retained.saw(one.topic(), one.message(), false));
+    }
+    if (!finished.isEmpty()) {
+      unacked.acknowledge(finished);
+      unacked.taken(Inbox.countAtMostOnce(finished));
+    }
+    inbox.serveWaiters();
+    return !finished.isEmpty();
+  }
+
+  /** Handles a BOOKMARK, GAP, SCAN or RETAINED frame. */
+  void noticed(ServerFrame.Notice notice) {
+    switch (notice) {
+      case ServerFrame.Bookmark bookmark -> mark(bookmark.text());
+      case ServerFrame.Missed missed -> {
+        scanOwed |= options.hasRetained() && lags();
+        inbox.addGap(missed.gap());
+      }
+      case ServerFrame.Scan scan -> {
+        if (scan.done()) {
+          scanned();
+        } else {
+          retained.syncing();
+        }
+      }
+      case ServerFrame.Retained value -> {
+        retained.saw(value.topic(), value.message(), true);
+        inbox.add(
+            List.of(
+                new Delivery(
+                    value.topic(), value.partition(), value.offset(), 0, value.message())));
+      }
+    }
+  }
+
+  private synchronized void mark(String bookmark) {
+    point.mark(bookmark);
+  }
+
+  private synchronized boolean lags() {
+    return point.lags();
+  }
+
+  private void scanned() {
+    scanOwed = false;
+    List<Delivery> cleared = retained.synced().stream().map(RetainedTopics::cleared).toList();
+    // They took no credit, so taking them must free none.
+    unacked.taken(-cleared.size());
+    inbox.add(cleared);
+  }
+
+  /** Handles the marker of a seek. */
+  synchronized void moved(List<Delivery> discarded) {
+    point.clear();
+    unsee(discarded);
+  }
+
+  /** Notes that a seek has succeeded. */
+  void sought(StartPosition position) {
+    sought = position;
+  }
+
+  synchronized void gone(CursorState cursor) {
+    point.gone(cursor.topic(), cursor.partition());
+  }
+
+  /** Handles a lost connection; returns how much credit the inbox's remaining deliveries hold. */
+  int lost() {
+    boolean complete = true;
+    if (bookmarks) {
+      synchronized (this) {
+        List<Delivery> discarded = inbox.discardUnsettledTail();
+        complete = point.lost(discarded);
+        unsee(discarded);
+        if (scanOwed) {
+          point.forgetFinished();
+        }
+      }
+    } else {
+      unsee(inbox.discard());
+    }
+    if (!complete) {
+      inbox.addGap(Gap.possible("a topic was deleted before its messages were read"));
+    }
+    return inbox.countAtMostOnce();
+  }
+
+  /** A discarded message may have cleared a value that the program still has. */
+  private void unsee(List<Delivery> discarded) {
+    if (options.hasRetained()) {
+      discarded.stream()
+          .filter(delivery -> delivery.size() == 0)
+          .forEach(delivery -> retained.saw(delivery.topic(), ANY_VALUE, true));
+    }
+  }
+
+  /** Notes acknowledgements, even without a connection; returns whether all were expected. */
+  boolean acknowledge(Collection<Delivery> deliveries) {
+    if (!bookmarks) {
+      return false;
+    }
+    boolean all = true;
+    synchronized (this) {
+      for (Delivery delivery : deliveries) {
+        all &= point.finish(delivery);
+      }
+    }
+    return all;
+  }
+
+  private synchronized boolean acknowledgeThrough(Delivery last) {
+    return point.finishThrough(last);
+  }
+
+  private synchronized void committed(Settlement.Commit commit) {
+    point.committed(commit);
+  }
+
+  /** Notes a settlement and sends it. An acknowledgement does not depend on the connection. */
+  CompletableFuture<Void> settle(Settlement settlement, Supplier<CompletableFuture<Void>> send) {
+    if (!bookmarks) {
+      return send.get();
+    }
+    boolean noted =
+        switch (settlement) {
+          case Settlement.Accept accept -> acknowledge(accept.deliveries());
+          case Settlement.AcceptThrough through -> acknowledgeThrough(through.last());
+          case Settlement.Retry ignored -> false;
+          case Settlement.Reject ignored -> false;
+          case Settlement.Commit ignored -> false;
+        };
+    var result = new CompletableFuture<Void>();
+    var ignored =
+        send.get()
+            .whenComplete((done, failure) -> {
+              if (failure == null && settlement instanceof Settlement.Reject reject) {
+                acknowledge(reject.deliveries());
+              } else if (failure == null && settlement instanceof Settlement.Commit commit) {
+                committed(commit);
+              }
+              if (failure == null || (noted && isOfLostConnection(failure))) {
+                result.complete(null);
+              } else {
+                result.completeExceptionally(failure);
+              }
+            });
+    return result;
+  }
+
+  private boolean isOfLostConnection(Throwable failure) {
+    return !inbox.hasEnded()
+        && (failure instanceof BlipException.InvalidRequest
+            || CarriedDeliveries.endsConnection(failure));
+  }
+
+  /**
+   * Asks for the positions after a pause, while the safe bookmark waits for messages that are not
+   * in flight. The broker does not say when such a message expires or becomes a dead letter.
+   */
+  void watch() {
+    if (bookmarks && !checkDue && awaitsBroker()) {
+      checkDue = true;
+      session.after(checkNanos, this::check);
+    }
+  }
+
+  private synchronized boolean awaitsBroker() {
+    return point.awaitsBroker(unacked.count());
+  }
+
+  private void check() {
+    var answer = new PendingRequests.Positions(new CompletableFuture<>(), new ArrayList<>());
+    var ignored =
+        answer
+            .future()
+            .whenComplete((positions, failure) -> {
+              checkDue = false;
+              if (failure == null) {
+                reconcile(positions);
+                watch();
+              }
+            });
+    unacked.enqueue(new PendingRequests.Ask(answer));
+  }
+
+  private synchronized void reconcile(List<Position> positions) {
+    checkNanos = CHECK_NANOS + positions.size() * CHECK_NANOS_PER_POSITION;
+    point.reconcile(positions);
+  }
+}

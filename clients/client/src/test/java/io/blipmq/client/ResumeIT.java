@@ -1,0 +1,382 @@
+package io.blipmq.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.ConnectionEvent;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.Requester;
+import io.blipmq.api.Settlement;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.TypedConsumer;
+import io.blipmq.api.codec.Codec;
+import io.blipmq.api.codec.Format;
+import io.blipmq.testkit.Seeds;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Flow;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A subscriber without a group, whose link to a real broker is cut. */
+final class ResumeIT {
+  private static final Duration LONG = Duration.ofSeconds(30);
+
+  @TempDir Path folder;
+
+  /** The texts of deliveries, and gaps, in the order in which the program saw them. */
+  private final List<String> seen = new CopyOnWriteArrayList<>();
+
+  private final SubscribeOptions told =
+      SubscribeOptions.unnamed()
+          .withGapListener(gap ->
+              seen.add(
+                  Thread.currentThread().getName().contains("event-loop") ? "on loop" : "gap"));
+
+  private volatile boolean connected;
+  private LoopbackBroker broker = LoopbackBroker.inMemory();
+  private BlipMQ direct = broker.connect();
+  private final CuttingProxy proxy = new CuttingProxy(broker.port());
+  private final BlipMQ client =
+      BlipMQ.connect(
+          ConnectOptions.to(proxy.address())
+              .withListener(event -> connected = event instanceof ConnectionEvent.Connected));
+
+  @AfterEach
+  void close() {
+    client.close();
+    direct.close();
+    proxy.close();
+    broker.close();
+  }
+
+  private interface Action {
+    void run() throws Exception;
+  }
+
+  private void outage(Action meanwhile) throws Exception {
+    await().atMost(LONG).until(() -> connected);
+    proxy.target(0);
+    proxy.cut();
+    await().atMost(LONG).until(() -> !connected);
+    meanwhile.run();
+    proxy.target(broker.port());
+  }
+
+  private void restart(Supplier<LoopbackBroker> next) {
+    direct.close();
+    broker.close();
+    broker = next.get();
+    direct = broker.connect();
+  }
+
+  private void publish(String topic, String... texts) throws InterruptedException {
+    for (String text : texts) {
+      direct.publish(topic, text);
+    }
+  }
+
+  private Delivery take(Consumer consumer) throws InterruptedException {
+    Delivery delivery = consumer.receive(LONG).orElseThrow();
+    seen.add(delivery.text());
+    return delivery;
+  }
+
+  private void finish(Consumer consumer, Delivery delivery) {
+    consumer.ack(delivery);
+    seen.add(delivery.text());
+  }
+
+  private void finishThrough(Consumer consumer, String last) throws InterruptedException {
+    do {
+      finish(consumer, consumer.receive(LONG).orElseThrow());
+    } while (!seen.getLast().equals(last));
+  }
+
+  private void consume(String way, Consumer consumer) throws InterruptedException {
+    switch (way) {
+      case "iterator" -> consumer.forEach(delivery -> finish(consumer, delivery));
+      case "listen" -> consumer.listen(delivery -> finish(consumer, delivery));
+      case "flow" -> consumer.publisher().subscribe(new Finishing(consumer));
+      case "typed" ->
+          TypedConsumer.of(consumer, Format.of(Codec.string())).stream()
+              .forEach(typed -> finish(consumer, typed.delivery()));
+      default -> {
+        while (!seen.contains("e")) {
+          switch (way) {
+            case "batch" -> consumer.receiveBatch(9).forEach(one -> finish(consumer, one));
+            case "async" -> finish(consumer, consumer.receiveAsync().join());
+            case "matching" -> finish(consumer, consumer.receiveMatching(_ -> true));
+            default -> throw new IllegalArgumentException(way);
+          }
+        }
+      }
+    }
+  }
+
+  private final class Finishing implements Flow.Subscriber<Delivery> {
+    private final Consumer consumer;
+
+    Finishing(Consumer consumer) {
+      this.consumer = consumer;
+    }
+
+    @Override
+    public void onSubscribe(Flow.Subscription subscription) {
+      subscription.request(Long.MAX_VALUE);
+    }
+
+    @Override
+    public void onNext(Delivery delivery) {
+      finish(consumer, delivery);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      seen.add(failure.toString());
+    }
+
+    @Override
+    public void onComplete() {}
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"iterator", "listen", "flow", "typed", "batch", "async", "matching"})
+  void everyWayOfConsumingResumesOrIsTold(String way) throws Exception {
+    Consumer consumer = client.subscribe("p/#", told);
+    Thread.startVirtualThread(() -> {
+      try {
+        consume(way, consumer);
+      } catch (InterruptedException e) {
+        throw new AssertionError(e);
+      }
+    });
+    publish("p/1", "a");
+    await().atMost(LONG).until(() -> seen.size() == 1);
+    outage(() -> {
+      publish("p/2", "b");
+      publish("p/1", "c");
+      publish("p/2", "d");
+    });
+    await().atMost(LONG).until(() -> seen.size() == 4);
+    outage(() -> {
+      publish("p/1", "purged");
+      direct.admin().purge("p/1");
+    });
+    await().atMost(LONG).until(() -> seen.size() == 5);
+    publish("p/1", "e");
+    await().atMost(LONG).until(() -> seen.size() == 6);
+    assertThat(seen).containsExactly("a", "b", "c", "d", "gap", "e");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"t, 1", "t, 4", "+, 4"})
+  void resumesBeforeItsFirstMessage(String pattern, int partitions) throws Exception {
+    direct.topics().create("t", TopicOptions.defaults().withPartitions(partitions));
+    publish("t", "history");
+    Consumer consumer = client.subscribe(pattern, told);
+    outage(() -> publish("t", "a", "b", "c", "d", "e"));
+    finishThrough(consumer, "e");
+    assertThat(seen).containsExactly("a", "b", "c", "d", "e");
+  }
+
+  @Test
+  void onlyUnsettledDeliveriesComeAgain() throws Exception {
+    Consumer consumer = client.subscribe("t", told);
+    publish("t", "unsettled", "acknowledged", "rejected", "offline", "late", "unread");
+    take(consumer);
+    consumer.ack(take(consumer));
+    consumer.settle(new Settlement.Reject(List.of(take(consumer)))).join();
+    Delivery offline = take(consumer);
+    Delivery late = take(consumer);
+    outage(() -> consumer.settle(new Settlement.Accept(List.of(offline))).join());
+    seen.clear();
+    take(consumer);
+    consumer.ack(late);
+    take(consumer);
+    assertThat(seen).containsExactly("unsettled", "unread");
+    await().atMost(LONG).until(() -> inFlight() == 2);
+  }
+
+  private long inFlight() {
+    return direct.stats().inFlight();
+  }
+
+  @Test
+  void aCommitAndACumulativeAcknowledgementFinishEarlierMessages() throws Exception {
+    Consumer consumer = client.subscribe("t", told);
+    publish("t", "a", "b", "c", "d", "e");
+    take(consumer);
+    take(consumer);
+    consumer.commit(2).join();
+    take(consumer);
+    Delivery through = take(consumer);
+    outage(() -> consumer.settle(new Settlement.AcceptThrough(through)).join());
+    take(consumer);
+    assertThat(seen).containsExactly("a", "b", "c", "d", "e");
+  }
+
+  @Test
+  void aDeadLetterDoesNotHoldTheBookmarkBack() throws Exception {
+    ManualTiming timing = new ManualTiming();
+    try (BlipMQ timed =
+        RemoteBroker.connect(
+            ConnectOptions.to(proxy.address()), ClientConfig.defaults().withTiming(timing))) {
+      Consumer consumer = timed.subscribe("t", told.withMaxRetries(0));
+      publish("t", "poison", "fine");
+      consumer.settle(Settlement.Retry.now(List.of(take(consumer)))).join();
+      consumer.ack(take(consumer));
+      await().atMost(LONG).until(() -> consumer.position().committed() == 2);
+      timing.advance(Duration.ofSeconds(1));
+      consumer.positions();
+      consumer.positions();
+      proxy.cut();
+      publish("t", "next");
+      await()
+          .atMost(LONG)
+          .until(() -> {
+            timing.advance(Duration.ofMillis(100));
+            consumer.tryReceive().ifPresent(delivery -> seen.add(delivery.text()));
+            return seen.size() > 2;
+          });
+      assertThat(seen).containsExactly("poison", "fine", "next");
+    }
+  }
+
+  @Test
+  void aReplayAndASeekContinueWhereTheyWereCut() throws Exception {
+    List<String> all = IntStream.range(0, 40).mapToObj(Integer::toString).toList();
+    for (int i = 0; i < all.size(); i++) {
+      publish("p/" + i % 3, all.get(i));
+    }
+    Consumer consumer =
+        client.subscribe("p/+", told.from(new StartPosition.Earliest()).withPrefetch(8));
+    finishThrough(consumer, "10");
+    outage(() -> {});
+    finishThrough(consumer, "39");
+    assertThat(seen).isEqualTo(all);
+    seen.clear();
+    consumer.seek(new StartPosition.Earliest()).join();
+    outage(() -> {});
+    finishThrough(consumer, "39");
+    assertThat(seen).isEqualTo(all);
+  }
+
+  @Test
+  void theLimitCountsNoRepeats() throws Exception {
+    Consumer consumer = client.subscribe("t", told.withLimit(4).withQos(QoS.AT_MOST_ONCE));
+    publish("t", "a", "b");
+    take(consumer);
+    outage(() -> publish("t", "c", "d", "e"));
+    consumer.forEach(delivery -> seen.add(delivery.text()));
+    assertThat(seen).containsExactly("a", "b", "c", "d");
+  }
+
+  @Test
+  void aRestartedBrokerContinuesFromItsJournal() throws Exception {
+    outage(() -> restart(() -> LoopbackBroker.journaled(folder)));
+    Consumer consumer = client.subscribe("p/+", told);
+    publish("p/1", "a");
+    finishThrough(consumer, "a");
+    outage(() -> {
+      publish("p/2", "b");
+      restart(() -> LoopbackBroker.journaled(folder));
+      publish("p/1", "c");
+    });
+    finishThrough(consumer, "c");
+    assertThat(seen).containsExactly("a", "b", "c");
+  }
+
+  @Test
+  void reusedOffsetsAreNotTakenForFinishedMessages() throws Exception {
+    Consumer consumer = client.subscribe("t", told);
+    publish("t", "unsettled", "finished");
+    take(consumer);
+    consumer.ack(take(consumer));
+    outage(() -> {
+      restart(LoopbackBroker::inMemory);
+      publish("t", "new 0", "new 1", "new 2");
+    });
+    finishThrough(consumer, "new 2");
+    assertThat(seen).containsExactly("unsettled", "finished", "gap", "new 0", "new 1", "new 2");
+  }
+
+  private void retain(String topic, String value) throws InterruptedException {
+    direct.topic(topic).publish(Message.builder(value).retained().build());
+  }
+
+  @Test
+  void aCopyOfRetainedValuesIsRepairedAfterAGap() throws Exception {
+    retain("flags/changed", "old");
+    retain("flags/cleared", "old");
+    Map<String, String> copy = new ConcurrentHashMap<>();
+    client
+        .subscribe("flags/+", told.withRetained())
+        .listen(one -> copy.compute(one.topic(), (_, _) -> one.size() == 0 ? null : one.text()));
+    await().atMost(LONG).until(() -> copy.size() == 2);
+    outage(() -> {
+      restart(LoopbackBroker::inMemory);
+      retain("flags/changed", "new");
+      direct.admin().purge("flags/changed");
+      retain("flags/added", "new");
+    });
+    await()
+        .atMost(LONG)
+        .untilAsserted(
+            () -> assertThat(copy).isEqualTo(Map.of("flags/changed", "new", "flags/added", "new")));
+    assertThat(seen).containsOnly("gap");
+  }
+
+  @Test
+  void aRequesterGetsTheReplyThatCameDuringAnOutage() throws Exception {
+    try (Consumer service = direct.subscribe("questions");
+        Requester requester = client.requester()) {
+      var answer = requester.requestAsync("questions", Message.of("?"), LONG);
+      Delivery question = service.receive(LONG).orElseThrow();
+      outage(() -> direct.reply(question, Message.of("!")).join());
+      assertThat(answer.join().text()).isEqualTo("!");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void randomCutsLoseAndRepeatNothing(boolean mixedQos) throws Exception {
+    long seed = Seeds.choose();
+    Random random = new Random(seed);
+    Consumer consumer = client.subscribe("p/#", told.withPrefetch(1 + random.nextInt(40)));
+    List<String> published = new ArrayList<>();
+    for (int round = 0; round < 6; round++) {
+      for (int i = 0; i < 100; i++) {
+        int topic = random.nextInt(2 + round);
+        published.add(round + "/" + i);
+        QoS qos = mixedQos && topic % 2 == 0 ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE;
+        direct.topic("p/" + topic).publish(Message.builder(published.getLast()).qos(qos).build());
+      }
+      finishThrough(consumer, round + "/" + random.nextInt(100));
+      proxy.cut();
+    }
+    publish("p/1", "end");
+    published.add("end");
+    finishThrough(consumer, "end");
+    assertThat(seen).as("seed %d", seed).isEqualTo(published);
+  }
+}

@@ -1,0 +1,131 @@
+package io.blipmq.testkit.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Listening;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+/** Gaps, retained values and publication order, which embedded and remote brokers both offer. */
+public abstract class SubscriberContract extends BrokerContract {
+  private static final SubscribeOptions RETAINED = SubscribeOptions.unnamed().withRetained();
+
+  private final List<String> seen = new CopyOnWriteArrayList<>();
+
+  private void retain(String topic, String value) throws InterruptedException {
+    blip.topic(topic).publish(Message.builder(value).retained().build());
+  }
+
+  private static String describe(Delivery delivery) {
+    return delivery.topic() + "=" + delivery.text() + (delivery.isRetained() ? " retained" : "");
+  }
+
+  @Test
+  void retainedValuesComeFirstAndThenChanges() throws InterruptedException {
+    retain("flags/a", "old");
+    retain("flags/a", "on");
+    retain("flags/b", "off");
+    retain("flags/cleared", "on");
+    retain("flags/cleared", "");
+    retain("other", "on");
+    blip.publish("flags/plain", "not retained");
+    try (Consumer flags = blip.subscribe("flags/+", RETAINED)) {
+      assertThat(List.of(describe(next(flags)), describe(next(flags))))
+          .containsExactlyInAnyOrder("flags/a=on retained", "flags/b=off retained");
+      retain("flags/b", "on");
+      retain("flags/a", "");
+      assertThat(describe(next(flags))).isEqualTo("flags/b=on");
+      assertThat(describe(next(flags))).isEqualTo("flags/a=");
+    }
+  }
+
+  @Test
+  void moreRetainedValuesThanThePrefetchNeedNoAcknowledgement() throws InterruptedException {
+    for (int i = 0; i < 20; i++) {
+      retain("flags/" + i, "on");
+    }
+    try (Consumer flags = blip.subscribe("flags/+", RETAINED.withPrefetch(2))) {
+      for (int i = 0; i < 20; i++) {
+        seen.add(next(flags).topic());
+      }
+      assertThat(seen).doesNotHaveDuplicates();
+    }
+  }
+
+  @Test
+  void retainedValuesCountTowardTheLimit() throws InterruptedException {
+    retain("flags/a", "on");
+    retain("flags/b", "on");
+    try (Consumer flags = blip.subscribe("flags/+", RETAINED.withLimit(1))) {
+      assertThat(flags.stream().count()).isOne();
+    }
+  }
+
+  @Test
+  void retainedValuesCannotPrecedeAReplay() {
+    assertThatThrownBy(() -> blip.subscribe("flags/+", RETAINED.from(new StartPosition.Earliest())))
+        .isInstanceOf(BlipException.InvalidRequest.class)
+        .hasMessageContaining("start position");
+  }
+
+  /** Returns a subscriber that has taken one message, and whose next one has been purged. */
+  private Consumer behindAPurge() throws InterruptedException {
+    Consumer consumer =
+        blip.subscribe(
+            "t",
+            SubscribeOptions.unnamed().withPrefetch(1).withGapListener(gap -> seen.add("gap")));
+    publish(blip.topic("t"), "first", "purged");
+    Delivery first = next(consumer);
+    seen.add(first.text());
+    blip.admin().purge("t");
+    consumer.ack(first);
+    return consumer;
+  }
+
+  @Test
+  void aSubscriberThatFallsBehindIsToldBeforeTheNextMessage() throws InterruptedException {
+    try (Consumer consumer = behindAPurge()) {
+      blip.publish("t", "next");
+      seen.add(next(consumer).text());
+      assertThat(seen).containsExactly("first", "gap", "next");
+    }
+  }
+
+  @Test
+  void aListenerIsToldOfAGapThatNoMessageFollows() throws InterruptedException {
+    try (Consumer consumer = behindAPurge()) {
+      Listening listening = consumer.listen(delivery -> seen.add(delivery.text()));
+      await().atMost(LONG).until(() -> seen.size() == 2);
+      listening.close();
+      assertThat(seen).containsExactly("first", "gap");
+    }
+  }
+
+  @Test
+  void aGroupGetsItsBacklogInPublicationOrderAcrossTopics() throws InterruptedException {
+    List<String> published = new ArrayList<>();
+    for (int i = 0; i < 90; i++) {
+      published.add("event " + i);
+      blip.publish("orders/" + i * 7 % 3, published.getLast());
+    }
+    try (Consumer service =
+        blip.subscribe("orders/+", SubscribeOptions.group("g").withPublicationOrder())) {
+      while (seen.size() < published.size()) {
+        Delivery delivery = next(service);
+        seen.add(delivery.text());
+        service.ack(delivery);
+      }
+    }
+    assertThat(seen).isEqualTo(published);
+  }
+}
