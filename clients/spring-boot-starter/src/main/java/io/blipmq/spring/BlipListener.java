@@ -73,6 +73,26 @@ public @interface BlipListener {
   /** Topics that match the pattern, most urgent first. Topics that are not listed come last. */
   String[] priority() default {};
 
+  /**
+   * Whether a group on a pattern gets its first deliveries {@linkplain
+   * io.blipmq.api.SubscribeOptions#withPublicationOrder in the order of publication}, across
+   * topics.
+   */
+  boolean publicationOrder() default false;
+
+  /**
+   * Whether the method gets each topic's {@linkplain io.blipmq.api.SubscribeOptions#withRetained
+   * retained value} first, and again after a gap. Only without a {@link #group}.
+   */
+  boolean retained() default false;
+
+  /**
+   * The name of a method of the same bean to call when the listener has missed messages, or may
+   * have. It takes a {@link io.blipmq.api.Gap} or nothing. Only without a {@link #group}. If empty,
+   * a gap is logged as a warning.
+   */
+  String onGap() default "";
+
   /** A filter that messages must match, such as {@code header.kind == 'order'}. */
   String filter() default "";
 

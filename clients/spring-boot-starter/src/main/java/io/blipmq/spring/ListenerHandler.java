@@ -5,6 +5,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Gap;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
@@ -21,6 +22,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -99,6 +101,21 @@ final class ListenerHandler {
     return TypedConsumer.of(consumer, Format.of(codec))
         .onBadPayload(this::unreadable)
         .listen(threads, options, typed -> handle(consumer, typed.delivery(), typed.value()));
+  }
+
+  /** Calls the method for gaps on a listener's thread, and waits for it. */
+  void missed(Gap gap) {
+    CompletableFuture.runAsync(() -> tell(gap), threads).join();
+  }
+
+  private void tell(Gap gap) {
+    try {
+      method.invokeOnGap(receiver, gap);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      LOG.error(
+          "event=gap_method_failed method=" + method.name(),
+          e instanceof InvocationTargetException ? e.getCause() : e);
+    }
   }
 
   private void handle(Consumer consumer, Delivery delivery, Object argument) throws Exception {

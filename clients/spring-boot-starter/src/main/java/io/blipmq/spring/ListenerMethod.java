@@ -4,6 +4,8 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.CancelSignal;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Gap;
+import io.blipmq.api.GapListener;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.SubscribeOptions;
@@ -31,6 +33,7 @@ final class ListenerMethod {
 
   private final Class<?> beanClass;
   private final Method method;
+  private final @Nullable Method gapMethod;
   private final String topic;
   private final SubscribeOptions subscription;
   private final ListenOptions options;
@@ -70,10 +73,28 @@ final class ListenerMethod {
       subscription = subscription(settings, placeholders);
       options = ListenOptions.concurrent(settings.concurrency());
       limits = limits(settings, placeholders);
+      gapMethod = gapMethod(placeholders.apply(settings.onGap()));
     } catch (BlipException | IllegalArgumentException e) {
       throw new IllegalStateException("@BlipListener " + name() + ": " + e.getMessage(), e);
     }
     resolvedSettings = List.copyOf(resolved);
+  }
+
+  private @Nullable Method gapMethod(String name) {
+    if (name.isEmpty()) {
+      return null;
+    }
+    if (subscription.group().isPresent()) {
+      throw new IllegalArgumentException("onGap is for listeners without a group; remove one");
+    }
+    Method found = ReflectionUtils.findMethod(beanClass, name, Gap.class);
+    found = found == null ? ReflectionUtils.findMethod(beanClass, name) : found;
+    if (found == null) {
+      throw new IllegalArgumentException(
+          "onGap names no method; add %s() or %s(Gap) to %s"
+              .formatted(name, name, beanClass.getSimpleName()));
+    }
+    return found;
   }
 
   String name() {
@@ -115,6 +136,11 @@ final class ListenerMethod {
       }
       options = options.forJobs();
     }
+    if (settings.retained() && !group.isEmpty()) {
+      throw new IllegalArgumentException("retained is for listeners without a group; remove one");
+    }
+    options = settings.retained() ? options.withRetained() : options;
+    options = settings.publicationOrder() ? options.withPublicationOrder() : options;
     if (settings.maxRetries() >= 0) {
       options = options.withMaxRetries(settings.maxRetries());
     }
@@ -157,18 +183,34 @@ final class ListenerMethod {
   /** Throws {@link IllegalStateException} if the bean is a proxy that hides the method. */
   void checkCallableOn(Object bean) {
     AopUtils.selectInvocableMethod(method, bean.getClass());
+    if (gapMethod != null) {
+      AopUtils.selectInvocableMethod(gapMethod, bean.getClass());
+    }
   }
 
   /** Calls the method on the object that {@code receiver} returns for it. */
   @Nullable Object invoke(
       Function<Method, Object> receiver, Object argument, Supplier<CancelSignal> signal)
       throws ReflectiveOperationException {
+    return takesSignal
+        ? call(receiver, method, argument, signal.get())
+        : call(receiver, method, argument);
+  }
+
+  /** Calls the method for gaps, if there is one, like {@link #invoke}. */
+  void invokeOnGap(Function<Method, Object> receiver, Gap gap) throws ReflectiveOperationException {
+    if (gapMethod != null) {
+      call(receiver, gapMethod, Arrays.copyOf(new Object[] {gap}, gapMethod.getParameterCount()));
+    }
+  }
+
+  private static @Nullable Object call(
+      Function<Method, Object> receiver, Method method, Object... arguments)
+      throws ReflectiveOperationException {
     Object bean = receiver.apply(method);
     Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
-    return takesSignal
-        ? invocable.invoke(bean, argument, signal.get())
-        : invocable.invoke(bean, argument);
+    return invocable.invoke(bean, arguments);
   }
 
   private static GroupSettings limits(BlipListener settings, UnaryOperator<String> placeholders) {
@@ -186,11 +228,12 @@ final class ListenerMethod {
   }
 
   /** Subscribes, after setting the group's limits so that no delivery escapes them. */
-  Consumer subscribe(BlipMQ broker) {
+  Consumer subscribe(BlipMQ broker, GapListener gaps) {
     if (!limits.toMap().isEmpty()) {
       broker.subscribe(topic, subscription.withPrefetch(0)).close();
       broker.topics().alterGroup(topic, subscription.group().orElseThrow(), limits);
     }
-    return broker.subscribe(topic, subscription);
+    return broker.subscribe(
+        topic, gapMethod == null ? subscription : subscription.withGapListener(gaps));
   }
 }

@@ -85,7 +85,7 @@ final class RunningListener implements AutoCloseable {
   private boolean subscribe() {
     Consumer consumer;
     try {
-      consumer = method.subscribe(broker);
+      consumer = method.subscribe(broker, handler::missed);
     } catch (BlipException.TimedOut
         | BlipException.Disconnected
         | BlipException.NotLeader
