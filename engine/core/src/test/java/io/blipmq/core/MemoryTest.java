@@ -74,7 +74,7 @@ class MemoryTest {
     for (int i = 0; i < 500; i++) {
       declare("t/" + i);
     }
-    assertThat(untilFull(i -> group("t/+", "g" + i, ""))).isLessThan(LIMIT / 500 / 1_000);
+    assertThat(untilFull(i -> group("t/+", "g" + i, ""))).isLessThan(LIMIT / 2 / 500 / 200);
   }
 
   @Test
@@ -82,7 +82,7 @@ class MemoryTest {
     for (int i = 0; i < 100; i++) {
       group("#", "g" + i, "");
     }
-    assertThat(untilFull(i -> declare("t" + i))).isLessThan(LIMIT / 100 / 1_000);
+    assertThat(untilFull(i -> declare("t" + i))).isLessThan(LIMIT / 2 / 100 / 200);
   }
 
   @Test

@@ -50,7 +50,7 @@ final class RecoveryFigures {
     System.out.println();
   }
 
-  private static JournalConfig config(Path folder) {
+  static JournalConfig config(Path folder) {
     return JournalConfig.of(folder, FsyncPolicy.parse("none"));
   }
 

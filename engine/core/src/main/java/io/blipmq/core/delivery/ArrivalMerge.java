@@ -40,6 +40,11 @@ final class ArrivalMerge {
 
   private boolean overtaking;
 
+  /** The head that is delivering, and its {@link Head#limit}. Idle cursors need no such field. */
+  private @Nullable Head delivering;
+
+  private long limit;
+
   /** No memory-only message up to this number waits in {@code unconfirmed}; 0 if unknown. */
   private long clearThrough;
 
@@ -60,11 +65,13 @@ final class ArrivalMerge {
     private boolean awaitsJournal;
     private boolean mayOvertake;
 
-    /** The highest arrival number that the cursor may deliver now. */
-    long limit = NOTHING;
-
     private Head(Cursor cursor) {
       this.cursor = cursor;
+    }
+
+    /** Returns the highest arrival number that the cursor may deliver now. */
+    long limit() {
+      return equals(delivering) ? limit : NOTHING;
     }
 
     /** Notes that the cursor's partition is storing a publication. Any thread; takes no lock. */
@@ -170,13 +177,14 @@ final class ArrivalMerge {
       heads.pollFirst();
       overtaking = first.arrival > waiting;
       // The publication after an overtaking one may be journaled.
-      first.limit = overtaking ? first.arrival : Math.min(horizon, Math.min(waiting, bound(heads)));
+      delivering = first;
+      limit = overtaking ? first.arrival : Math.min(horizon, Math.min(waiting, bound(heads)));
       first.arrival = ArrivalClock.NONE;
       try {
         taken += first.cursor.deliver(consumer, sink, max - taken);
       } finally {
         overtaking = false;
-        first.limit = NOTHING;
+        delivering = null;
         place(first);
       }
       if (first.cursor.refused) {

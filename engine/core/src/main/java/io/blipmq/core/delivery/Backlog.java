@@ -53,7 +53,7 @@ public final class Backlog extends BacklogPosition {
     long now = 0;
     int taken = 0;
     ArrivalMerge.Head head = cursor.head;
-    while (taken < max && before(visible) && (head == null || walker.arrival() <= head.limit)) {
+    while (taken < max && before(visible) && (head == null || walker.arrival() <= head.limit())) {
       Message message = walker.message();
       long deadline = walker.deadlineNanos();
       if (deadline != 0 && now == 0) {

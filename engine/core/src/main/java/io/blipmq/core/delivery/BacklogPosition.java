@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.port.PackedNumbers;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
@@ -13,15 +14,15 @@ import org.jspecify.annotations.Nullable;
  * in memory or, with a {@link BacklogReader}, along pages from the log. The subclass decides what
  * happens to each message.
  *
- * <p>Guarded by the subscription's lock; publishers read {@code chunk} and {@code position} without
- * it.
+ * <p>Guarded by the subscription's lock. The cursor has the chunk and the position that publishers
+ * see.
  */
 public abstract class BacklogPosition {
   /** Returned instead of an arrival number when no message can be read now. */
   static final long UNREADABLE = BacklogReader.UNREADABLE;
 
   final Partition partition;
-  final ChunkWalker walker = new ChunkWalker(Chunk.none(), 0);
+  final ChunkWalker walker;
 
   /** Messages created before this time are skipped, until the first newer one. */
   long notBeforeMillis;
@@ -35,8 +36,6 @@ public abstract class BacklogPosition {
   final Subscription subscription;
   private final Runnable roomMade;
   private @Nullable BacklogReader backlog;
-  private volatile @Nullable Chunk chunk;
-  private volatile long position;
 
   /** The creation time of the first unread message, noted when the backlog switched to the log. */
   private long leftCreatedMillis;
@@ -45,7 +44,31 @@ public abstract class BacklogPosition {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
     this.partition = cursor.partition();
+    Chunk memory = cursor.chunk;
+    this.walker = new ChunkWalker(memory == null ? Chunk.none() : memory, cursor.position);
     this.roomMade = partition::roomMade;
+  }
+
+  /** Writes what a sleeping cursor must remember; returns the reader of the log, if any. */
+  @Nullable BacklogReader pack(PackedNumbers packed) {
+    commit();
+    boolean drops = dropBelow > walker.offset;
+    packed.add(drops ? dropFrom : 0);
+    packed.add(drops ? dropBelow : 0);
+    packed.add(notBeforeMillis);
+    packed.add(backlog == null ? 0 : leftCreatedMillis);
+    return backlog;
+  }
+
+  void unpack(PackedNumbers.Reader packed, CursorParts.@Nullable Kept kept) {
+    dropFrom = packed.next();
+    dropBelow = packed.next();
+    notBeforeMillis = packed.next();
+    leftCreatedMillis = packed.next();
+    if (kept != null && kept.reader() != null) {
+      backlog = kept.reader();
+      walker.chunk = kept.page();
+    }
   }
 
   /** Returns whether a purged message must still be read, to restore its lease. */
@@ -60,18 +83,18 @@ public abstract class BacklogPosition {
 
   /** The chunk to be read next; null if it has to be read from the log. Any thread. */
   @Nullable Chunk chunk() {
-    return chunk;
+    return cursor.chunk;
   }
 
   /** The offset to be read next. Any thread. */
   long position() {
-    return position;
+    return cursor.position;
   }
 
   /** Returns whether a message can be read now. */
   boolean hasMore() {
     long visible = partition.visible();
-    if (position >= visible) {
+    if (cursor.position >= visible) {
       return false;
     }
     boolean more = backlog == null || before(visible);
@@ -85,13 +108,15 @@ public abstract class BacklogPosition {
   boolean awaitMore() {
     BacklogReader reader = backlog;
     if (reader == null) {
-      return partition.await(cursor, position);
+      return partition.await(cursor, cursor.position);
     }
     Optional<ReadPosition> end =
-        position >= partition.visible() ? partition.placeInMemory(position) : Optional.empty();
+        cursor.position >= partition.visible()
+            ? partition.placeInMemory(cursor.position)
+            : Optional.empty();
     if (end.isPresent()) {
       moveTo(end.get());
-      return partition.await(cursor, position);
+      return partition.await(cursor, cursor.position);
     }
     reader.want();
     return false;
@@ -107,7 +132,7 @@ public abstract class BacklogPosition {
     }
     do {
       long visible = partition.visible();
-      boolean there = position < visible && before(visible);
+      boolean there = cursor.position < visible && before(visible);
       commit();
       if (there) {
         return walker.arrival();
@@ -118,7 +143,7 @@ public abstract class BacklogPosition {
 
   /** Returns a lower bound for the arrival number of a stored message that is not readable yet. */
   long awaitArrival() {
-    return backlog == null ? partition.awaitArrival(cursor, position) : 0;
+    return backlog == null ? partition.awaitArrival(cursor, cursor.position) : 0;
   }
 
   /** Releases the current page if pages use too much memory; other cursors deliver first anyway. */
@@ -139,9 +164,7 @@ public abstract class BacklogPosition {
 
   /** Returns the number of unread messages. */
   public long count() {
-    Chunk memory = chunk;
-    long left = partition.visible() - position;
-    return Math.max(0, memory == null ? left : partition.count() - memory.countAt(position));
+    return cursor.unread();
   }
 
   /**
@@ -196,7 +219,7 @@ public abstract class BacklogPosition {
     if (backlog != null) {
       return;
     }
-    if (position >= visible || !standsBefore(visible)) {
+    if (cursor.position >= visible || !standsBefore(visible)) {
       walker.toLast();
       commit();
       return;
@@ -228,10 +251,12 @@ public abstract class BacklogPosition {
    */
   void enter() {
     commit();
-    Chunk memory = chunk;
+    Chunk memory = cursor.chunk;
     if (memory != null && partition.isGone(memory)) {
       ReadPosition found =
-          needsPurged() ? new ReadPosition(null, position, 0) : partition.resume(position);
+          needsPurged()
+              ? new ReadPosition(null, cursor.position, 0)
+              : partition.resume(cursor.position);
       moveTo(new ReadPosition(found.chunk(), found.offset(), notBeforeMillis));
     }
   }
@@ -266,13 +291,14 @@ public abstract class BacklogPosition {
 
   /** Makes the walker's position visible to publishers, and wakes those that wait for room. */
   void commit() {
+    assert cursor.backlog() == this : "the cursor has slept";
     Chunk memory = backlog == null ? walker.chunk : null;
-    if (walker.offset == position && memory == chunk) {
+    if (walker.offset == cursor.position && memory == cursor.chunk) {
       return;
     }
-    chunk = memory;
-    position = walker.offset;
-    cursor.outOfTurn().reached(position);
+    cursor.chunk = memory;
+    cursor.position = walker.offset;
+    cursor.outOfTurn().reached(cursor.position);
     if (partition.publishersWait()) {
       subscription.lock.later(roomMade);
     }

@@ -7,42 +7,31 @@ import io.blipmq.api.WhenFull;
 import io.blipmq.core.delivery.attempt.AttemptTable;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.delivery.outcome.SettledOffsets;
-import io.blipmq.core.delivery.outcome.SettlementLedger;
+import io.blipmq.core.delivery.outcome.SettlementRecorder;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
 import io.blipmq.core.topic.ReadPosition;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-// style: the one face of a cursor, for its parts and for the partition
 /**
  * A subscription's position in one partition: its unread, unsettled and settled messages. Guarded
  * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
  */
-public final class Cursor extends PartitionReader {
-
-  final Subscription subscription;
-  private final CursorCounters counters;
-  private final UnackedMessages taken;
-  private final SettlementLedger ledger;
-  private final PendingMessages pending;
-  private final Redeliveries redeliveries;
-  private final OutOfTurnMessages outOfTurn;
-  private final Dispositions dispositions;
-  private final CursorRecovery recovery = new CursorRecovery(this);
+public final class Cursor extends CursorShell implements SettlementRecorder.Source {
+  private static final VarHandle TO_ENFORCE = toEnforceHandle();
+  private static final byte NOTHING_TO_ENFORCE = -1;
 
   /** Null until an attempt or a delivery is stored. */
   @Nullable AttemptTable attempts;
-
-  private final Backlog backlog;
-  private final Partition partition;
 
   // Copied from the partition, because publishers keep writing to the cache lines around its
   // fields.
@@ -56,14 +45,10 @@ public final class Cursor extends PartitionReader {
   final boolean keepsSettled;
 
   private final int id;
-  private final AtomicReference<@Nullable MemoryPressure> toEnforce = new AtomicReference<>();
-  private final Runnable enforceLeft = this::enforceLeft;
 
-  /**
-   * Unread offsets below this one may already be settled: before a restart, before a seek back, or
-   * ahead of the cursor's position.
-   */
-  long recoveredEnd;
+  /** The pressure under which the lock's holder is to tend the cursor: 1 for high, 0 for none. */
+  @SuppressWarnings("UnusedVariable") // used through TO_ENFORCE
+  private volatile byte toEnforce = NOTHING_TO_ENFORCE;
 
   /** The cursor has read or skipped every offset from this one up to its position. */
   volatile long start;
@@ -83,27 +68,28 @@ public final class Cursor extends PartitionReader {
   /** Whether the last delivery ended because the consumer had no room or no credit. */
   boolean refused;
 
+  /** Whether {@link AwakeCursors#isFull} has stopped the cursor since it was last tended. */
+  boolean starved;
+
   Cursor(Subscription subscription, Partition partition, int id, ReadPosition readPosition) {
-    this.subscription = subscription;
-    this.partition = partition;
+    super(subscription, partition);
     this.topic = partition.topic();
     this.partitionIndex = partition.index();
     this.deadLetters = topic.hasDeadLetters();
     this.keepsSettled = subscription.durable() || isDeadLetterDesk();
     this.id = id;
-    this.counters = new CursorCounters(subscription, subscription.stalls, partition);
-    this.backlog = new Backlog(this);
-    this.taken = new UnackedMessages(this, subscription);
-    this.pending = new PendingMessages(this);
-    this.redeliveries = new Redeliveries(this);
-    this.outOfTurn = new OutOfTurnMessages(this);
-    this.dispositions = new Dispositions(this);
-    this.ledger =
-        new SettlementLedger(
-            subscription.id(), subscription.named(), partition, readPosition.offset());
     this.start = readPosition.offset();
 
-    backlog.moveTo(readPosition);
+    setParts(new CursorParts(this, readPosition.offset()));
+    backlog().moveTo(readPosition);
+  }
+
+  private static VarHandle toEnforceHandle() {
+    try {
+      return MethodHandles.lookup().findVarHandle(Cursor.class, "toEnforce", byte.class);
+    } catch (ReflectiveOperationException e) {
+      throw new ExceptionInInitializerError(e);
+    }
   }
 
   /** Returns the cursor's number within the subscription, starting at 1. */
@@ -135,44 +121,8 @@ public final class Cursor extends PartitionReader {
     return partitionIndex == index && topic().equals(topic);
   }
 
-  public Backlog backlog() {
-    return backlog;
-  }
-
-  CursorCounters counters() {
-    return counters;
-  }
-
-  UnackedMessages taken() {
-    return taken;
-  }
-
-  SettlementLedger ledger() {
-    return ledger;
-  }
-
-  PendingMessages pending() {
-    return pending;
-  }
-
-  Redeliveries redeliveries() {
-    return redeliveries;
-  }
-
-  OutOfTurnMessages outOfTurn() {
-    return outOfTurn;
-  }
-
-  Dispositions dispositions() {
-    return dispositions;
-  }
-
-  CursorRecovery recovery() {
-    return recovery;
-  }
-
   SettledOffsets settled() {
-    return ledger.offsets();
+    return ledger().offsets();
   }
 
   /**
@@ -180,32 +130,35 @@ public final class Cursor extends PartitionReader {
    * is full.
    */
   int deliver(ConsumerState consumerState, DeliverySink sink, int max) {
+    subscription.cursors.awake.trim();
+    CursorParts awake = parts();
+    awake.polled = true;
     refused = false;
-    backlog.applyPolicies();
-    int count = pending.deliver(consumerState, sink, max);
+    awake.backlog.applyPolicies();
+    int count = awake.pending.deliver(consumerState, sink, max);
     if (refused || count == max) {
       return count;
     }
     try {
-      return count + backlog.deliver(consumerState, sink, max - count);
+      return count + awake.backlog.deliver(consumerState, sink, max - count);
     } finally {
-      taken.pollEnded();
+      awake.taken.pollEnded();
     }
   }
 
   /** Returns whether a poll may find a message for some consumer. */
   boolean hasMore() {
-    return pending.hasMore() || (!pending.isFull() && backlog.hasMore());
+    return pending().hasMore() || (!pending().isFull() && backlog().hasMore());
   }
 
   /** Arranges to become ready when there is more to read; returns true if there already is. */
   boolean awaitMore() {
-    return !pending.isFull() && backlog.awaitMore();
+    return !pending().isFull() && backlog().awaitMore();
   }
 
   /** Called once the partition has registered this cursor, and so keeps its chunks in memory. */
   void followed() {
-    backlog.enter();
+    backlog().enter();
   }
 
   /** Tells the partition that the limit which this cursor sets for publishers has changed. */
@@ -222,7 +175,7 @@ public final class Cursor extends PartitionReader {
     if (subscriber != null && subscriber.hasFinished(this, offset, message)) {
       return Outcome.FILTERED;
     }
-    return offset < recoveredEnd && settled().contains(offset)
+    return offset < parts().recoveredEnd && settled().contains(offset)
         ? Outcome.FILTERED
         : DropRules.ofMessage(this, message, storedAttempts(offset) != null);
   }
@@ -272,10 +225,10 @@ public final class Cursor extends PartitionReader {
     if (subscriber != null) {
       subscriber.gaps.ended(this, from, to, outcome);
     }
-    if (outcome.endsDelivery() || (!keepsSettled && to <= backlog.position())) {
-      ledger.outcomes.set(from, to, outcome);
+    if (outcome.endsDelivery() || (!keepsSettled && to <= position)) {
+      ledger().outcomes().set(from, to, outcome);
     } else if (outcome != Outcome.FILTERED || subscription.named()) {
-      ledger.noteUnsettled(from, to, outcome);
+      ledger().noteUnsettled(from, to, outcome);
     }
     markSettled(from, to);
   }
@@ -288,21 +241,21 @@ public final class Cursor extends PartitionReader {
       partition.settled(from, to);
     }
     if (keepsSettled) {
-      ledger.add(from, to);
+      ledger().add(from, to);
       if (deadLetters) {
         settledTo = settled().floor();
       }
       subscription.journal().changed(this);
-    } else if (to > backlog.position() && from < recoveredEnd) {
+    } else if (to > position && from < parts().recoveredEnd) {
       // Without a journal, only these ranges tell whyUnwanted() to skip the offsets.
-      settled().add(0, backlog.position());
-      ledger.add(from, to);
+      settled().add(0, position);
+      ledger().add(from, to);
     }
   }
 
   /** Notes that an offset was delivered ahead of the cursor's position. */
   void takenAhead(long offset) {
-    recoveredEnd = Math.max(recoveredEnd, offset + 1);
+    parts().recoveredEnd = Math.max(parts().recoveredEnd, offset + 1);
   }
 
   /** Whether this cursor belongs to the broker's group that tracks pending dead letters. */
@@ -312,21 +265,21 @@ public final class Cursor extends PartitionReader {
 
   /** Settles a range of unread offsets; the unread offsets before the range stay unsettled. */
   void settleAhead(long from, long to, Outcome outcome) {
-    recoveredEnd = Math.max(recoveredEnd, to);
+    parts().recoveredEnd = Math.max(parts().recoveredEnd, to);
     end(from, to, outcome);
-    if (settled().floor() > backlog.position()) {
-      backlog.skipTo(settled().floor());
+    if (settled().floor() > position) {
+      backlog().skipTo(settled().floor());
     }
     subscription.look(this);
   }
 
   /** Settles an unread message without delivering it, and counts it if it is dropped. */
   void passOver(long offset, Outcome outcome) {
-    if (outOfTurn.isAhead(offset)) {
+    if (outOfTurn().isAhead(offset)) {
       // It has been delivered, so it ends like any other delivery.
       return;
     }
-    counters.countPassedOver(outcome);
+    counters().countPassedOver(outcome);
     end(offset, offset + 1, outcome);
   }
 
@@ -337,17 +290,17 @@ public final class Cursor extends PartitionReader {
     long missing = settled().missing(from, to);
     long lost = Math.min(missing, partition.countLost(from, to));
     if (lost > 0) {
-      counters.lost(from, to, lost);
+      counters().lost(from, to, lost);
     }
     if (partition.droppable() > 0 || from < partition.firstLogged()) {
-      counters.countDropped(DropReason.MEMORY, missing - lost);
+      counters().countDropped(DropReason.MEMORY, missing - lost);
     }
     end(from, to, lost > 0 ? Outcome.DAMAGE : Outcome.MEMORY);
   }
 
   /** Returns why a settled offset was not acknowledged; null if it was. */
   @Nullable Outcome whyPassedOver(long offset) {
-    Outcome outcome = ledger.outcomes.get(offset);
+    Outcome outcome = ledger().outcomes().get(offset);
     return outcome == Outcome.ACKNOWLEDGED ? null : outcome;
   }
 
@@ -355,33 +308,45 @@ public final class Cursor extends PartitionReader {
    * Returns whether an offset is settled, given that it is not among the unacknowledged messages.
    */
   boolean isSettled(long offset) {
-    return settled().contains(offset) || (!subscription.durable() && offset < backlog.position());
+    return settled().contains(offset) || (!subscription.durable() && offset < position);
   }
 
   /** Returns the offset from which the settled ranges tell whether an offset is settled. */
   long trackedFrom() {
-    return keepsSettled ? settled().floor() : backlog.position();
+    return keepsSettled ? settled().floor() : position;
   }
 
   /** Forgets all unsettled messages, and releases their memory. */
   void forget() {
-    forgetUnsettled();
-    ledger.outcomes.release();
+    visit(ignored -> {
+      forgetUnsettled();
+      stopCharging();
+    });
   }
 
   void forgetUnsettled() {
-    recovery.moved();
-    taken.clear();
-    backlog.close();
-    ledger.releaseRanges();
-    recoveredEnd = 0;
+    recovery().moved();
+    taken().clear();
+    backlog().close();
+    ledger().releaseRanges();
+    parts().recoveredEnd = 0;
+  }
+
+  @Override
+  public LogRecord nextRecord() {
+    return inspect(cursor -> ledger().nextRecord());
+  }
+
+  @Override
+  public void recordRefused() {
+    visit(cursor -> ledger().recordRefused());
   }
 
   // ---- statistics
 
   /** Returns the offset below which everything is settled. */
   long committed() {
-    return keepsSettled ? settled().floor() : Math.min(backlog.position(), taken.firstOffset());
+    return keepsSettled ? settled().floor() : Math.min(position, taken().firstOffset());
   }
 
   Position standing(long nowMillis) {
@@ -390,7 +355,7 @@ public final class Cursor extends PartitionReader {
         topic(),
         partitionIndex,
         committed(),
-        backlog.position(),
+        position,
         partition.visible(),
         lag(),
         Duration.ofMillis(
@@ -399,26 +364,33 @@ public final class Cursor extends PartitionReader {
 
   /** Returns how many messages are not settled, including those in flight. */
   public long lag() {
-    return backlog.position() < recoveredEnd
+    if (!isAwake()) {
+      return isSettledAhead() ? unsettledBefore(Long.MAX_VALUE) : unread();
+    }
+    return position < parts().recoveredEnd
         ? unsettledBefore(Long.MAX_VALUE)
-        : backlog.count() + taken.count();
+        : unread() + taken().count();
   }
 
   /** Returns the lag before an offset, without unconfirmed messages and those settled ahead. */
   long unsettledBefore(long end) {
-    long from = backlog.position();
+    return isAsleepAtEnd() ? 0 : inspect(cursor -> countUnsettled(end));
+  }
+
+  private long countUnsettled(long end) {
+    long from = position;
     long to = Math.max(from, Math.min(end, partition.visible()));
     long unread = to - from;
-    if (from < recoveredEnd && from < to) {
-      unread = settled().missingOfTail(from, to) - outOfTurn.aheadBefore(to);
+    if (from < parts().recoveredEnd && from < to) {
+      unread = settled().missingOfTail(from, to) - outOfTurn().aheadBefore(to);
     }
-    return taken.count() + Math.min(unread, backlog.count());
+    return taken().count() + Math.min(unread, unread());
   }
 
   /** When the oldest unsettled message was created, in milliseconds since 1970; 0 if none is. */
   long oldestUnsettledMillis() {
-    long oldest = taken.oldestCreatedMillis();
-    long first = backlog.firstCreatedMillis();
+    long oldest = taken().oldestCreatedMillis();
+    long first = backlog().firstCreatedMillis();
     return oldest == 0 || (first != 0 && first < oldest) ? first : oldest;
   }
 
@@ -426,7 +398,14 @@ public final class Cursor extends PartitionReader {
 
   @Override
   protected void wake() {
-    subscription.wake(this);
+    subscription.lock.run(() -> {
+      if (isAsleepAtEnd()) {
+        // The partition also wakes its readers when others leave.
+        visit(subscription::look);
+      } else {
+        subscription.look(this);
+      }
+    });
   }
 
   @Override
@@ -439,17 +418,12 @@ public final class Cursor extends PartitionReader {
 
   @Override
   protected void purged() {
-    subscription.lock.run(new RangeSettlement(this)::passOverPurged);
+    subscription.lock.run(() -> new RangeSettlement(this).passOverPurged());
   }
 
   @Override
   protected void topicDeleted() {
     subscription.topicDeleted(this);
-  }
-
-  @Override
-  protected @Nullable Chunk chunk() {
-    return backlog.chunk();
   }
 
   @Override
@@ -459,7 +433,7 @@ public final class Cursor extends PartitionReader {
 
   @Override
   public long position() {
-    return backlog.position();
+    return position;
   }
 
   @Override
@@ -483,40 +457,24 @@ public final class Cursor extends PartitionReader {
       return !isPassive() && position() <= last;
     }
     return (!isDeadLetterDesk() || subscription.hasConsumers())
-        && !subscription.lock.call(() -> settled().contains(first, last + 1));
+        && !subscription.lock.call(() -> inspect(cursor -> settled().contains(first, last + 1)));
   }
 
   @Override
   protected void enforce(MemoryPressure memoryPressure) {
     if (memoryPressure == MemoryPressure.OUT) {
-      subscription.lock.run(() -> applyPolicies(memoryPressure));
-    } else if (toEnforce.getAndSet(memoryPressure) == null) {
-      subscription.lock.leave(enforceLeft);
+      subscription.lock.run(() -> new CursorUpkeep(this).run(memoryPressure));
+      return;
+    }
+    byte wanted = (byte) (memoryPressure == MemoryPressure.HIGH ? 1 : 0);
+    if ((byte) TO_ENFORCE.getAndSet(this, wanted) == NOTHING_TO_ENFORCE) {
+      subscription.lock.leave(this::enforceLeft);
     }
   }
 
   private void enforceLeft() {
-    MemoryPressure memoryPressure = toEnforce.getAndSet(null);
-    if (memoryPressure != null) {
-      applyPolicies(memoryPressure);
-    }
-  }
-
-  private void applyPolicies(MemoryPressure memoryPressure) {
-    boolean recovering = subscription.journal().isRecovering();
-    if (recovering) {
-      recovery.follow();
-    } else {
-      backlog.passOverExpired();
-      backlog.applyPolicies();
-    }
-    backlog.leaveMemory(memoryPressure);
-    if (ledger.outcomes.isLarge()) {
-      ledger.outcomes.trim(partition.firstKept());
-    }
-    if (!recovering) {
-      subscription.look(this);
-    }
+    boolean high = (byte) TO_ENFORCE.getAndSet(this, NOTHING_TO_ENFORCE) == 1;
+    new CursorUpkeep(this).run(high ? MemoryPressure.HIGH : MemoryPressure.NONE);
   }
 
   @Override

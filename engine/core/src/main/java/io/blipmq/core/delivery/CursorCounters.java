@@ -3,6 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.port.PackedNumbers;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.Partition;
@@ -28,6 +29,26 @@ final class CursorCounters {
     this.stalls = stalls;
     this.topic = partition.topic();
     this.partition = partition.index();
+  }
+
+  void pack(PackedNumbers packed) {
+    packed.add(delivered);
+    packed.add(acknowledged);
+    packed.add(redelivered);
+    packed.add(expired);
+    packed.add(dropped);
+    packed.add(lost);
+    packed.add(deadLettered);
+  }
+
+  void unpack(PackedNumbers.Reader packed) {
+    delivered = packed.next();
+    acknowledged = packed.next();
+    redelivered = packed.next();
+    expired = packed.next();
+    dropped = packed.next();
+    lost = packed.next();
+    deadLettered = packed.next();
   }
 
   void countDelivered(int messages) {

@@ -2,6 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.core.delivery.attempt.Holder;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.PackedNumbers;
 
 /**
  * Places a cursor while the journal is replayed, and knows what predates the broker's start:
@@ -23,6 +24,18 @@ final class CursorRecovery {
     this.cursor = cursor;
   }
 
+  void pack(PackedNumbers packed) {
+    packed.add(endAtStart);
+    packed.add(recordedFrom);
+    packed.add(placed ? 0 : 1);
+  }
+
+  void unpack(PackedNumbers.Reader packed) {
+    endAtStart = packed.next();
+    recordedFrom = packed.next();
+    placed = packed.next() == 0;
+  }
+
   /** Whether an offset had its message when the broker started, rather than one that was lost. */
   boolean predatesStart(long offset) {
     return offset < endAtStart;
@@ -35,18 +48,18 @@ final class CursorRecovery {
     }
 
     cursor.start = placed ? record.floor() : Math.min(cursor.start, record.floor());
-    cursor.recoveredEnd = cursor.ledger().recover(record, cursor.partition().visible());
+    long end = cursor.ledger().recover(record, cursor.partition().visible());
+    cursor.parts().recoveredEnd = end;
 
     cursor.settledTo = cursor.settled().floor();
-    cursor.partition().skipTo(cursor.recoveredEnd);
+    cursor.partition().skipTo(end);
     placed = false;
   }
 
   /** Moves to the position recovered so far, so that settled messages can leave memory. */
   void follow() {
     if (!placed
-        && (cursor.backlog().position() != cursor.settled().floor()
-            || cursor.backlog().chunk() == null)) {
+        && (cursor.backlog().position() != cursor.settled().floor() || cursor.chunk == null)) {
       cursor.backlog().moveTo(cursor.partition().resume(cursor.settled().floor()));
     }
   }

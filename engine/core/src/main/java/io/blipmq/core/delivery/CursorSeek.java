@@ -76,7 +76,7 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
     reset(new ReadPosition(readPosition.chunk(), readPosition.offset(), notBeforeMillis));
     if (readPosition.offset() < kept && subscription.durable()) {
       cursor.settled().keep(before, kept);
-      cursor.recoveredEnd = kept;
+      cursor.takenAhead(kept - 1);
     }
   }
 
@@ -106,11 +106,11 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
       cursor.taken().delivered().stream()
           .filter(one -> one.offset < offset)
           .forEach(
-              one -> cursor.ledger().outcomes.set(one.offset, one.offset + 1, Outcome.SKIPPED));
+              one -> cursor.ledger().outcomes().set(one.offset, one.offset + 1, Outcome.SKIPPED));
       cursor.taken().settleBefore(offset, true, Outcome.SKIPPED);
     }
     cursor.end(Math.min(offset, cursor.trackedFrom()), offset, Outcome.SKIPPED);
-    cursor.ledger().outcomes.clearFrom(Math.max(offset, partition.firstKept()));
+    cursor.ledger().outcomes().clearFrom(Math.max(offset, partition.firstKept()));
   }
 
   /** Returns all unsettled deliveries to the queue. */

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -24,15 +25,22 @@ final class Cursors {
   private final Subscription subscription;
   private final List<Cursor> cursors = new ArrayList<>();
   private final IdentityHashMap<Partition, Cursor> byPartition = new IdentityHashMap<>(1);
+  final AwakeCursors awake;
   private int last;
   private boolean released;
 
   Cursors(Subscription subscription) {
     this.subscription = subscription;
+    this.awake = new AwakeCursors(subscription);
   }
 
   List<Cursor> all() {
     return cursors;
+  }
+
+  /** Runs an action on each cursor; those that were asleep sleep again at once. */
+  void visitAll(Consumer<Cursor> action) {
+    cursors.forEach(cursor -> cursor.visit(action));
   }
 
   Cursor add(Partition partition, StartPosition start) {
@@ -157,15 +165,15 @@ final class Cursors {
     Map<String, Cursor> byName = new HashMap<>();
     cursors.forEach(one -> byName.put(one.brokerTopic().id() + "/" + one.partitionIndex(), one));
     store.load(name -> Optional.ofNullable(byName.get(name)).map(Cursor::requireAttempts));
-    for (Cursor cursor : cursors) {
+    visitAll(cursor -> {
       if (cursor.attempts != null) {
         cursor.attempts.recovered(cursor::isSettled);
       }
-    }
+    });
   }
 
   void seek(StartPosition position) {
-    cursors.forEach(cursor -> new CursorSeek(cursor).seek(position));
+    visitAll(cursor -> new CursorSeek(cursor).seek(position));
   }
 
   private ReadPosition place(Partition partition, StartPosition start) {
@@ -188,7 +196,7 @@ final class Cursors {
     long now = subscription.services().millis();
     return cursors.stream()
         .filter(cursor -> which.test(cursor.partition()))
-        .map(cursor -> cursor.standing(now))
+        .map(cursor -> cursor.inspect(one -> one.standing(now)))
         .sorted(Comparator.comparing(Position::topic).thenComparingInt(Position::partition))
         .toList();
   }

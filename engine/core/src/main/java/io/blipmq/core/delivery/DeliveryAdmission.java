@@ -120,8 +120,9 @@ final class DeliveryAdmission {
     }
     int left = MAX_INSPECTED;
     for (Cursor cursor : subscription.cursors()) {
-      int ended = countEnded(cursor, left);
-      if (!cursor.taken().haveAllEnded() || ended < cursor.backlog().count()) {
+      int max = left;
+      int ended = cursor.inspect(one -> countEnded(one, max));
+      if (!cursor.inspect(one -> one.taken().haveAllEnded()) || ended < cursor.unread()) {
         return false;
       }
       left -= ended;
@@ -169,6 +170,10 @@ final class DeliveryAdmission {
     if (cursor.taken().memory.isBeyondShare()) {
       return Refusal.MEMORY;
     }
+    if (subscription.cursors.awake.isFull() && cursor.taken().count() == 0) {
+      cursor.starved = true;
+      return Refusal.MEMORY;
+    }
     return cursor.pending().isAtKeyLimit() ? Refusal.KEY_LIMIT : null;
   }
 
@@ -202,13 +207,18 @@ final class DeliveryAdmission {
     }
     Refusal found = subscription.suspects.isEmpty() ? Refusal.EMPTY : Refusal.SUSPECT;
     for (Cursor cursor : subscription.cursors()) {
-      subscription.look(cursor);
-      if (cursor.hasMore()) {
+      Refusal own = cursor.isAsleepAtEnd() ? Refusal.EMPTY : cursor.inspect(this::ofCursor);
+      if (own == null) {
         return null;
       }
-      found = weightier(found, ofIdle(cursor));
+      found = weightier(found, own);
     }
     return found;
+  }
+
+  private @Nullable Refusal ofCursor(Cursor cursor) {
+    subscription.look(cursor);
+    return cursor.hasMore() ? null : ofIdle(cursor);
   }
 
   private Refusal ofIdle(Cursor cursor) {
@@ -255,18 +265,26 @@ final class DeliveryAdmission {
     Refusal found = Refusal.EMPTY;
     int left = MAX_INSPECTED;
     for (Cursor cursor : subscription.cursors()) {
-      DeferredMessages deferred = cursor.taken().deferred();
-      int unread = cursor.backlog().countEndedOr(one -> cursor.taken().lane(one) != null, left);
-      if (unread < cursor.backlog().count()
-          || cursor.pending().hasMore()
-          || (deferred != null && (deferred.isReading() || deferred.hasDue()))) {
+      int max = left;
+      Refusal own = cursor.inspect(one -> ofCursorBehindLimit(one, max));
+      if (own == null) {
         return null;
       }
-      boolean behindKeys = countEnded(cursor, unread) < unread;
-      found = weightier(found, behindKeys ? Refusal.KEY_BUSY : ofWaiting(cursor));
-      left -= unread;
+      found = weightier(found, own);
+      left -= (int) Math.min(left, cursor.unread());
     }
     return subscription.suspects.isEmpty() ? found : null;
+  }
+
+  private static @Nullable Refusal ofCursorBehindLimit(Cursor cursor, int max) {
+    DeferredMessages deferred = cursor.taken().deferred();
+    int unread = cursor.backlog().countEndedOr(one -> cursor.taken().lane(one) != null, max);
+    if (unread < cursor.unread()
+        || cursor.pending().hasMore()
+        || (deferred != null && (deferred.isReading() || deferred.hasDue()))) {
+      return null;
+    }
+    return countEnded(cursor, unread) < unread ? Refusal.KEY_BUSY : ofWaiting(cursor);
   }
 
   private static Refusal weightier(Refusal a, Refusal b) {

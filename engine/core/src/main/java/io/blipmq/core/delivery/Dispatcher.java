@@ -89,7 +89,7 @@ final class Dispatcher extends Timeout {
         cursor.head = null;
         cursor.ready = false;
       }
-      subscription.cursors().forEach(this::look);
+      subscription.cursors.visitAll(this::look);
     }
     beginMerge();
   }
@@ -112,7 +112,7 @@ final class Dispatcher extends Timeout {
       merge = new ArrivalMerge(subscription.services().arrivals(), overtakes);
       ready.clear();
       cursors.forEach(merge::add);
-      cursors.forEach(this::look);
+      subscription.cursors.visitAll(this::look);
     }
   }
 

@@ -16,10 +16,10 @@ final class Dispositions {
   private final Subscription subscription;
   private final UnackedMessages taken;
 
-  Dispositions(Cursor cursor) {
+  Dispositions(Cursor cursor, UnackedMessages taken) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
-    this.taken = cursor.taken();
+    this.taken = taken;
   }
 
   /** Applies an action to a consumer's deliveries in an inclusive range; returns their number. */

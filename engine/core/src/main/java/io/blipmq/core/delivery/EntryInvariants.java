@@ -28,7 +28,7 @@ final class EntryInvariants {
 
   /** Throws {@link AssertionError} for a misplaced entry. */
   void check(Subscription subscription) {
-    for (Cursor cursor : subscription.cursors()) {
+    for (Cursor cursor : subscription.cursors.awake.all()) {
       UnackedMessages taken = cursor.taken();
       taken.unsettled.stream().forEach(entry -> note(entry, Place.DELIVERED));
       taken.undelivered.stream().forEach(entry -> note(entry, Place.UNDELIVERED));

@@ -24,10 +24,10 @@ final class OutOfTurnMessages {
   /** The entries that were taken ahead of the backlog's position; null while there are none. */
   private @Nullable NavigableMap<Long, UnackedMessage> ahead;
 
-  OutOfTurnMessages(Cursor cursor) {
+  OutOfTurnMessages(Cursor cursor, UnackedMessages taken) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
-    this.taken = cursor.taken();
+    this.taken = taken;
   }
 
   /**

@@ -19,10 +19,10 @@ final class PendingMessages {
   private final UnackedMessages taken;
   private final KeyLanes lanes;
 
-  PendingMessages(Cursor cursor) {
+  PendingMessages(Cursor cursor, UnackedMessages taken) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
-    this.taken = cursor.taken();
+    this.taken = taken;
     this.lanes = taken.lanes;
   }
 

@@ -65,7 +65,8 @@ public final class Positions {
                 + " partitions; repeat the dry run");
       }
       for (int i = 0; i < all.size(); i++) {
-        new CursorSeek(all.get(i)).seek(new StartPosition.Offset(offsets.get(i)));
+        var position = new StartPosition.Offset(offsets.get(i));
+        all.get(i).visit(cursor -> new CursorSeek(cursor).seek(position));
       }
     });
   }

@@ -59,7 +59,7 @@ public record RangeSettlement(
     }
     settleRange(from, end, Outcome.PURGED);
     if (unread < end) {
-      cursor.recoveredEnd = Math.max(cursor.recoveredEnd, end);
+      cursor.takenAhead(end - 1);
       backlog.moveTo(new ReadPosition(null, unread, 0));
     } else if (end > backlog.position()) {
       backlog.skipTo(end);

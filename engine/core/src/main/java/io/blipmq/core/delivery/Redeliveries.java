@@ -26,10 +26,10 @@ final class Redeliveries {
   private final UnackedMessages taken;
   private final KeyLanes lanes;
 
-  Redeliveries(Cursor cursor) {
+  Redeliveries(Cursor cursor, UnackedMessages taken) {
     this.cursor = cursor;
     this.subscription = cursor.subscription;
-    this.taken = cursor.taken();
+    this.taken = taken;
     this.lanes = taken.lanes;
   }
 

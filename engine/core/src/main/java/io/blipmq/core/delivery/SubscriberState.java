@@ -142,10 +142,10 @@ public final class SubscriberState {
         replay = bookmark.replay();
         resumption = resumed;
         gaps.begin(finished, replay);
-        subscription.cursors().forEach(resumed::place);
+        subscription.cursors.visitAll(resumed::place);
       } else {
         gaps.begin(bookmark.finished(), bookmark.replay());
-        subscription.cursors().forEach(resumed::noteSkipped);
+        subscription.cursors.visitAll(resumed::noteSkipped);
         begin(new StartPosition.Latest(), clock.last());
       }
       scanOwed = wantsRetained && (bookmark.scanOwed() || cleared);
@@ -280,7 +280,7 @@ public final class SubscriberState {
 
   /** Returns a lower bound for the number of a cursor's next message. */
   private long nextArrival(Cursor cursor, boolean confirmedOnly) {
-    if (cursor.pending().hasMore()) {
+    if (cursor.isAwake() && cursor.pending().hasMore()) {
       return 0;
     }
     long unconfirmed = cursor.partition().awaitArrival(cursor, cursor.position());

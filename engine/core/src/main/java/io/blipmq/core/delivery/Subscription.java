@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * and {@link SubscriptionJournal} writes settlements to the journal.
  */
 public final class Subscription {
-  /** The memory charged for a cursor, without its unsettled messages, in bytes. */
-  public static final long CURSOR_BYTES = 1_200;
+  /** The memory charged for a sleeping cursor, in bytes. */
+  public static final long CURSOR_BYTES = 200;
 
   /** The memory charged for a consumer and its state in the connection, in bytes. */
   public static final long CONSUMER_BYTES = 512;
@@ -281,10 +281,6 @@ public final class Subscription {
     return backlogs;
   }
 
-  void wake(Cursor cursor) {
-    lock.run(() -> look(cursor));
-  }
-
   /** Checks whether a cursor is ready, after it has moved or its messages have changed. */
   void look(Cursor cursor) {
     dispatcher.look(cursor);
@@ -346,6 +342,7 @@ public final class Subscription {
           partition.follow(cursor, settings.holdsPublishersBack());
           cursor.followed();
           dispatcher.add(cursor);
+          cursor.sleep();
         }
       }
     });
@@ -419,7 +416,7 @@ public final class Subscription {
   /** Counts the unsettled messages as dropped, before the subscription is ended for its memory. */
   public void countLagAsDropped() {
     lock.run(
-        () -> cursors().forEach(one -> one.counters().countDropped(DropReason.MEMORY, one.lag())));
+        () -> cursors.visitAll(one -> one.counters().countDropped(DropReason.MEMORY, one.lag())));
   }
 
   /** Returns how many attempts have failed since the broker started. */
@@ -467,6 +464,7 @@ public final class Subscription {
   private void flush() {
     journal.flush();
     admission.signalIfLifted();
+    cursors.awake.trim();
   }
 
   /**

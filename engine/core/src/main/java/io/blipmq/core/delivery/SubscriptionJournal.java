@@ -71,7 +71,7 @@ public final class SubscriptionJournal {
 
   void changed(Cursor cursor) {
     if (recorder != null) {
-      recorder.changed(cursor.ledger());
+      recorder.changed(cursor);
     }
   }
 
@@ -80,7 +80,7 @@ public final class SubscriptionJournal {
     if (recorder != null) {
       lock.run(() -> {
         if (!reading) {
-          cursors.all().forEach(cursor -> cursor.recovery().recovered());
+          cursors.visitAll(cursor -> cursor.recovery().recovered());
         }
         recorder.pause(reading);
         if (reading && attempts != null) {
@@ -91,9 +91,9 @@ public final class SubscriptionJournal {
           subscription.admission.restarted();
         }
         if (!reading) {
-          cursors.all().forEach(cursor -> new RangeSettlement(cursor).passOverPurged());
+          cursors.visitAll(cursor -> new RangeSettlement(cursor).passOverPurged());
         }
-        cursors.all().forEach(subscription::look);
+        cursors.visitAll(subscription::look);
       });
     }
   }
@@ -151,7 +151,7 @@ public final class SubscriptionJournal {
 
   /** Appends the settled offsets of each cursor to a checkpoint. */
   public void checkpoint(Consumer<LogRecord> log) {
-    lock.run(() -> cursors.all().forEach(cursor -> log.accept(cursor.ledger().wholeRecord())));
+    lock.run(() -> cursors.visitAll(cursor -> log.accept(cursor.ledger().wholeRecord())));
   }
 
   /** Returns a writer of attempts for a checkpoint; see {@link AttemptStore#checkpoint}. */
@@ -174,7 +174,7 @@ public final class SubscriptionJournal {
 
   void forget(Cursor cursor) {
     if (recorder != null) {
-      recorder.forget(cursor.ledger());
+      recorder.forget(cursor);
     }
   }
 

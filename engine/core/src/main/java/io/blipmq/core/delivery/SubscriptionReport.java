@@ -20,7 +20,7 @@ public record SubscriptionReport(Subscription subscription) {
   /** Returns the failed messages that wait for another attempt. */
   public Retries retries() {
     return subscription.lock.call(
-        () -> Retries.of(subscription.cursors(), subscription.services().nanos()));
+        () -> Retries.of(subscription.cursors.awake.all(), subscription.services().nanos()));
   }
 
   /** Returns the delivered, unsettled messages in memory before an offset, by offset. */
@@ -48,8 +48,8 @@ public record SubscriptionReport(Subscription subscription) {
 
   /** Returns the memory of the messages that have been read and not settled, in bytes. */
   public long heldBytes() {
-    return subscription.lock.call(
-        () -> subscription.cursors().stream().mapToLong(one -> one.taken().heldBytes()).sum());
+    return subscription.lock.call(() ->
+        subscription.cursors.awake.all().stream().mapToLong(one -> one.taken().heldBytes()).sum());
   }
 
   /** Reads how an unsettled message's last failed attempt ended. Completes on any thread. */

@@ -67,7 +67,7 @@ final class UnackedMessages {
    */
   void move(UnackedMessage entry, EntryState to, boolean byConsumer) {
     EntryState from = entry.state;
-    assert subscription.lock.isHeld();
+    assert subscription.lock.isHeld() && cursor.taken() == this;
     switch (from) {
       case UNQUEUED, AHEAD, RETURNED, DEAD -> {}
       case IN_RUN -> inRuns--;
@@ -440,14 +440,22 @@ final class UnackedMessages {
       entry.lane = null;
       move(entry, EntryState.SETTLED);
     }
+    closeDeferred();
+    cursor.outOfTurn().clear();
+    subscription.journal().forgetAttempts(cursor);
+    subscription.consumers.suspectLeftQueue();
+  }
+
+  /** Returns whether there is no message, and no read of one is under way. */
+  boolean isIdle() {
+    return count() == 0 && (deferred == null || !(deferred.isReading() || deferred.justRead));
+  }
+
+  void closeDeferred() {
     if (deferred != null) {
       deferred.close();
       deferred = null;
     }
-
-    cursor.outOfTurn().clear();
-    subscription.journal().forgetAttempts(cursor);
-    subscription.consumers.suspectLeftQueue();
   }
 
   /** Returns the offsets of a range whose entries are pending or wait for a backoff. */

@@ -143,6 +143,11 @@ public final class DeferringLock {
     }
   }
 
+  /** Whether the calling thread holds this lock, and not from within another action. */
+  public boolean isHeldOnce() {
+    return lock.getHoldCount() == 1;
+  }
+
   /** Whether the calling thread holds this lock. */
   public boolean isHeld() {
     return lock.isHeldByCurrentThread();

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,8 +9,10 @@ import org.jspecify.annotations.Nullable;
  * and the next append wakes it once. The partition calls these methods without holding a lock.
  */
 public abstract class PartitionReader {
+  private static final VarHandle WAITING = waitingHandle();
+
   /** Whether this reader is among the waiting readers. Only the partition changes it. */
-  final AtomicBoolean waiting = new AtomicBoolean();
+  volatile boolean waiting;
 
   @Nullable PartitionReader nextWaiting;
 
@@ -23,6 +26,19 @@ public abstract class PartitionReader {
   boolean ordered;
 
   boolean idle;
+
+  private static VarHandle waitingHandle() {
+    try {
+      return MethodHandles.lookup().findVarHandle(PartitionReader.class, "waiting", boolean.class);
+    } catch (ReflectiveOperationException e) {
+      throw new ExceptionInInitializerError(e);
+    }
+  }
+
+  /** Sets {@code waiting}; returns false if it was set. */
+  final boolean beginWaiting() {
+    return WAITING.compareAndSet(this, false, true);
+  }
 
   /**
    * Called when a publication is being stored, after {@link Partition#awaitArrival} found none.

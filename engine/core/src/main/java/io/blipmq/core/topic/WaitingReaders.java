@@ -14,7 +14,7 @@ final class WaitingReaders {
   private int departures;
 
   void add(PartitionReader reader) {
-    if (reader.waiting.compareAndSet(false, true)) {
+    if (reader.beginWaiting()) {
       PartitionReader below;
       do {
         below = top.get();
@@ -43,7 +43,7 @@ final class WaitingReaders {
     while (reader != null) {
       PartitionReader following = reader.nextWaiting;
       reader.nextWaiting = null;
-      reader.waiting.set(false);
+      reader.waiting = false;
       if (!reader.gone) {
         reader.wake();
       }

@@ -189,7 +189,7 @@ final class PassiveReadersTest {
   void manyReadersTakeNoRoomFromABacklog() {
     int alone = fillBacklog();
     engine = Engine.inMemory(SMALL);
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 600; i++) {
       engine.broker.admin().create("quiet/" + i, TopicOptions.defaults());
     }
     long topics = engine.broker.budget().usedBytes();

@@ -400,7 +400,7 @@ class TopicExpiryTest {
         BlipMQ blip =
             new EmbeddedBroker(Broker.open(config, Optional.empty(), Environment.system()));
         Consumer all = blip.subscribe("#", SubscribeOptions.group("all"))) {
-      List<Topic> handles = IntStream.range(0, 230).mapToObj(i -> blip.topic("t/" + i)).toList();
+      List<Topic> handles = IntStream.range(0, 400).mapToObj(i -> blip.topic("t/" + i)).toList();
       for (int seed = 0; seed < 3; seed++) {
         Random random = new Random(seed);
         var _ =

@@ -3,6 +3,7 @@ package io.blipmq.core.delivery.outcome;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.port.OutcomeUpdate;
+import io.blipmq.core.port.PackedNumbers;
 import io.blipmq.core.topic.MemoryBudget;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,9 @@ public final class Outcomes {
 
   /** Up to this size, outcomes outlast their messages. */
   private static final int SPARE_BYTES = 64 << 10;
+
+  /** Outcomes are packed if a record needs at most this many bytes for them. */
+  private static final int MAX_PACKED_BYTES = 48;
 
   private final MemoryBudget budget;
   private final boolean lasting;
@@ -129,6 +133,36 @@ public final class Outcomes {
   public void release() {
     var ignored = budget.takeForOutcomes(-chargedBytes);
     chargedBytes = 0;
+  }
+
+  /** Writes the outcomes and releases their memory; does neither if they are many. */
+  boolean pack(PackedNumbers packed) {
+    if (isLarge()) {
+      return false;
+    }
+    OutcomeUpdate all = all();
+    if (all.bytes() > MAX_PACKED_BYTES) {
+      return false;
+    }
+    packed.add(revision);
+    all.forEach((from, to, outcome) -> {
+      packed.add(to - from);
+      packed.add(from);
+      packed.add(outcome.code());
+    });
+    release();
+    return true;
+  }
+
+  /** Restores what {@link #pack} wrote, which must be the last of the numbers. */
+  void unpack(PackedNumbers.Reader packed) {
+    revision = packed.next();
+    for (long length = packed.next(); length > 0; length = packed.next()) {
+      long from = packed.next();
+      set(from, from + length, Outcome.of((int) packed.next()));
+    }
+    // Outcomes that a seek has removed must still advance the revision.
+    end = revision == 0 ? end : Math.max(end, 1);
   }
 
   /** Returns the update for the next settlement record. One record is under way at a time. */

@@ -78,6 +78,11 @@ public final class SettledOffsets {
     return all.size();
   }
 
+  /** Returns the start and the end of each range above the floor. */
+  List<Long> ranges() {
+    return all.toList();
+  }
+
   /** Settles from an offset (inclusive) to another (exclusive). */
   public void add(long from, long to) {
     all.add(from, to);

@@ -2,8 +2,10 @@ package io.blipmq.core.delivery.outcome;
 
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.port.PackedNumbers;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.Partition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settled offsets of one cursor, with their outcomes, their memory and their records for the
@@ -12,8 +14,9 @@ import io.blipmq.core.topic.Partition;
 public final class SettlementLedger {
   private static final long RANGE_BYTES = 96;
   private static final int RANGES_COUNTED_TOGETHER = 256;
+  private static final int MAX_PACKED_RANGES = 16;
 
-  public final Outcomes outcomes;
+  private Outcomes outcomes;
   private final MemoryBudget budget;
   private final int subscription;
   private final int topic;
@@ -30,6 +33,41 @@ public final class SettlementLedger {
     this.offsets = new SettledOffsets(start);
     this.outcomes = new Outcomes(budget, named);
     outcomes.set(0, start, Outcome.BEFORE_START);
+  }
+
+  /** Returns whether the ranges are few enough for {@link #pack}. */
+  public boolean canPack() {
+    return offsets.rangeCount() <= MAX_PACKED_RANGES;
+  }
+
+  /**
+   * Writes the ledger for a cursor that falls asleep. The first record after {@link #unpack} is a
+   * whole one, so what the journal has received need not be remembered.
+   *
+   * @return the outcomes, if they are too many to be written
+   */
+  public @Nullable Outcomes pack(PackedNumbers packed) {
+    packed.add(offsets.floor());
+    packed.add(offsets.rangeCount());
+    offsets.ranges().forEach(packed::add);
+    return outcomes.pack(packed) ? null : outcomes;
+  }
+
+  /** Restores what {@link #pack} wrote and returned. This ledger must be empty. */
+  public void unpack(PackedNumbers.Reader packed, @Nullable Outcomes kept) {
+    offsets.add(0, packed.next());
+    for (long left = packed.next(); left > 0; left--) {
+      offsets.add(packed.next(), packed.next());
+    }
+    if (kept == null) {
+      outcomes.unpack(packed);
+    } else {
+      outcomes = kept;
+    }
+  }
+
+  public Outcomes outcomes() {
+    return outcomes;
   }
 
   public SettledOffsets offsets() {
@@ -81,12 +119,12 @@ public final class SettlementLedger {
   }
 
   /** Returns the next settlement record for the journal. */
-  LogRecord nextRecord() {
+  public LogRecord nextRecord() {
     return offsets.next(subscription, topic, partition).with(outcomes.next());
   }
 
   /** Repeats the contents of the last record in the next one. */
-  void recordRefused() {
+  public void recordRefused() {
     offsets.wholeIsDue();
     outcomes.refused();
   }

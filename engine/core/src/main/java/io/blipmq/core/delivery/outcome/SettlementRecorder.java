@@ -3,6 +3,7 @@ package io.blipmq.core.delivery.outcome;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.delivery.attempt.AttemptStore;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.runtime.DeferringLock;
@@ -25,20 +26,29 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
   private final DeferringLock lock;
   private final Supplier<@Nullable AttemptStore> store;
   private final MessageLog log;
-  private final Set<SettlementLedger> changed = new LinkedHashSet<>();
-  private final List<SettlementLedger> written = new ArrayList<>();
+  private final Set<Source> changed = new LinkedHashSet<>();
+  private final List<Source> written = new ArrayList<>();
   private List<RecordedListener> now = new ArrayList<>();
   private List<RecordedListener> next = new ArrayList<>();
   private int underWay;
 
   /** A cursor that is in {@code changed}, which spares most acknowledgements the lookup. */
-  private @Nullable SettlementLedger lastChanged;
+  private @Nullable Source lastChanged;
 
   /** Skips one flush after a failure, so that a refusing log is not retried in a tight loop. */
   private boolean justFailed;
 
   private boolean paused;
   private @Nullable BlipException failure;
+
+  /** A cursor, as the recorder sees it. */
+  public interface Source {
+    /** Returns the next settlement record for the journal. */
+    LogRecord nextRecord();
+
+    /** Repeats the contents of the last record in the next one. */
+    void recordRefused();
+  }
 
   public SettlementRecorder(
       DeferringLock lock, MessageLog log, Supplier<@Nullable AttemptStore> store) {
@@ -48,16 +58,16 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
   }
 
   /** Includes a cursor in the next round. */
-  public void changed(SettlementLedger ledger) {
-    if (ledger != lastChanged) {
-      changed.add(ledger);
-      lastChanged = ledger;
+  public void changed(Source cursor) {
+    if (!cursor.equals(lastChanged)) {
+      changed.add(cursor);
+      lastChanged = cursor;
     }
   }
 
   /** Forgets a cursor whose topic is gone. */
-  public void forget(SettlementLedger ledger) {
-    changed.remove(ledger);
+  public void forget(Source cursor) {
+    changed.remove(cursor);
     lastChanged = null;
   }
 
@@ -94,8 +104,8 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
       attempts.recording();
     }
     underWay = written.size();
-    for (SettlementLedger ledger : written) {
-      log.append(ledger.nextRecord(), Durability.MEMORY, this);
+    for (Source cursor : written) {
+      log.append(cursor.nextRecord(), Durability.MEMORY, this);
     }
   }
 
@@ -143,7 +153,7 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
           next.clear();
         } else if (why != null) {
           justFailed = true;
-          written.forEach(SettlementLedger::recordRefused);
+          written.forEach(Source::recordRefused);
           changed.addAll(written);
         }
       }

@@ -1,0 +1,82 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.core.delivery.outcome.Outcomes;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
+
+/**
+ * Does a cursor's work when its partition tends it: applies the policies, releases memory, and puts
+ * the cursor to sleep if it is idle. Use it under the subscription's lock.
+ */
+record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partition) {
+  CursorUpkeep(Cursor cursor) {
+    this(cursor, cursor.subscription, cursor.partition());
+  }
+
+  void run(MemoryPressure pressure) {
+    if (cursor.isAwake()) {
+      CursorParts parts = cursor.parts();
+      boolean busy = parts.polled && pressure != MemoryPressure.OUT;
+      parts.polled = false;
+      applyPolicies(pressure);
+      if (!busy) {
+        // A caller further up may be using the parts.
+        subscription.lock.leave(cursor::sleep);
+      }
+    } else if (!tendAsleep(pressure)) {
+      cursor.visit(ignored -> applyPolicies(pressure));
+    }
+  }
+
+  private void applyPolicies(MemoryPressure pressure) {
+    Backlog backlog = cursor.backlog();
+    boolean recovering = subscription.journal().isRecovering();
+    cursor.starved = false;
+    if (recovering) {
+      cursor.recovery().follow();
+    } else {
+      backlog.passOverExpired();
+      backlog.applyPolicies();
+    }
+    backlog.leaveMemory(pressure);
+    Outcomes outcomes = cursor.ledger().outcomes();
+    if (outcomes.isLarge()) {
+      outcomes.trim(partition.firstKept());
+    }
+    if (!recovering) {
+      subscription.look(cursor);
+    }
+  }
+
+  /** Handles the common cases, in which no policy applies; false if the cursor has to wake. */
+  private boolean tendAsleep(MemoryPressure pressure) {
+    CursorParts.Kept kept = cursor.kept();
+    if (cursor.starved
+        || subscription.journal().isRecovering()
+        || (kept != null && kept.outcomes() != null)) {
+      return false;
+    }
+    Chunk chunk = cursor.chunk;
+    long position = cursor.position;
+    long unread = partition.visible() - position;
+    if (chunk != null && unread <= 0) {
+      var walker = new ChunkWalker(chunk, position);
+      walker.toLast();
+      cursor.chunk = walker.chunk;
+      return true;
+    }
+    if (pressure == MemoryPressure.OUT || position < partition.retentionFloor()) {
+      return false;
+    }
+    if (chunk == null) {
+      return !cursor.isPassive() && kept != null && kept.reader() != null && kept.reader().queued;
+    }
+    return unread <= subscription.settings().capacity()
+        && position >= chunk.base()
+        && position < chunk.end()
+        && chunk.deadline(position) == 0
+        && chunk.message(position) != null
+        && !partition.isBehindMemory(chunk, pressure);
+  }
+}
