@@ -17,9 +17,10 @@ from urllib.parse import quote
 from urllib.request import urlopen
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
-from broker_process import ROOT, BrokerProcess, check, form_cluster
+from broker_process import LAUNCHER, ROOT, BrokerProcess, check, form_cluster
 
 REPOSITORY = ROOT
+DEFAULT_LAUNCHER = LAUNCHER
 KEEP_RESULT = {"blip-keep-result": "true"}
 Json = dict[str, Any]
 
@@ -29,10 +30,12 @@ class Refused(Exception):
 
 
 class Broker(BrokerProcess):
-    """Runs while its `with` block does. An empty `heap` means the default."""
+    """Runs while its `with` block does. An empty `heap` means the default; a `launcher` replaces the checkout's."""
 
-    def __init__(self, heap: str = "", config: str = "", checkout: Path = REPOSITORY) -> None:
-        self.launcher = checkout.resolve() / "blipmq"
+    def __init__(
+        self, heap: str = "", config: str = "", checkout: Path = REPOSITORY, launcher: Path | None = None
+    ) -> None:
+        self.launcher = launcher.absolute() if launcher else checkout.resolve() / "blipmq"
         self._stack = ExitStack()
         folder = Path(self._stack.enter_context(tempfile.TemporaryDirectory(prefix="blipmq-bench-")))
         super().__init__(self._stack, folder, config, self.launcher, **({"BLIPMQ_HEAP": heap} if heap else {}))
@@ -66,8 +69,11 @@ class Broker(BrokerProcess):
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
+    def resident_bytes(self, field: str = "VmRSS") -> int:
+        return 1024 * int(re.findall(rf"{field}:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[0])
+
     def peak_resident_bytes(self) -> int:
-        return 1024 * int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[0])
+        return self.resident_bytes("VmHWM")
 
     def java(self) -> Path:
         return Path(f"/proc/{self.process.pid}/exe").resolve()
