@@ -147,9 +147,13 @@ public final class Journal implements MessageLog {
     return writer.step();
   }
 
-  /** Acts as an event loop: writes a small batch, and leaves others to {@link #stepWriter}. */
+  /**
+   * Acts as an event loop of a busy journal: writes a small batch, and leaves others to {@link
+   * #stepWriter}.
+   */
   void stepEventLoop() {
     if (durability() == Durability.LOG) {
+      writer.assumeBusy();
       writeHere.run();
     }
   }

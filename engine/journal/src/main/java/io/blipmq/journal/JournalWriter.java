@@ -162,6 +162,12 @@ final class JournalWriter implements Runnable {
     }
   }
 
+  /** Skips the writes that would make a stepped journal busy. */
+  void assumeBusy() {
+    closeWrites = BUSY_WRITES;
+    wroteAtNanos = config.nanos().getAsLong();
+  }
+
   private boolean wroteHere() {
     try {
       long start = config.nanos().getAsLong();
