@@ -68,13 +68,14 @@ class Fleet:
         resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
         self.devices, self.share = devices, -(-devices // connections)
         self.names = [text(topic(device)) for device in range(devices)]
+        # Before the sockets, because select() accepts only small descriptors.
+        self.poll = stack.enter_context(select.epoll())
         self.publishers = [connect(stack, port, f"publisher {n}") for n in range(connections)]
         subscribers = [connect(stack, port, f"subscriber {n}") for n in range(connections)]
         for device in range(devices):
             subscribe(subscribers[device // self.share], topic(device))
         self.subscribers = {subscriber.fileno(): subscriber for subscriber in subscribers}
         self.unread = dict.fromkeys(self.subscribers, b"")
-        self.poll = stack.enter_context(select.epoll())
         for subscriber in subscribers:
             self.poll.register(subscriber, select.EPOLLIN)
         self.tick_seconds = 0.001 if self.share == 1 else 0.005
