@@ -89,6 +89,11 @@ final class BacklogScheduler extends Timeout {
     holding.add(reader);
   }
 
+  /** Frees the slots of the readers that have a page, because a merge needs a page of each. */
+  void merged() {
+    List.copyOf(reading).stream().filter(BacklogReader::holdsPages).forEach(this::hold);
+  }
+
   /** Frees a reader's slot, or removes the reader from the queue. */
   void leave(BacklogReader reader) {
     holding.remove(reader);

@@ -112,6 +112,7 @@ final class Dispatcher extends Timeout {
       merge = new ArrivalMerge(subscription.services().arrivals(), overtakes);
       ready.clear();
       cursors.forEach(merge::add);
+      subscription.backlogs().merged();
       subscription.cursors.visitAll(this::look);
     }
   }

@@ -3,6 +3,7 @@ package io.blipmq.core.access;
 import static io.blipmq.api.SubscribeOptions.unnamed;
 import static io.blipmq.core.Engine.qos0;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
@@ -13,6 +14,9 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
 import io.blipmq.core.BacklogFixture;
+import io.blipmq.core.Engine;
+import io.blipmq.core.admin.AuditEvent;
+import io.blipmq.core.admin.Caller;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -132,6 +136,81 @@ final class GapTest extends BacklogFixture {
       engine.publish("t", qos0("" + i));
     }
     assertThat(page.read()).containsExactlyInAnyOrder("GAP", "0", "1");
+  }
+
+  @Test
+  void aTokenReaderThatGivesUpItsMemoryIsTold() {
+    engine = Engine.inMemory(small());
+    Page page = new Page(unnamed(), "t");
+    page.caller = new Token("t");
+    page.connect(engine);
+    publish("t", 0, 3_000);
+    assertThat(page.read()).startsWith("GAP").endsWith("2999").containsOnlyOnce("GAP");
+  }
+
+  @Test
+  void aBookmarkGrantsNothing() {
+    Page allowed = new Page(unnamed(), "t").connect(engine);
+    engine.publish("secret", "hidden");
+    for (Page other : List.of(new Page(unnamed(), "secret"), new Page(unnamed(), "t", "secret"))) {
+      other.caller = new Token("t");
+      other.bookmark = allowed.bookmark;
+      assertThatThrownBy(() -> other.connect(engine))
+          .isInstanceOf(BlipException.NotPermitted.class);
+    }
+  }
+
+  /** A passive caller that may read one topic. */
+  private record Token(String topic) implements Caller {
+    @Override
+    public void checkSubscribe(String pattern) {
+      if (!mayRead(pattern)) {
+        checkManage();
+      }
+    }
+
+    @Override
+    public void checkManage() {
+      throw new BlipException.NotPermitted("a token only reads " + topic);
+    }
+
+    @Override
+    public void checkWatch() {
+      checkManage();
+    }
+
+    @Override
+    public void checkPublish(String name) {
+      checkManage();
+    }
+
+    @Override
+    public boolean mayManage() {
+      return false;
+    }
+
+    @Override
+    public boolean mayWatch() {
+      return false;
+    }
+
+    @Override
+    public boolean mayRead(String name) {
+      return topic.equals(name);
+    }
+
+    @Override
+    public boolean isPassive() {
+      return true;
+    }
+
+    @Override
+    public boolean seesPayloads() {
+      return true;
+    }
+
+    @Override
+    public void audit(AuditEvent event, BlipException failure) {}
   }
 
   @Test

@@ -142,6 +142,15 @@ final class ResumeTest extends BacklogFixture {
   }
 
   @Test
+  void aReplayOfMoreTopicsThanMayReadAtOnce() {
+    for (int i = 0; i < 4_000; i++) {
+      publish("o/" + i % 9, i, i + 1);
+    }
+    Page page = new Page(unnamed().from(StartPosition.earliest()), "o/#").connect(engine);
+    assertThat(page.read()).isEqualTo(texts(0, 4_000));
+  }
+
+  @Test
   void aReplayOfMessagesWithoutNumbersSurvivesCuts() {
     for (int i = 0; i < 30; i++) {
       publish("o/" + i % 3, i, i + 1);

@@ -36,6 +36,21 @@ final class PublicationOrderTest extends BacklogFixture {
   }
 
   @Test
+  void theOrderCanChangeWhileTopicsAreReadFromTheJournal() {
+    for (int i = 0; i < 4_000; i++) {
+      publish("o/" + i % 9, i, i + 1);
+    }
+    Reader plain = engine.reader("o/#", GROUP);
+    assertThat(log().reads()).as("pages read").isPositive();
+    Reader ordered = engine.reader("o/#", ORDERED);
+    List<Got> first = ordered.poll(20);
+    same(first.stream().map(BacklogFixture::number).toList(), range(0, 20));
+    ordered.ackAll(first);
+    ordered.close();
+    assertThat(drain(plain)).containsExactlyInAnyOrderElementsOf(range(20, 4_000));
+  }
+
+  @Test
   void oneConsumerOrdersTheWholeGroupUntilItLeaves() {
     Reader plain = engine.reader("o/#", GROUP);
     publishEach("a1", "b2", "a3");
