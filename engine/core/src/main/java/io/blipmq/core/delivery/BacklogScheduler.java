@@ -78,6 +78,10 @@ final class BacklogScheduler extends Timeout {
     return waiting.size() + reading.size() + holding.size();
   }
 
+  boolean holdsAny() {
+    return !holding.isEmpty();
+  }
+
   /** Whether more readers hold a page than may read at once. */
   boolean holdsMany() {
     return holding.size() > MAX_READERS;

@@ -105,6 +105,8 @@ public final class SubscriberState {
         long through = finishedThrough(false);
         replay = null;
         finished = Mark.through(through < 0 ? since : through);
+        // Memory-only messages may have overtaken an unconfirmed one before it subscribed.
+        passed = Mark.through(since);
       } else {
         replay = new Replay(since, subscription.services().millis(), start);
         finished = Mark.START;

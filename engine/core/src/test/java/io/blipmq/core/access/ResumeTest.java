@@ -116,6 +116,7 @@ final class ResumeTest extends BacklogFixture {
   void theFirstBookmarkIsBeforeAnUnconfirmedMessage() {
     publishEach("a0", "b0");
     engine.send("o/a", Message.of("slow"));
+    engine.send("o/b", qos0("earlier"));
     Page page = new Page(unnamed(), "o/#").connect(engine);
     page.heartbeat();
     page.cut();
