@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Copies the README, the manual, and every file that they link to, directly or through another page. The
-# files keep their relative paths, so that the links work wherever the copy is installed.
+# files keep their relative paths, so that the links work wherever the copy is installed. Pages and
+# sources for contributors stay out, and a link to one becomes its text and its path in the repository.
 #
 #   distribution/manual.sh FOLDER
 set -euo pipefail
@@ -8,13 +9,15 @@ mkdir -p "$1"
 folder=$(cd "$1" && pwd -P)
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
+internal='(CONTRIBUTING\.md|engine|verification)'
+
 # copy <path>: also follows the links of a page. URLs are not paths, and neither are broken links, which
 # the tests of the documentation report.
 copy() {
   local path link
   [[ -e $1 ]] || return 0
   path=$(realpath --no-symlinks --relative-to=. "$1")
-  [[ $path != ../* ]] || return 0
+  [[ $path != ../* && ! $path =~ ^$internal(/|$) ]] || return 0
   if [[ -d $path ]]; then
     mkdir -p "$folder/$path"
     for link in "$path"/*; do
@@ -23,6 +26,7 @@ copy() {
   elif [[ ! -e $folder/$path ]]; then
     cp --parents "$path" "$folder"
     [[ $path == *.md ]] || return 0
+    sed -i -E "s,\[([^][]*)\]\((\.\./)*(${internal}[^)#]*)[^)]*\),\1 (\`\3\` in the sources),g" "$folder/$path"
     while read -r link; do
       copy "$(dirname "$path")/$link"
     done < <(grep -oE '\]\([^)#: ]+[)#]' "$path" | sed 's/^..//; s/.$//' | sort -u)

@@ -11,6 +11,7 @@ expect_manual() {
     page=${page#"$repository"/}
     [[ -s $1/$page ]] || fail "$1 lacks $page"
   done
+  [[ ! -e $1/engine && ! -e $1/verification ]] || fail "$1 has folders that only contributors need"
   while read -r page; do
     while read -r target; do
       target=$(dirname "$page")/${target#']('}
