@@ -40,6 +40,8 @@ find_java() {
   cache_flags='-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching'
   daemon_flags="$daemon_flags $cache_flags"
   command_flags="$command_flags $cache_flags"
+  # Java would compile at once whatever any command ran when the cache was made.
+  command_flags="$command_flags -XX:-AOTReplayTraining"
   # Java would wait 100 to 250 times as long to optimize code that was not hot when the cache was made.
   daemon_flags="$daemon_flags -XX:+UnlockDiagnosticVMOptions"
   daemon_flags="$daemon_flags -XX:Tier0ProfileDelayFactor=5 -XX:Tier2ProfileDelayFactor=5"
@@ -250,7 +252,13 @@ run() {
       choose_memory
       flags="$daemon_flags $memory_flags"
       ;;
-    pub | pubfile | sub | bench) flags=$command_flags ;;
+    pubfile | sub | bench) flags=$command_flags ;;
+    pub)
+      case " $* " in
+        *' --lines'* | *' @'*) flags=$command_flags ;;
+        *) flags="$command_flags -XX:TieredStopAtLevel=1" ;;
+      esac
+      ;;
     # Over before the second compiler would be of use.
     *) flags="$command_flags -XX:TieredStopAtLevel=1" ;;
   esac

@@ -120,7 +120,9 @@ if command -v curl >/dev/null; then
   train_jobs || true
   train_redis || true
 fi
-printf 'three\n' | once "-XX:AOTCacheOutput=$work/command.aot" pub training --qos 1 --lines -
+# See io.blipmq.cli.Training for the commands.
+command_flags="$command_flags -Dblipmq.training=true"
+printf 'three\n' | once "-XX:AOTCacheOutput=$work/command.aot"
 
 kill -TERM $daemon
 wait $daemon || true

@@ -21,6 +21,10 @@ public final class Main {
 
   /** Runs one command and exits with its code; docs/cli.md lists the codes. */
   public static void main(String... arguments) {
+    System.exit(Boolean.getBoolean("blipmq.training") ? Training.run(arguments) : run(arguments));
+  }
+
+  static int run(String... arguments) {
     // Numbers in output, files and protocols have the same digits and separators in every locale.
     Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
     Host.configure();
@@ -30,7 +34,7 @@ public final class Main {
               "an argument or the locale is not UTF-8; set LC_ALL=C.UTF-8, or publish binary"
                   + " data with pubfile or from standard input with -")
           .print(shell.err(), false);
-      System.exit(ExitCode.USAGE);
+      return ExitCode.USAGE;
     }
     StderrLogging.use(arguments);
     // Netty's flight recorder events take a tenth of a second to load, and nobody records them.
@@ -48,10 +52,13 @@ public final class Main {
                 ? ServerMain.check(config, System.getenv(), settings)
                 : ServerMain.run(config, System.getenv(), settings);
     Optional<DirectStart> start = DirectStart.of(arguments);
-    System.exit(
-        start.isPresent()
-            ? daemon.run(start.get().config(), start.get().settings(), start.get().checkOnly())
-            : CommandLines.of(shell, BlipMQ::connect, daemon, arguments).execute(arguments));
+    // Picocli would look for Groovy, and load java.sql and java.time for converters that we
+    // replace.
+    System.setProperty("picocli.disable.closures", "true");
+    System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
+    return start.isPresent()
+        ? daemon.run(start.get().config(), start.get().settings(), start.get().checkOnly())
+        : CommandLines.of(shell, BlipMQ::connect, daemon, arguments).execute(arguments);
   }
 
   /** Whether an argument was not decodable. Java substitutes U+FFFD, which may also be genuine. */

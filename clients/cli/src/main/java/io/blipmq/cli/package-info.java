@@ -4,6 +4,7 @@
  *
  * <pre>
  *   Main ─┬─▶ CommandLines ──▶ ArgumentFiles, every command
+ *         ├─▶ Training
  *         └─▶ DirectStart, StartCommand ──▶ Daemon
  *
  *   imports run: this package ──▶ admin, messages, top, storage, cluster ──▶ command ──▶ shell
