@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# Repacks each archive of a release as the wheel and the npm archive blipmq-server. They have no start-up
-# caches, because Java rejects a cache once an installer has changed the times of the jars.
+# Repacks each archive of a release as the wheel and the npm archive blipmq-server.
 #
 # All npm archives have one name, so that each installs alone as blipmq-server. A registry tells them
 # apart by their versions: VERSION-linux-x64, VERSION-portable, and VERSION itself, which has no broker
@@ -42,10 +41,10 @@ repack() {
   rm -rf "$work"
   local info=$work/wheel/blipmq_server-$wheel_version.dist-info home=$work/blipmq-$version$1
   mkdir -p "$work/package" "$info"
-  tar --extract --file "$release/blipmq-$version$1.tar.gz" --directory "$work" --exclude '*.aot'
+  tar --extract --file "$release/blipmq-$version$1.tar.gz" --directory "$work"
   # Neither format has symbolic links.
   cp -rL "$home"/{bin,blipmq.jar,cluster,lib,licenses,LICENSE} "$work/package"
-  [[ ! -d $home/runtime ]] || cp -rL "$home/runtime" "$work/package"
+  [[ ! -d $home/runtime ]] || cp -rL "$home"/{runtime,jar-time,*.aot} "$work/package"
 
   cp -r --link "$work/package" "$work/wheel/blipmq_server"
   cp "$root/distribution/server/__main__.py" "$work/wheel/blipmq_server"

@@ -42,11 +42,17 @@ npm_install() {
   npm install --loglevel error --offline --no-audit --no-fund --cache "$work/npm" --prefix "$@"
 }
 
+# expect_cache <installed command>: the running broker must have accepted its start-up cache
+expect_cache() {
+  grep -q 'daemon-.*\.aot$' "/proc/$broker/maps" || fail "$1 starts without its start-up cache"
+}
+
 # run_job <installed command> <interpreter> <producer> <the worker's arguments> ...
 run_job() {
   use "$1"
   start broker
   [[ $(readlink "/proc/$broker/exe") == */blipmq?server/runtime/bin/java ]] || fail "$1 runs another Java"
+  expect_cache "$1"
   BLIPMQ_ADDR=127.0.0.1:$port "$2" "${@:4}" 2>"$work/worker.err" &
   started+=($!)
   expect "$3" "export for customer 7" "$(BLIPMQ_ADDR=127.0.0.1:$port "$2" "$3")"
@@ -57,6 +63,16 @@ run_job() {
 
 export PYTHONPATH=$work/site
 pip_install "$PYTHONPATH" --find-links "$release" blipmq blipmq-server
+# The first start repairs the times of the jars. It must also work where it cannot, and twice at once.
+if $hides_java; then
+  unshare --mount sh -c "mount --bind -o ro '$PYTHONPATH' '$PYTHONPATH' && '$PYTHONPATH/bin/blipmq' --version" \
+    >/dev/null 2>"$work/read-only.err"
+  expect "standard error in a read-only folder" "" "$(<"$work/read-only.err")"
+fi
+"$PYTHONPATH/bin/blipmq" --version &>"$work/first.out" &
+second=$("$PYTHONPATH/bin/blipmq" --version 2>&1)
+wait $!
+expect "two first starts at once" "$second" "$(<"$work/first.out")"
 snippet clients/python/README.md '@exports.worker' >app.py
 snippet clients/python/README.md 'from app import' >producer.py
 run_job "$PYTHONPATH/bin/blipmq" python3 producer.py -m blipmq worker app
@@ -135,6 +151,8 @@ install_and_run() {
   chmod +x run
   use "$PWD/run"
   start broker
+  # Yarn's command is a process that starts the broker.
+  [[ $1 == by-yarn* ]] || expect_cache "$command"
   stop broker
   "$blipmq" nonsense &>/dev/null || status=$?
   expect "the exit code of $command nonsense" 2 "$status"
