@@ -42,6 +42,8 @@ find_java() {
   command_flags="$command_flags $cache_flags"
   # Java would compile at once whatever any command ran when the cache was made.
   command_flags="$command_flags -XX:-AOTReplayTraining"
+  # Moving the cache to a random address would rewrite most of it.
+  short_flags="$short_flags -XX:ArchiveRelocationMode=0"
   # Java would wait 100 to 250 times as long to optimize code that was not hot when the cache was made.
   daemon_flags="$daemon_flags -XX:+UnlockDiagnosticVMOptions"
   daemon_flags="$daemon_flags -XX:Tier0ProfileDelayFactor=5 -XX:Tier2ProfileDelayFactor=5"
@@ -92,6 +94,8 @@ daemon_flags="$daemon_flags -Dio.netty.uninitializedArrayAllocationThreshold=409
 # Netty would load the flight recorder at every start.
 daemon_flags="$daemon_flags -Dio.netty.jfr.enabled=false $quiet"
 command_flags="-XX:+UseSerialGC $quiet"
+# Most commands are over before the second compiler would be of use.
+short_flags='-XX:TieredStopAtLevel=1'
 cache_flags=''
 
 # G1 keeps pauses short however much state there is. With smaller regions, a message of a megabyte would
@@ -256,11 +260,10 @@ run() {
     pub)
       case " $* " in
         *' --lines'* | *' @'*) flags=$command_flags ;;
-        *) flags="$command_flags -XX:TieredStopAtLevel=1" ;;
+        *) flags="$command_flags $short_flags" ;;
       esac
       ;;
-    # Over before the second compiler would be of use.
-    *) flags="$command_flags -XX:TieredStopAtLevel=1" ;;
+    *) flags="$command_flags $short_flags" ;;
   esac
   # What the broker tells people to type.
   called=$0

@@ -42,9 +42,10 @@ npm_install() {
   npm install --loglevel error --offline --no-audit --no-fund --cache "$work/npm" --prefix "$@"
 }
 
-# expect_cache <installed command>: the running broker must have accepted its start-up cache
+# expect_cache <installed command>: the running broker and a command must accept their start-up caches
 expect_cache() {
-  grep -q 'daemon-.*\.aot$' "/proc/$broker/maps" || fail "$1 starts without its start-up cache"
+  grep -q 'daemon-.*\.aot$' "/proc/$broker/maps" || fail "$1 starts the broker without its cache"
+  BLIPMQ_JAVA_OPTS=-XX:AOTMode=on "$blipmq" --version >/dev/null || fail "$1 runs commands without their cache"
 }
 
 # run_job <installed command> <interpreter> <producer> <the worker's arguments> ...
