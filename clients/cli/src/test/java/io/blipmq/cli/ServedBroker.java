@@ -3,6 +3,7 @@ package io.blipmq.cli;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
@@ -40,6 +41,11 @@ public final class ServedBroker implements AutoCloseable {
 
   String address() {
     return "127.0.0.1:" + port;
+  }
+
+  /** Returns a handle that needs no connection. Closing it closes the broker. */
+  BlipMQ direct() {
+    return new EmbeddedBroker(broker);
   }
 
   public BlipMQ connect() {

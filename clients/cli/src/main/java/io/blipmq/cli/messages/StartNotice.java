@@ -22,6 +22,9 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
 
   /** Returns the notice for a subscription that is about to be opened. */
   static String of(BlipMQ broker, String pattern, SubscribeOptions options) {
+    if (options.hasRetained()) {
+      return "current values first, then new messages";
+    }
     StartNotice notice = before(broker, pattern, options);
     // Use a prefetch of 0, because QoS 0 messages count as read as soon as they are sent.
     try (Consumer looking = broker.subscribe(pattern, options.withPrefetch(0))) {
@@ -51,9 +54,6 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
     List<Position> positions = consumer.positions();
     if (positions.isEmpty() && !TopicName.isPattern(pattern)) {
       return "topic " + pattern + " does not exist yet; waiting for its first message";
-    }
-    if (options.hasRetained()) {
-      return "current values first, then new messages";
     }
     if (options.group().isEmpty()
         && options.start().orElse(LATEST) instanceof StartPosition.Latest) {
