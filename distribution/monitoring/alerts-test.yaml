@@ -177,3 +177,34 @@ tests:
             exp_annotations:
               summary: "billing of orders is 20m 0s behind"
               description: "Its consumers are slow, stuck or gone: see blipmq_subscription_consumers and _lag."
+  - interval: 1m
+    input_series:
+      - series: 'blipmq_memory_used_bytes{instance="a"}'
+        values: '95x20'
+      - series: 'blipmq_memory_limit_bytes{instance="a"}'
+        values: '100x20'
+      - series: 'blipmq_memory_held_bytes{instance="a",holder="delayed"}'
+        values: '80x20'
+      - series: 'blipmq_memory_held_bytes{instance="a",holder="state"}'
+        values: '15x20'
+      - series: 'blipmq_memory_refused_total{instance="a",what="message"}'
+        values: '0x10 3x10'
+    alert_rule_test:
+      - alertname: BlipMQMemoryNearlyFull
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: a uses 95% of its memory for messages
+              description: >-
+                The largest holder is delayed. Run blipmq explain --memory to see who holds it.
+                Raise BLIPMQ_HEAP or drain the longest backlogs.
+      - alertname: BlipMQMemoryFull
+        eval_time: 9m
+      - alertname: BlipMQMemoryFull
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, what: message}
+            exp_annotations:
+              summary: a is full, and refuses new messages
+              description: The largest holder is delayed. Run blipmq explain to see who holds it.

@@ -38,7 +38,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory for messages"
-          description: "When it is full, publishes are refused. Raise BLIPMQ_HEAP or drain the longest backlogs."
+          description: >-
+            {{ with printf "topk(1, blipmq_memory_held_bytes{instance='%s'})" $labels.instance | query }}The largest holder is {{ . | first | label "holder" }}. {{ end }}Run blipmq explain --memory to see who holds it.
+            Raise BLIPMQ_HEAP or drain the longest backlogs.
+
+      - alert: BlipMQMemoryFull
+        expr: increase(blipmq_memory_refused_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is full, and refuses new {{ if eq $labels.what \"state\" }}topics or subscriptions{{ else }}messages{{ end }}"
+          description: >-
+            {{ with printf "topk(1, blipmq_memory_held_bytes{instance='%s'})" $labels.instance | query }}The largest holder is {{ . | first | label "holder" }}. {{ end }}Run blipmq explain to see who holds it.
 
       # What consumers may take is yours to say.
       - alert: BlipMQSubscriptionBehind

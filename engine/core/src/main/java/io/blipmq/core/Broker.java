@@ -25,6 +25,7 @@ import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.Epochs;
+import io.blipmq.core.registry.MemoryStats;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.RegistryConfig;
@@ -129,7 +130,8 @@ public final class Broker implements AutoCloseable {
                 subscriptions::reading,
                 services,
                 needs,
-                registry.deadLetters()));
+                registry.deadLetters(),
+                this::memoryStats));
 
     this.scheduler = new Scheduler(services, registry.tables(), registry::topic);
     this.checkpoint = new Checkpoint(registry);
@@ -150,7 +152,8 @@ public final class Broker implements AutoCloseable {
         config.defaultTtl(),
         config.dedupWindow(),
         new SizeLimit(config.maxMessageBytes()),
-        config.createTopics());
+        config.createTopics(),
+        config.evictUnreadTopics());
   }
 
   private void startMaintenance() {
@@ -529,6 +532,11 @@ public final class Broker implements AutoCloseable {
     return new TopicListing(registry).awake();
   }
 
+  /** Returns who holds the memory. Visits every topic and subscription. */
+  public MemoryStats memoryStats() {
+    return MemoryStats.of(registry);
+  }
+
   /** Returns the activity of the last hour. */
   public ActivityHistory history() {
     return history;
@@ -554,7 +562,7 @@ public final class Broker implements AutoCloseable {
    * no lock.
    */
   public Optional<String> stateProblem() {
-    return services.budget().isStateFull()
+    return services.budget().refusesState()
         ? Optional.of(
             "the memory for topics, groups and sessions is full, so new ones are refused; see"
                 + " blipmq explain")

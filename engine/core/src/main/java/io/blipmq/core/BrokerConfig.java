@@ -25,6 +25,7 @@ import java.time.Duration;
  * @param createTopics whether a topic is created by its first use
  * @param retainedAllowanceBytes the memory that retained messages may take beyond the half of the
  *     limit that is for state
+ * @param evictUnreadTopics whether small unread topics are deleted instead of refusing new state
  */
 public record BrokerConfig(
     SubscriptionSettings subscriptions,
@@ -36,7 +37,8 @@ public record BrokerConfig(
     int maxMessageBytes,
     long memoryLimitBytes,
     boolean createTopics,
-    long retainedAllowanceBytes) {
+    long retainedAllowanceBytes,
+    boolean evictUnreadTopics) {
 
   public static final Duration DEFAULT_HISTORY_AGE = Duration.ofDays(7);
 
@@ -61,7 +63,7 @@ public record BrokerConfig(
   }
 
   /** Creates a configuration with no extra memory for retained messages. */
-  // style: takes all of the record's components except the last
+  // style: takes all of the record's components except the last two
   public BrokerConfig(
       SubscriptionSettings subscriptions,
       int historyMessages,
@@ -82,7 +84,8 @@ public record BrokerConfig(
         maxMessageBytes,
         memoryLimitBytes,
         createTopics,
-        0);
+        0,
+        false);
   }
 
   /**
@@ -102,7 +105,8 @@ public record BrokerConfig(
         maxMessageBytes,
         memoryLimitBytes,
         createTopics,
-        Math.max(0, most - memoryLimitBytes / 2));
+        Math.max(0, most - memoryLimitBytes / 2),
+        evictUnreadTopics);
   }
 
   /** Returns what a partition without its own retention keeps in memory. */
@@ -144,7 +148,23 @@ public record BrokerConfig(
         maxMessageBytes,
         memoryLimitBytes,
         createTopics,
-        retainedAllowanceBytes);
+        retainedAllowanceBytes,
+        evictUnreadTopics);
+  }
+
+  public BrokerConfig withEvictUnreadTopics(boolean evict) {
+    return new BrokerConfig(
+        subscriptions,
+        historyMessages,
+        historyAge,
+        maxDeadLetters,
+        defaultTtl,
+        dedupWindow,
+        maxMessageBytes,
+        memoryLimitBytes,
+        createTopics,
+        retainedAllowanceBytes,
+        evict);
   }
 
   public BrokerConfig withDedupWindow(Duration window) {
@@ -158,6 +178,7 @@ public record BrokerConfig(
         maxMessageBytes,
         memoryLimitBytes,
         createTopics,
-        retainedAllowanceBytes);
+        retainedAllowanceBytes,
+        evictUnreadTopics);
   }
 }

@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import io.blipmq.journal.workload.ConnectedWorkload;
 import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
+import io.blipmq.journal.workload.MemoryWorkload;
 import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
@@ -41,6 +42,9 @@ public final class SimulationClients {
     }
     if (random.nextInt(5) == 0) {
       add(new ConnectedWorkload(world, random));
+    }
+    if (random.nextInt(8) == 0) {
+      add(new MemoryWorkload(world, random));
     }
     // Rare, because such a history costs as much as twenty others.
     if (random.nextInt(40) == 0) {

@@ -3,6 +3,7 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.Message;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
+import java.lang.ref.WeakReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,9 @@ final class InFlight {
   /** Null after a restart, until the engine delivers it again. */
   @Nullable Message message;
 
+  /** The message while the client is offline; gone once the engine has left it to the journal. */
+  private @Nullable WeakReference<Message> lent;
+
   /** The feed that settles it; null if the engine has not delivered it to this connection. */
   @Nullable SessionFeed feed;
 
@@ -66,6 +70,26 @@ final class InFlight {
       case PacketDescriptor.PUBREC -> qos == 2;
       default -> qos == 2 && state != State.SENT;
     };
+  }
+
+  /** Leaves the message to the engine, which counts its memory and may evict it. */
+  void lend() {
+    // The engine drops an expired message, but the client must get it again [MQTT-4.4.0-1].
+    if (message != null && message.ttlMillis() == 0 && state != State.RECEIVED) {
+      lent = new WeakReference<>(message);
+      message = null;
+    }
+  }
+
+  /** Undoes {@link #lend}; returns false if the message is gone. */
+  boolean takeBack() {
+    WeakReference<Message> was = lent;
+    if (was == null) {
+      return true;
+    }
+    lent = null;
+    message = was.get();
+    return message != null;
   }
 
   InFlight(int packetId, int qos, Route route, @Nullable Place place, @Nullable Message message) {

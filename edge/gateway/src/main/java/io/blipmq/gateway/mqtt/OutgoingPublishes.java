@@ -250,7 +250,15 @@ final class OutgoingPublishes {
    * Resumes the previous connection's exchanges: PUBREL immediately, PUBLISH as the window allows.
    */
   void resume() {
+    boolean evicted = false;
     for (InFlight one : session.window.inOrder()) {
+      evicted |= !one.takeBack();
+    }
+    for (InFlight one : session.window.inOrder()) {
+      if (evicted && one.kept) {
+        // As after a restart, the engine delivers them all again, in their order [MQTT-4.6.0-1].
+        one.message = null;
+      }
       switch (one.state) {
         case NOTED, SENT -> {
           if (one.message != null) {

@@ -77,6 +77,7 @@ final class PacketIdentifiers {
     one.feed = null;
     one.awaited = false;
     if (one.kept) {
+      one.lend();
       expect(one);
     }
   }

@@ -210,6 +210,14 @@ final class ConfigKeys {
           true,
           "If false, `topic_capacity` is ignored, and new subscriptions can rely only on the"
               + " journal's history and a topic's own retention.");
+  static final ConfigKey<Boolean> EVICT_UNREAD_TOPICS =
+      key(
+          "queues.evict_unread_topics",
+          truth(),
+          false,
+          "If true, a broker that has no memory for a new topic, subscription or session deletes"
+              + " its oldest [unread topics](semantics.md#resource-limits) of up to 64 messages,"
+              + " with their QoS 1 messages. Topics with a group or a retained message stay.");
   static final ConfigKey<Integer> SUBSCRIBER_CAPACITY =
       key(
           "queues.subscriber_capacity",

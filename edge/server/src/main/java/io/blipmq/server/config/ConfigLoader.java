@@ -344,24 +344,25 @@ final class ConfigLoader {
     long half = Math.max(MIN_MEMORY, Runtime.getRuntime().maxMemory() / 2);
     BrokerConfig config =
         new BrokerConfig(
-            new SubscriptionSettings(
-                get(SUBSCRIBER_CAPACITY),
-                get(OVERFLOW_POLICY),
-                millis(ACK_DEADLINE_MS),
-                get(MAX_RETRIES),
-                millis(RETRY_BACKOFF_MS),
-                millis(RETRY_BACKOFF_MAX_MS),
-                get(DEAD_LETTERS) == DeadLetterPolicy.TOPIC,
-                get(ConfigKeys.MAX_LOST_WORKERS),
-                get(ConfigKeys.NEW_GROUPS_START) == GroupStart.LATEST),
-            get(ConfigKeys.HISTORY_IN_MEMORY) ? get(TOPIC_CAPACITY) : BrokerConfig.NO_HISTORY,
-            Duration.ofMillis(get(HISTORY_AGE_MS)),
-            get(MAX_DEAD_LETTERS),
-            Duration.ofMillis(get(DEFAULT_TTL_MS)),
-            Duration.ofMillis(get(DEDUP_WINDOW_MS)),
-            get(MAX_MESSAGE_SIZE_BYTES),
-            limit == 0 ? half : limit,
-            get(AUTO_CREATE_TOPICS));
+                new SubscriptionSettings(
+                    get(SUBSCRIBER_CAPACITY),
+                    get(OVERFLOW_POLICY),
+                    millis(ACK_DEADLINE_MS),
+                    get(MAX_RETRIES),
+                    millis(RETRY_BACKOFF_MS),
+                    millis(RETRY_BACKOFF_MAX_MS),
+                    get(DEAD_LETTERS) == DeadLetterPolicy.TOPIC,
+                    get(ConfigKeys.MAX_LOST_WORKERS),
+                    get(ConfigKeys.NEW_GROUPS_START) == GroupStart.LATEST),
+                get(ConfigKeys.HISTORY_IN_MEMORY) ? get(TOPIC_CAPACITY) : BrokerConfig.NO_HISTORY,
+                Duration.ofMillis(get(HISTORY_AGE_MS)),
+                get(MAX_DEAD_LETTERS),
+                Duration.ofMillis(get(DEFAULT_TTL_MS)),
+                Duration.ofMillis(get(DEDUP_WINDOW_MS)),
+                get(MAX_MESSAGE_SIZE_BYTES),
+                limit == 0 ? half : limit,
+                get(AUTO_CREATE_TOPICS))
+            .withEvictUnreadTopics(get(ConfigKeys.EVICT_UNREAD_TOPICS));
     return limit == 0 ? config.withRoomForRetained() : config;
   }
 

@@ -4,6 +4,7 @@ import io.blipmq.api.BrokerStats;
 import io.blipmq.api.TopicStats;
 import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.explain.GroupAttempts;
+import io.blipmq.core.registry.MemoryStats;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.gateway.connection.GatewayStats;
 import java.util.List;
@@ -23,4 +24,5 @@ record Figures(
     List<ConnectorStats> connectors,
     List<AbsentSession> absentSessions,
     List<PendingDeadLetters.Count> deadLetters,
-    List<GroupAttempts> attempts) {}
+    List<GroupAttempts> attempts,
+    MemoryStats memory) {}

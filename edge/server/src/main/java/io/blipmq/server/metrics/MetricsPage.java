@@ -45,6 +45,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     Exposition out = new Exposition();
     List<TopicStats> topics = figures.topics();
     broker(out, figures.broker(), topics.stream().mapToLong(TopicStats::delayed).sum());
+    MemoryMetrics.write(out, figures.memory());
     deduplication(out, figures.broker().dedup());
     connections(out, figures.connections());
     incidents(out, figures.connections());

@@ -64,7 +64,8 @@ public final class StatusPages {
           connectors.get(),
           broker.explainer().absentSessions(),
           broker.pendingDeadLetters(),
-          broker.explainer().attempts());
+          broker.explainer().attempts(),
+          broker.memoryStats());
     }
   }
 

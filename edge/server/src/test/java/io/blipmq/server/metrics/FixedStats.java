@@ -17,6 +17,8 @@ import io.blipmq.core.explain.AbsentSession;
 import io.blipmq.core.explain.GroupAttempts;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.registry.MemoryReclaimer;
+import io.blipmq.core.registry.MemoryStats;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.journal.SyncLatency;
@@ -133,7 +135,17 @@ final class FixedStats {
         List.of(
             new GroupAttempts("mail", "archive", 0, 1, twice(20), twice(0.25)),
             new GroupAttempts("mail", "mailer", 30, 2, twice(20), twice(0.25)),
-            new GroupAttempts("orders", "billing", 0, 9, twice(20), twice(0.25))));
+            new GroupAttempts("orders", "billing", 0, 9, twice(20), twice(0.25))),
+        memory());
+  }
+
+  static MemoryStats memory() {
+    return new MemoryStats(
+        Map.of(MemoryStats.Holder.HISTORY, 61L),
+        Map.of(MemoryReclaimer.Step.BACKLOG, 62L),
+        63,
+        64,
+        Optional.empty());
   }
 
   private static SyncLatency latency(long... counts) {

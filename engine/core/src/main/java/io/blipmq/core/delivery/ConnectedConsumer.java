@@ -105,7 +105,12 @@ final class ConnectedConsumer implements ConsumerRole {
     return credit > 0
         && (!byBytes || creditBytes >= bytes)
         && (pace == null || pace.admits(inFlight.size()))
-        && !isSaturated();
+        && !isSaturated()
+        && !holdsTooMuch();
+  }
+
+  private boolean holdsTooMuch() {
+    return subscription.admission.share.isExceeded() && inFlight.size() > 0;
   }
 
   /** Under a limit, prefetched messages would hoard the slots, and then start in a burst. */
@@ -127,7 +132,7 @@ final class ConnectedConsumer implements ConsumerRole {
 
   @Override
   public void offered() {
-    throttled |= isSaturated();
+    throttled |= isSaturated() || holdsTooMuch();
     if (pace != null) {
       pace.offered(inFlight.size());
       throttled |= !pace.admits(inFlight.size());

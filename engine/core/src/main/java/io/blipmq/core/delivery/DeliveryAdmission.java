@@ -31,6 +31,7 @@ final class DeliveryAdmission {
   private static final int MAX_INSPECTED = 1_000;
 
   private final Subscription subscription;
+  final UnackedShare share;
   private boolean paused;
 
   /** Null unless the group has a limit. */
@@ -38,6 +39,7 @@ final class DeliveryAdmission {
 
   DeliveryAdmission(Subscription subscription) {
     this.subscription = subscription;
+    this.share = new UnackedShare(subscription);
   }
 
   boolean isPaused() {

@@ -103,9 +103,11 @@ final class UnackedMemory {
       chargeRuns();
       unacked.charged = true;
       int overhead = overhead(unacked);
-      heldBytes += overhead + unacked.message.memoryBytes();
+      int bytes = overhead + unacked.message.memoryBytes();
+      heldBytes += bytes;
       budget().hold(unacked.message);
       beyondShare = !budget().takeShared(overhead, sharedBytes());
+      subscription.admission.share.add(bytes);
     }
   }
 
@@ -113,7 +115,9 @@ final class UnackedMemory {
     if (unacked.charged) {
       unacked.charged = false;
       int overhead = overhead(unacked);
-      heldBytes -= overhead + unacked.message.memoryBytes();
+      int bytes = overhead + unacked.message.memoryBytes();
+      heldBytes -= bytes;
+      subscription.admission.share.release(bytes);
       budget().release(unacked.message);
       budget().release(overhead);
     }
@@ -146,6 +150,7 @@ final class UnackedMemory {
     if (unchargedBytes > 0) {
       heldBytes += unchargedBytes;
       beyondShare = !budget().takeShared(unchargedBytes, sharedBytes());
+      subscription.admission.share.add(unchargedBytes);
       unchargedBytes = 0;
       maxUnchargedBytes = 0;
     }
@@ -155,6 +160,7 @@ final class UnackedMemory {
   void releaseRun(long count, long messageBytes) {
     long bytes = count * ENTRY_BYTES + messageBytes;
     heldBytes -= bytes;
+    subscription.admission.share.release(bytes);
     budget().release(bytes);
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.core.explain;
 
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.registry.MemoryStats;
 import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
@@ -9,6 +10,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /**
  * The checks' view of the engine.
@@ -21,6 +23,7 @@ import java.util.function.IntSupplier;
  * @param readers returns the subscriptions that read a topic
  * @param needs names the group or topic that holds most of the log
  * @param deadLetters knows which dead letters are pending
+ * @param memory finds out who holds the memory
  */
 public record EngineView(
     Collection<BrokerTopic> topics,
@@ -31,4 +34,5 @@ public record EngineView(
     Function<String, ? extends Collection<Subscription>> readers,
     EngineServices services,
     LogNeeds needs,
-    PendingDeadLetters deadLetters) {}
+    PendingDeadLetters deadLetters,
+    Supplier<MemoryStats> memory) {}

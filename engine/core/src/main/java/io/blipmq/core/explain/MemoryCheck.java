@@ -19,11 +19,12 @@ record MemoryCheck(EngineView engine) implements Check {
     MemoryBudget budget = engine.services().budget();
     long used = budget.usedBytes();
     long limit = budget.limitBytes();
-    if (used <= limit - limit / 10) {
+    boolean refuses = budget.refusesMessages(engine.services().nanos());
+    if (!refuses && used <= limit - limit / 10) {
       return;
     }
     String why = new MemoryExplainer(engine).summary();
-    if (used > limit - limit / 50) {
+    if (refuses) {
       found.accept(
           new Finding(
               "memory-full",
@@ -32,8 +33,7 @@ record MemoryCheck(EngineView engine) implements Check {
               why,
               REMEDY));
     } else {
-      found.accept(
-          new Finding("memory-short", Severity.WARNING, "Memory is almost full", why, REMEDY));
+      found.accept(new Finding("memory-short", Severity.WARNING, "Memory is short", why, REMEDY));
     }
   }
 }

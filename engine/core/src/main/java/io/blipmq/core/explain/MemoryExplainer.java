@@ -1,14 +1,21 @@
 package io.blipmq.core.explain;
 
-import io.blipmq.api.PartitionStats;
 import io.blipmq.api.internal.Plural;
+import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
+import io.blipmq.core.registry.MemoryStats;
+import io.blipmq.core.registry.MemoryStats.Holder;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.MemoryEviction.Unread;
+import io.blipmq.core.topic.MemoryEviction.Usage;
+import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Explains what uses the memory. */
 record MemoryExplainer(EngineView engine) {
@@ -19,21 +26,28 @@ record MemoryExplainer(EngineView engine) {
 
   List<Finding> explain() {
     List<User> users = new ArrayList<>();
-    long kept = 0;
+    Map<Subscription, Long> unread = new HashMap<>();
     for (BrokerTopic topic : engine.topics()) {
-      List<PartitionStats> partitions = topic.stats(List.of()).partitions();
-      long bytes = partitions.stream().mapToLong(PartitionStats::bytes).sum();
-      kept += bytes;
+      long bytes = 0;
+      for (Partition partition : topic.partitions()) {
+        Usage usage = partition.memoryEviction().usage();
+        bytes += usage.bytes();
+        for (Unread backlog : usage.unread()) {
+          if (backlog.reader() instanceof Cursor cursor) {
+            unread.merge(cursor.subscription(), backlog.bytes(), Long::sum);
+          }
+        }
+      }
       users.add(new User(bytes, topic(topic, bytes)));
     }
-    long held = 0;
     for (Subscription subscription : engine.subscriptions()) {
       long bytes = new SubscriptionReport(subscription).heldBytes();
-      held += bytes;
       users.add(new User(bytes, subscription(subscription, bytes)));
+      long behind = unread.getOrDefault(subscription, 0L);
+      users.add(new User(behind, backlog(subscription, behind)));
     }
     List<Finding> found = new ArrayList<>();
-    found.add(all(kept, held));
+    found.add(all(engine.memory().get()));
     users.stream()
         .filter(user -> user.bytes() > 0)
         .sorted(Comparator.comparingLong(User::bytes).reversed())
@@ -63,22 +77,34 @@ record MemoryExplainer(EngineView engine) {
     return text.toString();
   }
 
-  private Finding all(long kept, long held) {
+  private Finding all(MemoryStats stats) {
     MemoryBudget budget = engine.services().budget();
-    long used = budget.usedBytes();
-    long state = budget.stateBytes();
+    long history = stats.heldBytes(Holder.HISTORY);
     return finding(
         "memory",
-        "%s of %s are in use".formatted(Amounts.bytes(used), Amounts.bytes(budget.limitBytes())),
+        "%s of %s are in use"
+            .formatted(Amounts.bytes(budget.usedBytes()), Amounts.bytes(budget.limitBytes())),
         ("Messages in topics use %s, and unacknowledged messages use %s. Topics, groups"
-                + " and sessions themselves use %s. The remaining %s holds delayed messages,"
-                + " deduplication ids, lookups and data being read or written.")
+                + " and sessions themselves use %s. Delayed messages use %s. The remaining %s holds"
+                + " deduplication ids, lookups and data being read or written. Of the messages in"
+                + " topics, %s is history that nobody waits for, which gives way first.")
             .formatted(
-                Amounts.bytes(kept),
-                Amounts.bytes(held),
-                Amounts.bytes(state),
-                Amounts.bytes(Math.max(0, used - kept - held - state))),
+                Amounts.bytes(history + stats.heldBytes(Holder.BACKLOG)),
+                Amounts.bytes(stats.heldBytes(Holder.UNACKNOWLEDGED)),
+                Amounts.bytes(stats.heldBytes(Holder.STATE)),
+                Amounts.bytes(stats.heldBytes(Holder.DELAYED)),
+                Amounts.bytes(stats.heldBytes(Holder.OTHER)),
+                Amounts.bytes(history)),
         "");
+  }
+
+  private static Finding backlog(Subscription subscription, long bytes) {
+    return finding(
+            "memory-of-backlog",
+            "%s has not read %s".formatted(Names.of(subscription), Amounts.bytes(bytes)),
+            "Its unread messages keep that much of their topics in memory.",
+            "Consume the backlog, or delete the subscription.")
+        .about(subscription.pattern(), subscription.name());
   }
 
   private Finding topic(BrokerTopic topic, long bytes) {

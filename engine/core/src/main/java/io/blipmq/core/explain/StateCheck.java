@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.function.Consumer;
 
@@ -11,15 +12,15 @@ record StateCheck(EngineView engine) {
   private static final String REMEDY =
       "Read or purge topics with unread QoS 1 messages, and delete unused topics,"
           + " groups, sessions and retained messages. Alternatively, lower"
-          + " wal.history_age_ms or raise memory_limit_bytes.";
+          + " wal.history_age_ms, set queues.evict_unread_topics, or raise memory_limit_bytes.";
 
   void run(Consumer<Finding> found) {
     MemoryBudget budget = engine.services().budget();
-    if (budget.isStateFull()) {
+    if (budget.refusesState()) {
       String title = "Memory for state is full, and new topics, groups and sessions are refused";
       found.accept(new Finding("state-full", Severity.ERROR, title, why(budget), REMEDY));
     } else if (budget.stateBytes() > budget.stateLimitBytes() / 20 * 19) {
-      String title = "Memory for topics, groups and sessions is almost full";
+      String title = "Memory for topics, groups and sessions is short";
       found.accept(new Finding("state-short", Severity.WARNING, title, why(budget), REMEDY));
     }
   }
@@ -27,11 +28,42 @@ record StateCheck(EngineView engine) {
   private String why(MemoryBudget budget) {
     return ("%s, %s, and the sessions, retained messages and schedules use %s of the %s"
             + " allowed. A topic is kept as long as it has a group, a backlog, a retained"
-            + " message, an unread QoS 1 message or explicitly set options.")
+            + " message, an unread QoS 1 message or explicitly set options.%s")
         .formatted(
             Amounts.count(engine.topicCount().getAsInt(), "topic"),
             Amounts.count(engine.subscriptions().size(), "subscription"),
             Amounts.bytes(budget.stateBytes()),
-            Amounts.bytes(budget.stateLimitBytes()));
+            Amounts.bytes(budget.stateLimitBytes()),
+            holders(budget));
+  }
+
+  /** Names the holders of much state. */
+  private String holders(MemoryBudget budget) {
+    StringBuilder text = new StringBuilder();
+    engine
+        .memory()
+        .get()
+        .crowdedPrefix()
+        .ifPresent(prefix ->
+            text.append(
+                " New topics like %s+ are refused first, because there are so many."
+                    .formatted(prefix)));
+    long much = budget.stateBytes() / 10;
+    if (budget.retainedBytes() > much) {
+      text.append(" Retained messages use %s.".formatted(Amounts.bytes(budget.retainedBytes())));
+    }
+    Subscription widest = null;
+    long most = 0;
+    for (Subscription one : engine.subscriptions()) {
+      long cursors = one.lock.call(() -> one.cursors().size());
+      if (cursors > most) {
+        widest = one;
+        most = cursors;
+      }
+    }
+    if (widest != null && most > 1) {
+      text.append(" %s follows the most partitions: %d.".formatted(Names.of(widest), most));
+    }
+    return text.toString();
   }
 }

@@ -1,7 +1,8 @@
 package io.blipmq.core.registry;
 
 import io.blipmq.api.spi.Logger;
-import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.delivery.OfflineSession;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.registry.MemorySurvey.Backlog;
 import io.blipmq.core.registry.MemorySurvey.IdleMessages;
 import io.blipmq.core.topic.EngineServices;
@@ -9,7 +10,6 @@ import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryEviction;
 import io.blipmq.core.topic.MemoryEviction.Idle;
 import io.blipmq.core.topic.MemoryPressure;
-import io.blipmq.core.topic.PartitionReader;
 import io.blipmq.core.topic.Reclaimer;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
@@ -45,6 +45,11 @@ public final class MemoryReclaimer implements Reclaimer {
   /** How many topics one call below the limit surveys or evicts from. */
   private static final int MAX_WORK = 512;
 
+  /** A survey keeps one backlog for this many bytes of the limit, and at least a minimum. */
+  private static final int LIMIT_PER_BACKLOG = 8 << 10;
+
+  private static final int MIN_BACKLOGS = 256;
+
   /** The bytes that a pass frees, as a fraction of the limit. */
   private static final int PASS_DIVISOR = 32;
 
@@ -62,7 +67,10 @@ public final class MemoryReclaimer implements Reclaimer {
     /** History that nobody waits for, longest first. */
     HISTORY,
 
-    /** Payloads that the journal has, of readers that are late. Nothing is lost. */
+    /**
+     * Payloads that the journal has, of readers that are late and of offline sessions. Nothing is
+     * lost.
+     */
     JOURNALED,
 
     /**
@@ -82,11 +90,16 @@ public final class MemoryReclaimer implements Reclaimer {
   private final MemoryBudget budget;
   private final Map<Step, Long> freed = new ConcurrentHashMap<>();
 
+  /** The refusals that the timer thread has logged, and when it last did. */
+  private long loggedRefusals;
+
+  private long refusalNanos;
+
   /** Guards the fields below. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Map<Step, Long> loggedNanos = new EnumMap<>(Step.class);
-  private Map<PartitionReader, MemorySurvey.Lag> lags = Map.of();
+  private Map<Subscription, MemorySurvey.Lag> lags = Map.of();
   private @Nullable Pass current;
 
   /** Until this time, no pass runs at the limit unless memory exceeds {@link #pausedBytes}. */
@@ -107,6 +120,7 @@ public final class MemoryReclaimer implements Reclaimer {
 
   /** Relieves memory that has grown without a publish, or could not give way before. */
   public void round() {
+    logRefusals();
     if (budget.pressure() != MemoryPressure.NONE) {
       relieve();
     } else if (lock.tryLock()) {
@@ -119,6 +133,25 @@ public final class MemoryReclaimer implements Reclaimer {
       } finally {
         lock.unlock();
       }
+    }
+  }
+
+  /** Logs the last step, refusal. Runs on the timer thread. */
+  private void logRefusals() {
+    long refusals = budget.messageRefusals() + budget.finalStateRefusals();
+    long now = services.nanos();
+    boolean refusesState = budget.refusesState();
+    if (refusals > loggedRefusals
+        && (loggedRefusals == 0 || now - refusalNanos >= LOG_PERIOD_NANOS)) {
+      LOG.warn(
+          "event=memory_refused refusals={} used_bytes={} limit_bytes={} state_full={}"
+              + " see blipmq explain",
+          refusals - loggedRefusals,
+          budget.usedBytes(),
+          budget.limitBytes(),
+          refusesState);
+      loggedRefusals = refusals;
+      refusalNanos = now;
     }
   }
 
@@ -158,16 +191,17 @@ public final class MemoryReclaimer implements Reclaimer {
       }
       current = null;
       long work = 0;
-      long before;
+      boolean more;
       do {
         // One eviction may let other messages go, which the survey has found to be needed.
-        before = totalFreedBytes();
+        long before = totalFreedBytes();
         Pass pass = new Pass(fits, true);
         while (pass.advance()) {
           work++;
         }
         finish(pass);
-      } while (budget.usedBytes() > fits && totalFreedBytes() - before > budget.reserveBytes());
+        more = pass.hasLeftBacklogs() || totalFreedBytes() - before > budget.reserveBytes();
+      } while (more && budget.usedBytes() > fits);
       pausedBytes = budget.usedBytes() > fits ? budget.usedBytes() + budget.reserveBytes() / 4 : -1;
       pausedUntilNanos =
           services.nanos() + Math.min(MAX_PAUSE_NANOS, work / WORK_PER_PAUSE * PAUSE_NANOS);
@@ -178,6 +212,10 @@ public final class MemoryReclaimer implements Reclaimer {
 
   private long totalFreedBytes() {
     return Stream.of(Step.values()).mapToLong(this::freedBytes).sum();
+  }
+
+  private int maxBacklogs() {
+    return (int) Math.max(MIN_BACKLOGS, budget.limitBytes() / LIMIT_PER_BACKLOG);
   }
 
   private long passBytes() {
@@ -200,7 +238,9 @@ public final class MemoryReclaimer implements Reclaimer {
   private void log(Step step, Holder holder) {
     Map<String, Object> pairs = new LinkedHashMap<>();
     pairs.put("step", step.label());
-    pairs.put("topic", holder.topic());
+    if (!holder.topic().isEmpty()) {
+      pairs.put("topic", holder.topic());
+    }
     if (!holder.subscription().isEmpty()) {
       pairs.put("subscription", holder.subscription());
     }
@@ -208,7 +248,7 @@ public final class MemoryReclaimer implements Reclaimer {
     LOG.infoPairs("memory_reclaimed", pairs);
   }
 
-  /** Whose memory gave way; the subscription is empty if there is none, or it has no name. */
+  /** Whose memory gave way; a name is empty if there is none. */
   private record Holder(String topic, String subscription) {}
 
   /** Does one unit of work; returns false if it has none left. */
@@ -221,34 +261,48 @@ public final class MemoryReclaimer implements Reclaimer {
 
   /** One survey, and the evictions that follow from it. */
   private final class Pass {
-    final MemorySurvey survey = new MemorySurvey(registry.topics().all().iterator(), lags);
+    final MemorySurvey survey =
+        new MemorySurvey(registry.topics().all().iterator(), lags, maxBacklogs());
     final Map<Step, Holder> firstHolders = new EnumMap<>(Step.class);
     private final Queue<Stage> stages = new ArrayDeque<>();
     private final long goalBytes;
     private @Nullable Work work;
+    private boolean evictedBacklog;
 
     /** The last subscription that has lost messages. Another does only if that is not enough. */
-    private @Nullable Object loser;
+    private @Nullable Subscription loser;
 
     /** Plans to bring memory a thirty-second below a mark. */
     Pass(long markBytes, boolean atLimit) {
       goalBytes = markBytes - passBytes();
       add(() -> idle(Idle.HISTORY, Step.HISTORY, 0));
-      add(() -> each(survey.backlogs(), one -> one.partition().divideBehindReaders()));
+      add(() -> each(survey.partitions(), MemoryEviction::divideBehindReaders));
       add(() -> idle(Idle.JOURNALED, Step.JOURNALED, 0));
-      add(() -> backlogs(one -> one.late() > 0 && one.unread().journaled()));
+      add(() -> backlogs(one -> one.isLate() && one.unread().journaled()));
+      add(() -> sessions(false));
       if (!atLimit) {
-        add(() -> backlogs(one -> one.late() > 0 && one.bytes() > budget.backlogShareBytes()));
+        add(() -> backlogs(one -> one.isLate() && one.bytes() > budget.backlogShareBytes()));
         return;
       }
       add(() -> each(survey.partitions(), this::evictUnused));
-      add(() -> backlogs(one -> one.late() > 0 && !one.unread().journaled()));
+      add(() -> backlogs(one -> one.isLate() && !one.unread().journaled()));
+      add(() -> sessions(true));
       add(() -> idle(Idle.RESULTS, Step.HISTORY, budget.limitBytes() / RESULT_DIVISOR));
       add(() -> each(List.of(registry), Registry::reclaimFromPassiveReaders));
       add(() -> idle(Idle.REQUESTED, Step.BACKLOG, 0));
       // No earlier survey may have seen a reader, if memory has filled at a stroke.
       add(() -> backlogs(one -> one.unread().journaled()));
-      stages.add(new Stage(markBytes, () -> backlogs(one -> !one.unread().journaled())));
+      stages.add(
+          new Stage(
+              markBytes,
+              () ->
+                  backlogs(
+                      one -> !one.unread().journaled() && (one.isLate() || !hasLeftBacklogs()))));
+    }
+
+    /** Whether another survey may find more backlogs like those that this pass has evicted. */
+    boolean hasLeftBacklogs() {
+      return survey.isPartial() && evictedBacklog;
     }
 
     private void add(Supplier<Work> plan) {
@@ -283,8 +337,18 @@ public final class MemoryReclaimer implements Reclaimer {
       };
     }
 
+    /** Evicts what offline sessions have left unacknowledged. */
+    private Work sessions(boolean mayLose) {
+      return each(
+          List.copyOf(registry.subscriptions().all()),
+          one -> {
+            long bytes = new OfflineSession(one).evict(mayLose);
+            count(Step.JOURNALED, bytes, new Holder("", one.name()));
+          });
+    }
+
     private void evictUnused(MemoryEviction partition) {
-      count(Step.HISTORY, partition.evictUnused(), partition, null);
+      count(Step.HISTORY, partition.evictUnused(), partition, "");
     }
 
     /** Shortens the longest idle messages of a kind, but spares some bytes of the shortest. */
@@ -297,7 +361,7 @@ public final class MemoryReclaimer implements Reclaimer {
           return false;
         }
         long bytes = first.partition().evictIdle();
-        count(step, bytes, first.partition(), null);
+        count(step, bytes, first.partition(), "");
         left[0] -= Math.min(bytes, first.bytes());
         if (bytes > 0 && bytes < first.bytes()) {
           longest.add(new IdleMessages(first.partition(), first.bytes() - bytes));
@@ -308,13 +372,13 @@ public final class MemoryReclaimer implements Reclaimer {
 
     /** Evicts backlogs, those of the slowest subscription first. */
     private Work backlogs(Predicate<Backlog> which) {
-      List<Backlog> chosen = survey.backlogs().stream().filter(which).toList();
+      List<Backlog> chosen = survey.slowestFirst(which);
       // Losing less than the reserve would help nobody: the memory is held by something else.
       boolean worthIt =
-          chosen.stream().allMatch(one -> one.unread().journaled())
+          survey.isPartial()
+              || chosen.stream().allMatch(one -> one.unread().journaled())
               || chosen.stream().mapToLong(Backlog::bytes).sum() > budget.reserveBytes();
-      Queue<Backlog> slowest =
-          new ArrayDeque<>(worthIt ? MemorySurvey.slowestFirst(chosen) : List.of());
+      Queue<Backlog> slowest = new ArrayDeque<>(worthIt ? chosen : List.of());
       return () -> {
         Backlog first = slowest.peek();
         if (first == null) {
@@ -328,7 +392,8 @@ public final class MemoryReclaimer implements Reclaimer {
           loser = first.subscription();
         }
         long bytes = first.partition().evict(first.unread());
-        count(step, bytes, first.partition(), first.unread().reader());
+        evictedBacklog |= bytes >= 0;
+        count(step, bytes, first.partition(), first.subscription().name());
         if (bytes < 0) {
           slowest.remove();
         }
@@ -340,13 +405,14 @@ public final class MemoryReclaimer implements Reclaimer {
       return budget.usedBytes() <= goalBytes + passBytes();
     }
 
-    private void count(
-        Step step, long bytes, MemoryEviction partition, @Nullable PartitionReader reader) {
+    private void count(Step step, long bytes, MemoryEviction partition, String subscription) {
+      count(step, bytes, new Holder(partition.partition().topic().name(), subscription));
+    }
+
+    private void count(Step step, long bytes, Holder holder) {
       if (bytes > 0) {
         freed.merge(step, bytes, Long::sum);
-        String subscription = reader instanceof Cursor cursor ? cursor.subscription().name() : "";
-        firstHolders.putIfAbsent(
-            step, new Holder(partition.partition().topic().name(), subscription));
+        firstHolders.putIfAbsent(step, holder);
       }
     }
   }

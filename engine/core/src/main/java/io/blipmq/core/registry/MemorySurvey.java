@@ -1,13 +1,13 @@
 package io.blipmq.core.registry;
 
 import io.blipmq.core.delivery.Cursor;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryEviction;
 import io.blipmq.core.topic.MemoryEviction.Idle;
 import io.blipmq.core.topic.MemoryEviction.Unread;
 import io.blipmq.core.topic.MemoryEviction.Usage;
 import io.blipmq.core.topic.Partition;
-import io.blipmq.core.topic.PartitionReader;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -17,43 +17,73 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.function.Predicate;
 
 /**
  * Finds out who holds the memory of messages, one topic at a time. One thread at a time.
  *
  * <p>Slowness is measured in surveys, because the creation times of messages come from the
- * publishers' clocks: a reader is <i>late</i> if it has not yet read what an earlier survey found
- * unread. A reader that is never late is prompt.
+ * publishers' clocks. Each survey notes one backlog of every subscription. The subscription is
+ * <i>late</i> if it has not read that backlog by the next survey, and otherwise prompt.
+ *
+ * <p>A pattern may have very many backlogs, so only the weightiest are kept.
  */
 final class MemorySurvey {
   private final Iterator<BrokerTopic> topics;
-  private final Map<PartitionReader, Lag> earlier;
-  private final Map<PartitionReader, Lag> lags = new HashMap<>();
+  private final Map<Subscription, Lag> earlier;
+  private final int maxBacklogs;
+  private final Map<Subscription, Lag> lags = new HashMap<>();
   private final Map<Idle, Queue<IdleMessages>> idle = new EnumMap<>(Idle.class);
-  private final List<Backlog> backlogs = new ArrayList<>();
+  private final Queue<Backlog> backlogs =
+      new PriorityQueue<>(Comparator.comparingDouble(Backlog::weight));
   private final List<MemoryEviction> partitions = new ArrayList<>();
+  private boolean partial;
 
-  /** A reader has failed to reach this offset for this many surveys. */
-  record Lag(long end, int surveys) {}
+  /** How far a subscription is behind. */
+  static final class Lag {
+    /** For how many surveys in a row it has been late. */
+    final int late;
+
+    /** It is late again unless this cursor reaches this offset. */
+    Cursor cursor;
+
+    long end;
+    long bytes;
+
+    Lag(int late, Cursor cursor, long end) {
+      this.late = late;
+      this.cursor = cursor;
+      this.end = end;
+    }
+
+    double slowness() {
+      return (late + 1.0) * bytes;
+    }
+  }
 
   /** Messages that no reader in memory waits for. */
   record IdleMessages(MemoryEviction partition, long bytes) {}
 
-  /** A reader's unread messages in one partition, and for how many surveys it has been late. */
-  record Backlog(MemoryEviction partition, Unread unread, int late) {
+  /** A cursor's unread messages. */
+  record Backlog(MemoryEviction partition, Unread unread, Subscription subscription, Lag lag) {
     long bytes() {
       return unread.bytes();
     }
 
-    Object subscription() {
-      return unread.reader() instanceof Cursor cursor ? cursor.subscription() : unread.reader();
+    boolean isLate() {
+      return lag.late > 0;
+    }
+
+    double weight() {
+      return (lag.late + 1.0) * bytes();
     }
   }
 
   /** Begins a survey, given the {@link #lags} of the previous one. */
-  MemorySurvey(Iterator<BrokerTopic> topics, Map<PartitionReader, Lag> earlier) {
+  MemorySurvey(Iterator<BrokerTopic> topics, Map<Subscription, Lag> earlier, int maxBacklogs) {
     this.topics = topics;
     this.earlier = earlier;
+    this.maxBacklogs = maxBacklogs;
   }
 
   /** Visits the next topic; returns false if there is none. */
@@ -73,22 +103,43 @@ final class MemorySurvey {
       idle(usage.idle()).add(new IdleMessages(partition, usage.idleBytes()));
     }
     for (Unread unread : usage.unread()) {
-      Lag before = earlier.get(unread.reader());
-      Lag lag =
-          before != null && unread.position() < before.end()
-              ? new Lag(before.end(), before.surveys() + 1)
-              : new Lag(unread.end(), 0);
-      lags.put(unread.reader(), lag);
-      backlogs.add(new Backlog(partition, unread, lag.surveys()));
+      if (unread.reader() instanceof Cursor cursor) {
+        Lag lag = note(cursor, unread);
+        if (unread.evictable()) {
+          backlogs.add(new Backlog(partition, unread, cursor.subscription(), lag));
+        }
+      }
+      if (backlogs.size() > maxBacklogs) {
+        backlogs.remove();
+        partial = true;
+      }
     }
   }
 
-  Map<PartitionReader, Lag> lags() {
+  private Lag note(Cursor cursor, Unread unread) {
+    Lag before = earlier.get(cursor.subscription());
+    int late = before != null && before.cursor.position() < before.end ? before.late + 1 : 0;
+    Lag lag =
+        lags.computeIfAbsent(cursor.subscription(), ignored -> new Lag(late, cursor, unread.end()));
+    if (before != null && before.cursor == cursor && unread.position() < before.end) {
+      lag.cursor = cursor;
+      lag.end = before.end;
+    }
+    lag.bytes += unread.bytes();
+    return lag;
+  }
+
+  Map<Subscription, Lag> lags() {
     return lags;
   }
 
   List<MemoryEviction> partitions() {
     return partitions;
+  }
+
+  /** Returns whether some backlogs were left out. */
+  boolean isPartial() {
+    return partial;
   }
 
   /** Returns the idle messages of a kind, longest first. The caller may change the queue. */
@@ -97,33 +148,17 @@ final class MemorySurvey {
         kind, ignored -> new PriorityQueue<>((a, b) -> Long.compare(b.bytes(), a.bytes())));
   }
 
-  List<Backlog> backlogs() {
-    return backlogs;
-  }
-
   /**
    * Returns some backlogs, those of the slowest subscription first. A subscription is the slower,
    * the more it holds and the longer it has been late. Its largest backlog comes first.
    */
-  static List<Backlog> slowestFirst(List<Backlog> some) {
-    Map<Object, List<Backlog>> bySubscription = new HashMap<>();
-    record Ranked(List<Backlog> backlogs, double slowness) {}
-    List<List<Backlog>> found = new ArrayList<>();
-    for (Backlog backlog : some) {
-      List<Backlog> own =
-          bySubscription.computeIfAbsent(backlog.subscription(), ignored -> new ArrayList<>());
-      if (own.isEmpty()) {
-        found.add(own);
-      }
-      own.add(backlog);
-    }
-    return found.stream()
-        .map(own ->
-            new Ranked(
-                own, own.stream().mapToDouble(one -> (one.late() + 1.0) * one.bytes()).sum()))
-        .sorted(Comparator.comparingDouble(Ranked::slowness).reversed())
-        .flatMap(one ->
-            one.backlogs().stream().sorted(Comparator.comparingLong(Backlog::bytes).reversed()))
+  List<Backlog> slowestFirst(Predicate<Backlog> which) {
+    return backlogs.stream()
+        .filter(which)
+        .sorted(
+            Comparator.<Backlog>comparingDouble(one -> -one.lag().slowness())
+                .thenComparingInt(one -> one.subscription().id())
+                .thenComparingLong(one -> -one.bytes()))
         .toList();
   }
 }

@@ -55,6 +55,7 @@ public final class Registry {
   private final SubscriptionRegistry subscriptions;
   private final PassiveReaders passiveReaders;
   private final TopicExpiry expiry;
+  private final CrowdedNames crowdedNames = new CrowdedNames(this);
   private final MemoryReclaimer reclaimer;
   private final ReentrantLock registryLock = new ReentrantLock();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -124,6 +125,10 @@ public final class Registry {
 
   public MemoryReclaimer reclaimer() {
     return reclaimer;
+  }
+
+  CrowdedNames crowdedNames() {
+    return crowdedNames;
   }
 
   PassiveReaders passiveReaders() {
@@ -217,7 +222,12 @@ public final class Registry {
   public BrokerTopic make(String name, TopicOptions options, TopicOrigin origin) {
     refuseIfClosed();
     creatingTopic.run();
-    return expiry.withRoomForTopic(() -> topics.create(name, options, origin));
+    return expiry.withRoomForTopic(() -> {
+      if (origin == TopicOrigin.IMPLICIT) {
+        crowdedNames.check(name);
+      }
+      return topics.create(name, options, origin);
+    });
   }
 
   // ---- subscriptions

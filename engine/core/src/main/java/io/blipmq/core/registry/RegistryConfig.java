@@ -12,6 +12,7 @@ import java.time.Duration;
  * @param history what a partition keeps in memory for late subscribers
  * @param deadLetters the retention of dead-letter topics
  * @param createTopics whether a topic is created by its first use
+ * @param evictUnreadTopics whether small unread topics are deleted instead of refusing new state
  */
 public record RegistryConfig(
     SubscriptionSettings subscriptions,
@@ -21,4 +22,5 @@ public record RegistryConfig(
     Duration defaultTtl,
     Duration dedupWindow,
     SizeLimit sizeLimit,
-    boolean createTopics) {}
+    boolean createTopics,
+    boolean evictUnreadTopics) {}

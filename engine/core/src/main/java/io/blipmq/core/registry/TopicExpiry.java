@@ -17,9 +17,11 @@ import io.blipmq.core.topic.table.Table;
 import io.blipmq.core.topic.table.Tables;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -39,6 +41,9 @@ import java.util.function.Supplier;
  *   unread QoS 1   kept                             dormant, then deleted with its history
  * </pre>
  *
+ * <p>With {@code evictUnreadTopics}, the oldest dormant topics are deleted instead of refusing
+ * state.
+ *
  * <p>An earlier release did not record whether a topic with default options was declared. Such a
  * topic is deleted only when memory for state is full.
  *
@@ -49,6 +54,9 @@ public final class TopicExpiry {
   private static final long QUIET_MILLIS = 60_000;
   private static final int TURNS_PER_ROUND = 2_000;
   private static final int TURNS_PER_NEW_TOPIC = 32;
+
+  /** A topic with more unread messages than this is never deleted early. */
+  private static final int MAX_EVICTED_MESSAGES = 64;
 
   /** After a search through all topics has freed nothing, the next one waits this long. */
   private static final long SEARCH_PAUSE_MILLIS = 100;
@@ -71,6 +79,11 @@ public final class TopicExpiry {
   private final Table retained;
   private final Queue<Watched> watched = new ArrayDeque<>();
   private final Queue<DormantTopic> dormant = new ArrayDeque<>();
+
+  /** The dormant topics, oldest first, if they may be deleted early. */
+  private final Queue<DormantTopic> evictable =
+      new PriorityQueue<>(
+          Comparator.comparingLong(DormantTopic::newestMillis).thenComparingInt(DormantTopic::id));
 
   /** By dormant topic's id, the offset before which the log has asked to evict messages. */
   private final Map<Integer, Long> evictions = new ConcurrentHashMap<>();
@@ -123,6 +136,7 @@ public final class TopicExpiry {
     if (watched.size() + dormant.size() > 2L * topics.size() + TURNS_PER_ROUND) {
       watched.removeIf(one -> !mayGo(one.topic));
       dormant.removeIf(one -> !isCurrent(one));
+      evictable.removeIf(one -> !isCurrent(one));
     }
   }
 
@@ -147,8 +161,27 @@ public final class TopicExpiry {
     registry.passiveReaders().makeRoomForState();
   }
 
+  /** Deletes the oldest dormant topics, if that is allowed; returns whether it has deleted any. */
+  private boolean evictDormant(long targetBytes) {
+    long before = budget.stateBytes();
+    while (budget.stateBytes() > targetBytes && !recovering && mayRemoveNow()) {
+      DormantTopic oldest = evictable.poll();
+      if (oldest == null) {
+        break;
+      }
+      if (isCurrent(oldest) && !mustStay(oldest.name())) {
+        dropHistory(oldest, oldest.next());
+      }
+    }
+    return budget.stateBytes() < before;
+  }
+
   /** Runs an action that adds state. If memory is short, deletes idle topics and retries. */
   <T> T withRoom(Supplier<T> add) {
+    return budget.withRetries(() -> retryWithRoom(add));
+  }
+
+  private <T> T retryWithRoom(Supplier<T> add) {
     makeRoom();
     while (true) {
       long before = budget.stateBytes();
@@ -168,10 +201,14 @@ public final class TopicExpiry {
 
   /** Like {@link #withRoom}, but also ends the passive readers that keep idle topics in use. */
   BrokerTopic withRoomForTopic(Supplier<BrokerTopic> create) {
+    return budget.withRetries(() -> retryWithoutPassiveReaders(create));
+  }
+
+  private BrokerTopic retryWithoutPassiveReaders(Supplier<BrokerTopic> create) {
     while (true) {
       long refusals = budget.stateRefusals();
       try {
-        return withRoom(create);
+        return retryWithRoom(create);
       } catch (BlipException.QueueFull e) {
         if (budget.stateRefusals() == refusals
             || !registry.passiveReaders().evictHalf(cursor -> isExpendable(cursor.brokerTopic()))) {
@@ -213,6 +250,7 @@ public final class TopicExpiry {
     for (long left = 2L * watched.size(); left > 0 && budget.stateBytes() > target; left--) {
       freed |= turn(Urgency.FULL);
     }
+    freed |= evictDormant(target);
     nextSearchMillis = freed ? Long.MIN_VALUE : millis() + SEARCH_PAUSE_MILLIS;
     return freed;
   }
@@ -300,13 +338,28 @@ public final class TopicExpiry {
           case NOTHING -> retire(topic, end);
           case HISTORY ->
               (sooner || (ageMillis > 0 && idleMillis >= ageMillis)) && retire(topic, end);
-          case UNREAD -> sooner && sleep(topic, end);
+          case UNREAD -> sooner && (sleep(topic, end) || evictUnread(topic, end, urgency));
           case IN_USE -> false;
         };
     if (!gone && contents == TopicContents.HISTORY) {
       recordRead(one);
     }
     return gone;
+  }
+
+  /** Without a journal no topic becomes dormant, so a small one is deleted at once if allowed. */
+  private boolean evictUnread(BrokerTopic topic, long end, Urgency urgency) {
+    long unread = end - partition(topic).firstKept();
+    boolean evicted =
+        config.evictUnreadTopics()
+            && log.isEmpty()
+            && urgency == Urgency.FULL
+            && unread <= MAX_EVICTED_MESSAGES
+            && retire(topic, end);
+    if (evicted) {
+      registry.services().tally().dropped(DropReason.UNREAD, unread);
+    }
+    return evicted;
   }
 
   /** Stores the read marks, because after a restart the topic would otherwise count as unread. */
@@ -371,6 +424,9 @@ public final class TopicExpiry {
     }
     topics.sleep(topic, compact.get());
     dormant.add(compact.get());
+    if (config.evictUnreadTopics()) {
+      evictable.add(compact.get());
+    }
     return true;
   }
 

@@ -99,6 +99,7 @@ public final class IdDeduplication {
   private void answerAfter(List<CompletableFuture<Void>> originals, Duplicate duplicate) {
     long cost = WAITING_BYTES * originals.size();
     if (!services.takeMemory(cost)) {
+      services.budget().messageRefused(services.nanos());
       duplicate.refuse(ErrorCode.QUEUE_FULL, "the broker's memory is full; slow down");
       return;
     }

@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <p>When messages have filled the limit, state may exceed it by an eighth, and consumers with
  * their unsettled messages by a quarter. Otherwise no consumer could connect to drain them.
  *
+ * <p>A small <em>reserve</em> is kept from whatever has grown. Above the limit, it admits messages
+ * to partitions that hold next to none. Below the share for state, it admits sessions and
+ * subscriptions when topics are refused.
+ *
  * <p>The state of passive readers is only <em>borrowed</em>. It keeps no other state from being
  * added, and up to a sixteenth of the limit of it keeps no message out. When more is needed, the
  * registry ends such readers.
@@ -63,6 +67,9 @@ public final class MemoryBudget {
   private final AtomicLong borrowed = new AtomicLong();
   private final AtomicLong stateRefusals = new AtomicLong();
   private final AtomicLong messageRefusals = new AtomicLong();
+  private final AtomicLong finalStateRefusals = new AtomicLong();
+  private volatile boolean refusesState;
+  private volatile @Nullable Thread retrying;
   private volatile long refusedNanos;
   private volatile @Nullable Thread overdrawing;
 
@@ -150,6 +157,7 @@ public final class MemoryBudget {
     return false;
   }
 
+  /** Counts a publication that was refused for lack of memory. */
   void messageRefused(long nowNanos) {
     refusedNanos = nowNanos;
     messageRefusals.incrementAndGet();
@@ -236,6 +244,15 @@ public final class MemoryBudget {
     return held <= 0 || !isShort(usedNow) || held < (limit + limit / 4 - usedNow) / 4;
   }
 
+  /**
+   * Like {@link #isWithinShare(long)}, for all partitions of a subscription whose backlog can wait
+   * in the journal. It has no need for the extra quarter, and so keeps no publisher out.
+   */
+  public boolean mayHoldUnsettled(long held) {
+    long now = used.get();
+    return !isShort(now) || held < Math.max(reserveBytes(), limit - now) / 4;
+  }
+
   public void release(long bytes) {
     used.addAndGet(-bytes);
   }
@@ -252,7 +269,7 @@ public final class MemoryBudget {
 
   /** Like {@link #checkState(long, String)}; borrowed state must fit beside all other state. */
   public void checkState(long bytes, String what, boolean borrows) {
-    checkState(bytes, what, recoveredLimit(), borrows ? 0 : borrowed.get());
+    checkState(bytes, what, recoveredLimit(), borrows ? 0 : -borrowed.get());
   }
 
   private long recoveredLimit() {
@@ -262,18 +279,71 @@ public final class MemoryBudget {
 
   /**
    * Like {@link #checkState}, for a topic or retained message. These may not use the extra room
-   * that is left above oversized recovered state.
+   * that is left above oversized recovered state, nor the last quarter of the reserve: a device can
+   * still connect and subscribe.
    */
   public void checkContent(long bytes, String what) {
-    checkState(bytes, what, 0, borrowed.get());
+    checkState(bytes, what, 0, reserveBytes() / 4 - borrowed.get());
   }
 
-  private void checkState(long bytes, String what, long leastLimit, long ignoredBytes) {
+  /** Whether the state has reached its reserve, which is not for more of what has grown. */
+  public boolean isStateInReserve() {
+    return fixedStateBytes() > stateLimitBytes() - reserveBytes();
+  }
+
+  /** Counts a refusal of state, and returns its exception. */
+  public BlipException.QueueFull refuseState(String message) {
+    stateRefusals.incrementAndGet();
+    if (!Thread.currentThread().equals(retrying)) {
+      stateRefused();
+    }
+    return new BlipException.QueueFull(message);
+  }
+
+  private void stateRefused() {
+    finalStateRefusals.incrementAndGet();
+    refusesState = true;
+  }
+
+  /**
+   * Runs an action that frees state and tries again when it is refused. Only a refusal that it
+   * passes on is final. Needs the registry lock.
+   */
+  public <T> T withRetries(Supplier<T> add) {
+    Thread outer = retrying;
+    long refusals = stateRefusals.get();
+    retrying = Thread.currentThread();
+    try {
+      return add.get();
+    } catch (BlipException.QueueFull e) {
+      if (outer == null && stateRefusals.get() > refusals) {
+        stateRefused();
+      }
+      throw e;
+    } finally {
+      retrying = outer;
+    }
+  }
+
+  /** Returns how often a client was refused new state. */
+  public long finalStateRefusals() {
+    return finalStateRefusals.get();
+  }
+
+  /** Whether state has been refused, and has not had room since; or exceeds its share. */
+  public boolean refusesState() {
+    boolean near = stateLimitBytes() - state.get() < reserveBytes() + minFreeStateBytes();
+    if (!near && refusesState) {
+      refusesState = false;
+    }
+    return (near && refusesState) || recoveredState > 0;
+  }
+
+  private void checkState(long bytes, String what, long leastLimit, long extraBytes) {
     boolean mayOverdraw = Thread.currentThread().equals(overdrawing);
     long most = Math.max(leastLimit, mayOverdraw ? overdraftBytes() : stateLimitBytes());
-    if (state.get() - ignoredBytes + bytes > most) {
-      stateRefusals.incrementAndGet();
-      throw new BlipException.QueueFull(
+    if (state.get() + extraBytes + bytes > most) {
+      throw refuseState(
           ("no memory for %s: it needs %d bytes, and topics, subscriptions and sessions"
                       + " use %d of")
                   .formatted(what, bytes, state.get())
@@ -295,6 +365,7 @@ public final class MemoryBudget {
   private void check(long bytes, String what, long most) {
     long now = used.get();
     if (now + bytes > most) {
+      finalStateRefusals.incrementAndGet();
       throw new BlipException.QueueFull(
           "no memory for %s: %d bytes are in use, and the limit is %d; consume more, or raise"
                   .formatted(what, now, limit)
@@ -371,6 +442,10 @@ public final class MemoryBudget {
     return state.get();
   }
 
+  public long retainedBytes() {
+    return retained.get();
+  }
+
   /** Returns the state that never gives way to messages. */
   public long fixedStateBytes() {
     return state.get() - borrowed.get();
@@ -402,7 +477,11 @@ public final class MemoryBudget {
 
   /** Whether so little memory for state is left that a topic with a few readers may not fit. */
   public boolean isStateFull() {
-    return stateLimitBytes() - state.get() < Math.max(stateLimitBytes() / 200, MIN_FREE_BYTES);
+    return stateLimitBytes() - state.get() < reserveBytes() / 4 + minFreeStateBytes();
+  }
+
+  private long minFreeStateBytes() {
+    return Math.max(stateLimitBytes() / 200, MIN_FREE_BYTES);
   }
 
   /** How often {@link #checkState} has refused because the share for state was used up. */

@@ -48,15 +48,17 @@ public final class MemoryEviction {
    * @param end the offset after them
    * @param bytes their estimated memory
    * @param journaled whether the journal has them all, so that the reader loses none by eviction
+   * @param evictable false without a journal, unless the reader is passive
    */
   public record Unread(
-      PartitionReader reader, long position, long end, long bytes, boolean journaled) {}
+      PartitionReader reader,
+      long position,
+      long end,
+      long bytes,
+      boolean journaled,
+      boolean evictable) {}
 
-  /**
-   * The memory of a partition's messages at one moment.
-   *
-   * @param unread the backlogs that can be evicted
-   */
+  /** The memory of a partition's messages at one moment. */
   public record Usage(long bytes, Idle idle, long idleBytes, List<Unread> unread) {}
 
   MemoryEviction(
@@ -79,12 +81,11 @@ public final class MemoryEviction {
   /** Measures the memory, and changes nothing. */
   public Usage usage() {
     return partition.locked(() -> {
-      boolean journaled = partition.services().journaled();
       List<Unread> unread = new ArrayList<>(0);
       for (PartitionReader reader : readers) {
         Chunk chunk = reader.chunk();
         long position = reader.position();
-        if (chunk != null && position < partition.visible() && (journaled || reader.isPassive())) {
+        if (chunk != null && position < partition.visible()) {
           unread.add(unread(reader, chunk, position));
         }
       }
@@ -96,7 +97,8 @@ public final class MemoryEviction {
     // Messages may be packed, so adding up their sizes would be slow.
     double share = (double) (chain.next() - position) / Math.max(1, chain.next() - chunk.base);
     long bytes = (long) (Math.min(1, share) * (chain.bytes() - chunk.bytesBefore));
-    return new Unread(reader, position, partition.visible(), bytes, isJournaled(chunk));
+    boolean evictable = partition.services().journaled() || reader.isPassive();
+    return new Unread(reader, position, partition.visible(), bytes, isJournaled(chunk), evictable);
   }
 
   private boolean isJournaled(Chunk from) {

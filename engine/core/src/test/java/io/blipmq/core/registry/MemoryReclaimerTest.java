@@ -2,6 +2,7 @@ package io.blipmq.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -12,6 +13,10 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryLog;
+import io.blipmq.core.explain.Finding;
+import io.blipmq.core.registry.MemoryReclaimer.Step;
+import io.blipmq.core.registry.MemoryStats.Holder;
+import io.blipmq.core.topic.table.Table;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,6 +91,10 @@ class MemoryReclaimerTest {
     }
     assertThat(lowest).isGreaterThan(LIMIT / 100 * 70);
     assertThat(dropped()).isZero();
+    assertThat(engine.broker.memoryStats().reclaimedBytes())
+        .containsEntry(Step.JOURNALED, 0L)
+        .containsEntry(Step.BACKLOG, 0L)
+        .hasEntrySatisfying(Step.HISTORY, bytes -> assertThat(bytes).isGreaterThan(LIMIT));
     assertThat(history("quiet/+")).hasSize(5);
     assertThat(history("home/7").getLast().offset()).isEqualTo(199);
   }
@@ -157,6 +166,155 @@ class MemoryReclaimerTest {
   }
 
   @Test
+  void forgottenSessionsWithMoreBacklogsThanASurveyKeepsGiveWay() {
+    for (int i = 0; i < 3; i++) {
+      engine.setReader("forgotten-" + i, "home/#").close();
+    }
+    Reader prompt = engine.setReader("", "home/#");
+    for (int round = 0; round < 12; round++) {
+      for (int room = 0; room < 15; room++) {
+        publishToEach("home/" + room + "/", 20, 1_000, QoS.AT_MOST_ONCE);
+        assertThat(drain(prompt)).hasSize(20);
+      }
+    }
+    assertThat(dropped()).isPositive();
+  }
+
+  @Test
+  void sessionsThatAcknowledgeNothingKeepNoPublisherOut() {
+    List<Reader> stalled = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      stalled.add(engine.setReader("viewer-" + i, "camera/" + i + "/#"));
+    }
+    int[] got = new int[stalled.size()];
+    for (int round = 0; round < 10; round++) {
+      for (int i = 0; i < stalled.size(); i++) {
+        publishToEach("camera/" + i + "/", 20, 20_000, QoS.AT_LEAST_ONCE);
+        got[i] += stalled.get(i).poll().size();
+      }
+    }
+    for (int i = 0; i < stalled.size(); i++) {
+      stalled.get(i).close();
+      assertThat(got[i]).isBetween(1, 199);
+      assertThat(drain(engine.setReader("viewer-" + i))).hasSize(200);
+    }
+  }
+
+  @Test
+  void whatAnOfflineSessionLeftUnacknowledgedGivesWayAndReturnsInOrder() {
+    Reader viewer = engine.setReader("viewer", "camera/#");
+    List<Got> sent = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      publish("camera/" + i % 7, 10_000, QoS.AT_LEAST_ONCE);
+      sent.addAll(viewer.poll());
+    }
+    viewer.ack(sent.remove(50));
+    viewer.close();
+    Reader slow = engine.setReader("", "sensor/#");
+    for (int round = 0; round < 16; round++) {
+      publishToEach("sensor/", 20, 10_000, QoS.AT_MOST_ONCE);
+    }
+
+    assertThat(engine.broker.memoryStats().heldBytes(Holder.UNACKNOWLEDGED)).isZero();
+    assertThat(drain(slow)).hasSize(320);
+    assertThat(drain(engine.setReader("viewer")))
+        .extracting(one -> one.topic() + "@" + one.offset() + ":" + one.message().size())
+        .isEqualTo(sent.stream().map(one -> one.topic() + "@" + one.offset() + ":10000").toList());
+    assertThat(engine.broker.lag("", "viewer")).isZero();
+    assertThat(dropped()).isZero();
+  }
+
+  /** Publishes to one-time topics until that is refused, or to this many; returns their number. */
+  private int scan(int most) {
+    for (int i = 0; i < most; i++) {
+      try {
+        publish("home/scanner/" + i + "/rssi", 10, QoS.AT_LEAST_ONCE);
+        engine.time.advance(Duration.ofMillis(1));
+      } catch (BlipException.QueueFull e) {
+        return i;
+      }
+    }
+    return most;
+  }
+
+  private void addDevice(String name) {
+    engine.broker.table("sessions").put(name, Message.of(new byte[300]), Table.NOBODY);
+    engine.setReader(name, "command/" + name + "/#");
+    for (int i = 0; i < 5; i++) {
+      Message value = Message.builder(new byte[400]).retained().build();
+      engine.publish("home/" + name + "/" + i, value).confirmed();
+    }
+  }
+
+  private List<Finding> findings() {
+    return engine.broker.explainer().broker().findings();
+  }
+
+  @Test
+  void oneTimeTopicsAreRefusedBeforeANewDevice() {
+    int topics = scan(100_000);
+    assertThat(engine.broker.budget().stateBytes()).isBetween(LIMIT / 2 / 100 * 96L, LIMIT / 2L);
+    addDevice("lamp");
+    assertThat(findings())
+        .filteredOn(one -> one.code().equals("state-full"))
+        .singleElement()
+        .satisfies(one -> assertThat(one.why()).contains("home/scanner/+"));
+    assertThat(engine.broker.memoryStats().refusedState()).isOne();
+
+    engine = engine.restart();
+    addDevice("fan");
+    assertThat(engine.broker.stats().topics()).isEqualTo(topics + 10);
+    assertThat(history("home/scanner/0/rssi")).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void unreadTopicsAreGivenUpOnlyIfThatIsAllowed(boolean journaled) {
+    BrokerConfig evicting = CONFIG.withEvictUnreadTopics(true);
+    engine = journaled ? Engine.on(evicting, new MemoryLog()) : Engine.inMemory(evicting);
+    addDevice("lamp");
+    engine.reader("jobs", SubscribeOptions.group("g")).close();
+    publish("jobs", 10, QoS.AT_LEAST_ONCE);
+
+    assertThat(scan(10_000)).isEqualTo(10_000);
+
+    assertThat(engine.broker.stats().drops().unread())
+        .isPositive()
+        .isEqualTo(10_006 - engine.broker.stats().topics());
+    assertThat(history("home/scanner/0/rssi")).isEmpty();
+    assertThat(history("home/scanner/9990/rssi")).hasSize(1);
+    assertThat(history("home/lamp/+")).hasSize(5);
+    assertThat(drain(engine.reader("jobs", SubscribeOptions.group("g")))).hasSize(1);
+    assertThat(engine.broker.memoryStats().refusedState()).isZero();
+  }
+
+  @Test
+  void explainSaysFullOnlyAfterARefusalAndNamesTheHolder() {
+    open(false);
+    engine.setReader("collector", "orders/#").close();
+    int sent = 0;
+    while (used() < LIMIT - 20_000) {
+      publish("orders/" + sent++ % 10, 10_000, QoS.AT_LEAST_ONCE);
+    }
+    assertThat(findings())
+        .extracting(Finding::code)
+        .contains("memory-short")
+        .doesNotContain("memory-full");
+
+    while (engine.publish("orders/0", Message.of(new byte[10_000])).refusal == null) {
+      assertThat(engine.broker.memoryStats().refusedMessages()).isZero();
+    }
+    assertThat(engine.broker.memoryStats().refusedMessages()).isOne();
+    assertThat(findings())
+        .filteredOn(one -> one.code().equals("memory-full"))
+        .singleElement()
+        .satisfies(one -> assertThat(one.why()).contains("MQTT session collector has not read"));
+
+    engine.advance(Duration.ofMinutes(2));
+    assertThat(findings()).extracting(Finding::code).doesNotContain("memory-full");
+  }
+
+  @Test
   void delayedMessagesLeaveRoomForOtherQueues() {
     Reader worker = engine.reader("other", SubscribeOptions.group("g"));
     Message later =
@@ -164,7 +322,8 @@ class MemoryReclaimerTest {
     while (engine.publish("later", later).refusal == null) {
       assertThat(used()).isLessThan(LIMIT);
     }
-    assertThat(used()).isGreaterThan(LIMIT / 100 * 96);
+    assertThat(engine.broker.memoryStats().heldBytes(Holder.DELAYED))
+        .isGreaterThan(LIMIT / 100 * 96);
 
     for (int i = 0; i < 100; i++) {
       publish("other", 10_000, QoS.AT_LEAST_ONCE);

@@ -433,17 +433,19 @@ class TopicExpiryTest {
   void whenStateIsFullATopicGetsItsFirstWorkerAndOtherGroupsAreRefused() {
     assertThatThrownBy(() -> useOnce(5_000, QoS.AT_LEAST_ONCE))
         .isInstanceOf(BlipException.QueueFull.class);
-    // Leaves room for a topic, but not for its group as well.
+    // Leaves room for a topic, but not for its group as well, which is too large for the reserve.
+    String filter = "key == '" + "x".repeat(4_000) + "'";
     engine.broker.budget().takeState(-1_500);
     time.advance(Duration.ofSeconds(1));
 
-    assertThatThrownBy(() -> engine.reader("new", SubscribeOptions.group("g")))
+    assertThatThrownBy(() -> engine.reader("new", SubscribeOptions.group("g").withFilter(filter)))
         .isInstanceOf(BlipException.QueueFull.class);
 
     Engine.Reader worker = engine.reader("reply/0", SubscribeOptions.group("first"));
     worker.poll(0);
     assertThat(worker.texts()).containsExactly("m");
-    assertThatThrownBy(() -> engine.reader("reply/0", SubscribeOptions.group("second")))
+    assertThatThrownBy(
+            () -> engine.reader("reply/0", SubscribeOptions.group("second").withFilter(filter)))
         .isInstanceOf(BlipException.QueueFull.class);
   }
 

@@ -37,6 +37,7 @@ final class DelayIndex {
   long last;
 
   private long payloadBytes;
+  private long chargedBytes;
 
   private record LaneKey(int topic, int partition, boolean memoryOnly) {}
 
@@ -57,7 +58,7 @@ final class DelayIndex {
             key -> new Lane(topic, key.partition(), memoryOnly, due));
     Delayed added = new Delayed(lane, position);
     sets(added).forEach(set -> set.add(added));
-    services.budget().take(ENTRY_BYTES + (lane.size++ == 0 ? LANE_BYTES : 0));
+    charge(ENTRY_BYTES + (lane.size++ == 0 ? LANE_BYTES : 0));
     topic.countDelayed(1);
     return added;
   }
@@ -71,12 +72,12 @@ final class DelayIndex {
     sets(gone).forEach(set -> set.remove(gone));
     lane.queue.remove(gone);
     hold(gone, null);
-    services.budget().release(ENTRY_BYTES);
+    charge(-ENTRY_BYTES);
     lane.topic.countDelayed(-1);
     if (--lane.size == 0) {
       lanes.remove(new LaneKey(gone.topic(), lane.partition, lane.memoryOnly));
       services.timers().cancel(lane);
-      services.budget().release(LANE_BYTES);
+      charge(-LANE_BYTES);
     }
   }
 
@@ -93,7 +94,7 @@ final class DelayIndex {
     one.message = message;
     one.handedOver = false;
     payloadBytes += change;
-    services.budget().take(change);
+    charge(change);
   }
 
   /** Passes the charge for a payload on to the partition that is about to receive it. */
@@ -101,6 +102,15 @@ final class DelayIndex {
     hold(one, message);
     payloadBytes -= message.memoryBytes();
     one.handedOver = true;
+  }
+
+  long chargedBytes() {
+    return chargedBytes;
+  }
+
+  private void charge(long bytes) {
+    chargedBytes += bytes;
+    services.budget().take(bytes);
   }
 
   long payloadBytes() {

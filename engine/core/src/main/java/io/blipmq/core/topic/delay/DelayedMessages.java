@@ -61,6 +61,13 @@ public final class DelayedMessages implements DelayStore {
     return checkpoint;
   }
 
+  /** Returns the memory that the delayed messages take. */
+  public long memoryBytes() {
+    synchronized (index) {
+      return index.chargedBytes();
+    }
+  }
+
   @Override
   public void publish(Partition partition, Publication publication, PublishListener listener) {
     BrokerTopic topic = partition.topic();

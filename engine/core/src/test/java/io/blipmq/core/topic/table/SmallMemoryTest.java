@@ -43,7 +43,7 @@ class SmallMemoryTest {
     assertThat(retainUntilFull(Engine.inMemory(SMALL))).isEqualTo(50);
     Engine roomy = Engine.inMemory(SMALL.withRoomForRetained());
     roomy.broker.admin().create("t", TopicOptions.defaults());
-    assertThat(retainUntilFull(roomy)).isEqualTo(89);
+    assertThat(retainUntilFull(roomy)).isEqualTo(88);
     roomy.publish("t", PICTURE).confirmed();
     assertThat(createUntilFull(Engine.inMemory(SMALL.withRoomForRetained())))
         .isEqualTo(createUntilFull(Engine.inMemory(SMALL)));
@@ -74,6 +74,6 @@ class SmallMemoryTest {
     assertThat(createUntilFull(small)).isZero();
 
     retained.entries().keySet().forEach(topic -> retained.remove(topic, Table.NOBODY));
-    assertThat(retainUntilFull(small)).isEqualTo(50);
+    assertThat(retainUntilFull(small)).isEqualTo(49);
   }
 }
