@@ -41,7 +41,7 @@ public record OfflineSession(Subscription subscription) {
       return List.of();
     }
     List<Cursor> holders =
-        subscription.cursors().stream().filter(one -> one.taken().count() > 0).toList();
+        subscription.cursors.awake.all().stream().filter(one -> one.taken().count() > 0).toList();
     return holders.stream().allMatch(one -> isJournaled(one) && (mayLose || !hasUnreadQos0(one)))
         ? holders
         : List.of();
