@@ -46,6 +46,8 @@ public final class Requester implements AutoCloseable {
   private static final String NO_CONSUMER =
       "; the topic has no consumer, so check its name and start a responder";
 
+  private static final String GAP = "; a reply may have been lost, for example in a broker's crash";
+
   private final BlipMQ broker;
   private final ConsumerProbe probe;
   private final String inbox;
@@ -56,10 +58,14 @@ public final class Requester implements AutoCloseable {
   private final Semaphore space = new Semaphore(MAX_WAITING);
   private final AtomicLong sent = new AtomicLong();
 
+  /** How many gaps the reply subscription has had. */
+  private final AtomicLong gaps;
+
   /** The reason why the reply subscription has ended; null while it is active. */
   private volatile @Nullable BlipException end;
 
-  private Requester(BlipMQ broker, String inbox, byte[] id, Consumer answers) {
+  private Requester(BlipMQ broker, String inbox, byte[] id, Consumer answers, AtomicLong gaps) {
+    this.gaps = gaps;
     this.broker = broker;
     this.probe = new ConsumerProbe(broker);
     this.inbox = inbox;
@@ -71,12 +77,14 @@ public final class Requester implements AutoCloseable {
   static Requester open(BlipMQ broker, String inbox) {
     byte[] id = new byte[ID_BYTES];
     new SecureRandom().nextBytes(id);
+    AtomicLong gaps = new AtomicLong();
     SubscribeOptions options =
         SubscribeOptions.unnamed()
+            .withGapListener(gap -> gaps.incrementAndGet())
             .withQos(QoS.AT_MOST_ONCE)
             .withFilter("header." + CORRELATION_DATA + " ^= '" + base64(id) + "'");
     Consumer answers = broker.subscribe(TopicName.check(inbox), options);
-    Requester requester = new Requester(broker, inbox, id, answers);
+    Requester requester = new Requester(broker, inbox, id, answers, gaps);
     var ignored = requester.listening.ended().whenComplete((end, why) -> requester.ended(why));
     return requester;
   }
@@ -157,25 +165,30 @@ public final class Requester implements AutoCloseable {
           space.release();
           timer.cancel(false);
         });
+    long gapsBefore = gaps.get();
     long probeNanos = Math.min(timeout.toNanos() / 2, MAX_PROBE_NANOS);
     ignored =
         timer
             .completeOnTimeout(null, timeout.toNanos() - probeNanos, TimeUnit.NANOSECONDS)
-            .thenRun(() -> failAfter(probeNanos, answer, topic, timeout))
+            .thenRun(() -> failAfter(probeNanos, answer, topic, timeout, gapsBefore))
             .handle((done, cancelled) -> null);
     return answer;
   }
 
   /** Uses the rest of a timeout to find its cause, so that the search never delays the failure. */
   private void failAfter(
-      long nanos, CompletableFuture<Delivery> answer, String topic, Duration timeout) {
+      long nanos,
+      CompletableFuture<Delivery> answer,
+      String topic,
+      Duration timeout,
+      long gapsBefore) {
     CompletableFuture<Boolean> noConsumer = probe.hasNone(topic);
     String late = "no answer to a request on " + topic + " within " + Units.text(timeout);
     CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS)
         .execute(() -> {
           boolean known = noConsumer.state() == Future.State.SUCCESS && noConsumer.resultNow();
-          answer.completeExceptionally(
-              new BlipException.TimedOut(known ? late + NO_CONSUMER : late));
+          String cause = known ? NO_CONSUMER : gaps.get() > gapsBefore ? GAP : "";
+          answer.completeExceptionally(new BlipException.TimedOut(late + cause));
         });
   }
 
