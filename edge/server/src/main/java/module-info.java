@@ -16,6 +16,7 @@ module io.blipmq.server {
   requires static ch.qos.logback.classic;
   requires static ch.qos.logback.core;
   requires java.management;
+  requires static jdk.management;
   requires static org.slf4j;
   requires tools.jackson.core;
   requires tools.jackson.dataformat.toml;

@@ -36,6 +36,9 @@ final class RunningBroker implements BlipServer.Serving {
   private static final Logger LOG = Logger.of(RunningBroker.class);
   private static final long NANOS_PER_MILLI = 1_000_000;
 
+  /** Static, because it sets an option of the process, which outlives a cluster node's broker. */
+  private static final HeapHeadroom HEADROOM = new HeapHeadroom(Runtime.getRuntime()::totalMemory);
+
   private final ServerConfig config;
   private final Keys keys;
   private final Broker broker;
@@ -103,7 +106,7 @@ final class RunningBroker implements BlipServer.Serving {
       Broker broker = open(config, storage.log());
       opened.add(broker);
       if (!process.embedded()) {
-        broker.enableHistoryPacking();
+        broker.enableHistoryPacking(HEADROOM::packed);
       }
       recovered.run();
       Keys keys = new Keys(config.keys(), process.users());

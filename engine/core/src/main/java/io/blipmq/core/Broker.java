@@ -59,6 +59,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
 
 // style: the protocols' single entry point to the engine; other classes do the work
 /**
@@ -221,7 +222,12 @@ public final class Broker implements AutoCloseable {
    * an embedded broker, which promises to keep the published objects.
    */
   public void enableHistoryPacking() {
-    maintenance.enableHistoryPacking();
+    enableHistoryPacking(bytes -> {});
+  }
+
+  /** Also tells a listener, once a second, how many bytes were packed; 0 during a flood. */
+  public void enableHistoryPacking(LongConsumer packed) {
+    maintenance.enableHistoryPacking(packed);
   }
 
   /** Returns a view of the broker that checks this caller's permissions. */

@@ -14,6 +14,7 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.HistoryPacker;
 import io.blipmq.core.topic.MemoryPressure;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,8 +60,8 @@ final class Maintenance extends Timeout {
     }
   }
 
-  void enableHistoryPacking() {
-    packer = new HistoryPacker(registry.services());
+  void enableHistoryPacking(LongConsumer packed) {
+    packer = new HistoryPacker(registry.services(), packed);
   }
 
   private void schedule() {

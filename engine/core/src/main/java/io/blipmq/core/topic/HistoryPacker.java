@@ -4,6 +4,7 @@ import io.blipmq.core.runtime.Timeout;
 import java.lang.ref.WeakReference;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.function.LongConsumer;
 
 /**
  * Makes the history in memory smaller, in two steps. Timer thread only.
@@ -21,6 +22,7 @@ public final class HistoryPacker extends Timeout {
   private static final long ROUND_BYTES = 12 << 20;
 
   private final EngineServices services;
+  private final LongConsumer listener;
   private final PayloadDeflater deflater = new PayloadDeflater();
   private final Queue<Range> waiting = new ArrayDeque<>();
   private long waitingBytes;
@@ -28,7 +30,9 @@ public final class HistoryPacker extends Timeout {
   /** The reference is weak, because the memory of an evicted chunk has been given to others. */
   private record Range(WeakReference<Chunk> chunk, long from, long to, int bytes) {}
 
-  public HistoryPacker(EngineServices services) {
+  /** The listener learns after each round how many bytes wait to be deflated. */
+  public HistoryPacker(EngineServices services, LongConsumer listener) {
+    this.listener = listener;
     this.services = services;
   }
 
@@ -47,6 +51,7 @@ public final class HistoryPacker extends Timeout {
       waiting.clear();
       waitingBytes = 0;
     }
+    listener.accept(waitingBytes);
     scheduleSlice();
   }
 

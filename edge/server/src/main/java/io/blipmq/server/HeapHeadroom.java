@@ -1,0 +1,68 @@
+package io.blipmq.server;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.VMOption;
+import io.blipmq.api.spi.Logger;
+import java.lang.management.ManagementFactory;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets G1 keep less free heap while history turns over quickly. Any thread.
+ *
+ * <p>G1 sizes the heap after marking, before it has freed the dead history. By default it then adds
+ * two thirds, so the heap of a steady load grows with every cycle. A small headroom stops that, but
+ * makes G1 mark all the time if the heap holds lasting state instead. So it applies only while the
+ * history packed in ten rounds amounts to a sixteenth of the heap, and never if the user has set
+ * the option.
+ */
+final class HeapHeadroom {
+  private static final Logger LOG = Logger.of(HeapHeadroom.class);
+  private static final String OPTION = "MinHeapFreeRatio";
+  private static final String SMALL_PERCENT = "15";
+  private static final int ROUNDS = 10;
+  private static final int HEAP_FRACTION = 16;
+
+  private final LongSupplier heapBytes;
+  private int rounds;
+  private long packedBytes;
+  private boolean unavailable;
+
+  /** The option's usual value while the small one applies; otherwise null. */
+  private @Nullable String usual;
+
+  HeapHeadroom(LongSupplier heapBytes) {
+    this.heapBytes = heapBytes;
+  }
+
+  /** Notes the bytes of history that a maintenance round has packed. */
+  synchronized void packed(long bytes) {
+    packedBytes += bytes;
+    if (++rounds == ROUNDS) {
+      apply(packedBytes >= heapBytes.getAsLong() / HEAP_FRACTION);
+      rounds = 0;
+      packedBytes = 0;
+    }
+  }
+
+  private void apply(boolean small) {
+    if (unavailable || small == (usual != null)) {
+      return;
+    }
+    try {
+      var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      VMOption option = jvm.getVMOption(OPTION);
+      unavailable =
+          !jvm.getVMOption("UseG1GC").getValue().equals("true")
+              || (option.getOrigin() != VMOption.Origin.DEFAULT
+                  && option.getOrigin() != VMOption.Origin.MANAGEMENT);
+      if (!unavailable) {
+        jvm.setVMOption(OPTION, usual == null ? SMALL_PERCENT : usual);
+        usual = small ? option.getValue() : null;
+      }
+    } catch (RuntimeException | LinkageError e) {
+      unavailable = true;
+      LOG.info("event=heap_headroom_unchanged reason=\"{}\"", e.toString());
+    }
+  }
+}
