@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The cursors of a merge by arrival all need their next message at once. The more of them are
  * behind, the smaller their pages are, and a reader frees its turn (its slot in {@link
- * BacklogScheduler}) as soon as its page arrives.
+ * BacklogScheduler}) as soon as its page arrives. A reader that releases its pages keeps the number
+ * of its next message.
  */
 final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
@@ -256,11 +257,15 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   protected void fire() {
     scheduler.lock.run(() -> {
       MemoryBudget pages = services.pages();
-      boolean holds = !closed && cursor.head == null && holdsPages();
+      boolean holds = !closed && sharesMemory() && holdsPages();
       boolean idle = holds && asked == 0 && cursor.position() == restingAt;
       restingAt = cursor.position();
       if (idle && pages.usedBytes() > pages.limitBytes()) {
-        dropPages();
+        if (cursor.head == null) {
+          dropPages();
+        } else {
+          cursor.backlog().shelve();
+        }
         // If the cursor is still ready, its page is not requested again until the next poll.
         cursor.subscription.look(cursor);
         return;
@@ -273,20 +278,33 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   private void watch() {
-    if (cursor.head == null) {
+    if (sharesMemory()) {
       services.timers().schedule(this, services.nanos() + RETRY_NANOS);
     }
   }
 
   /** Returns whether other readers' pages leave no memory; if so, the timer retries later. */
   private boolean waitsForMemory() {
-    MemoryBudget pages = services.pages();
-    if (cursor.head != null
-        || pages.usedBytes() < Math.max(2 * pages.limitBytes(), MIN_CROWDED_BYTES)) {
+    // A merge that holds a page cannot use it until it has read its other cursors.
+    if (!isOverBudget() || (cursor.head != null && scheduler.holdsAny())) {
       return false;
     }
     services.timers().schedule(this, services.nanos() + CROWDED_RETRY_NANOS);
     return true;
+  }
+
+  /** Whether it waits for memory and gives memory up; the merge of an MQTT session does not. */
+  private boolean sharesMemory() {
+    Subscription subscription = cursor.subscription;
+    return cursor.head == null
+        || subscription.subscriber != null
+        || !subscription.pattern().isEmpty();
+  }
+
+  private boolean isOverBudget() {
+    MemoryBudget pages = services.pages();
+    return sharesMemory()
+        && pages.usedBytes() >= Math.max(2 * pages.limitBytes(), MIN_CROWDED_BYTES);
   }
 
   /** Releases the pages because there is no consumer, and queues to continue from here later. */
@@ -295,10 +313,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     scheduler.want(this);
   }
 
-  /** Returns whether pages exceed their budget, and this subscription holds many of them. */
+  /** Returns whether pages exceed their budget by far, or this subscription holds many of them. */
   boolean isCrowded() {
     MemoryBudget pages = services.pages();
-    return scheduler.holdsMany() && pages.usedBytes() > pages.limitBytes();
+    return isOverBudget() || (scheduler.holdsMany() && pages.usedBytes() > pages.limitBytes());
   }
 
   /** Releases the pages until the message with this arrival number is the next to be delivered. */

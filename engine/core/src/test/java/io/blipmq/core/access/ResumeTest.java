@@ -10,6 +10,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.BacklogFixture;
+import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.delivery.Bookmark;
@@ -149,6 +150,33 @@ final class ResumeTest extends BacklogFixture {
     }
     Page page = new Page(unnamed().from(StartPosition.earliest()), "o/#").connect(engine);
     assertThat(page.read()).isEqualTo(texts(0, 4_000));
+  }
+
+  @Test
+  void manyThatResumeInTheJournalLeaveRoomForPublishersAndForEachOther() {
+    int limit = 16 << 20;
+    engine = Engine.on(BrokerConfig.defaults(limit), new MemoryLog());
+    Page away = new Page(unnamed(), "o/#").connect(engine);
+    away.cut();
+    for (int i = 0; i < 150; i++) {
+      engine.publish("o/" + i % 3, i + " " + "x".repeat(100_000)).confirmed();
+      engine.advance(Duration.ofSeconds(1));
+    }
+    List<Page> pages = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      pages.add(new Page(unnamed(), "o/#"));
+      pages.getLast().bookmark = away.bookmark;
+      pages.getLast().connect(engine);
+    }
+    engine.publish("other", "there is room").confirmed();
+    // Only the last one reads; the others hold whatever they were given.
+    List<String> got = new ArrayList<>();
+    for (int step = 0; step < 2_000 && got.size() < 150; step++) {
+      assertThat(engine.services().pages().usedBytes()).isLessThan(limit / 3L);
+      got.addAll(pages.getLast().read());
+      engine.advance(Duration.ofMillis(50));
+    }
+    assertThat(got).isEqualTo(texts(0, 150));
   }
 
   @Test
