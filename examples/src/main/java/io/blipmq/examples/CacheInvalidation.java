@@ -8,12 +8,12 @@ import io.blipmq.api.SubscribeOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Fan-out: three nodes each cache what they have read, and evict the entries that change. A node
  * that restarts has an empty cache and needs no old invalidations. So the subscriptions are
- * unnamed, and the messages stay in memory.
+ * unnamed, and the messages stay in memory. A node that may have missed one clears its cache.
  */
 final class CacheInvalidation {
   private CacheInvalidation() {}
@@ -22,8 +22,10 @@ final class CacheInvalidation {
   private record Node(String name, Map<String, String> copy, Consumer changes)
       implements AutoCloseable {
     static Node start(String name, BlipMQ blip) {
-      Map<String, String> copy = new TreeMap<>(Map.of("price/hat", "20", "price/shoes", "90"));
-      SubscribeOptions options = SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE);
+      Map<String, String> copy =
+          new ConcurrentSkipListMap<>(Map.of("price/hat", "20", "price/shoes", "90"));
+      SubscribeOptions options =
+          SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).withGapListener(gap -> copy.clear());
       return new Node(name, copy, blip.subscribe("changed/#", options));
     }
 

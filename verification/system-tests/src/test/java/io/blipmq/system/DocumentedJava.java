@@ -35,6 +35,7 @@ final class DocumentedJava {
       import java.time.Duration;
       import java.time.Instant;
       import java.util.List;
+      import java.util.Map;
       import java.util.concurrent.*;
       """;
 

@@ -18,7 +18,7 @@ final class DocumentedJavaTest {
 
   /** The pages whose Java needs nothing but a broker in memory. */
   private static final Set<String> SELF_CONTAINED =
-      Set.of("codecs.md", "events.md", "library.md", "monitoring.md");
+      Set.of("caches.md", "codecs.md", "events.md", "library.md", "monitoring.md");
 
   @TempDir private Path classes;
 
