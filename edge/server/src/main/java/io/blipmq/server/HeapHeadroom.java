@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>G1 sizes the heap after marking, before it has freed the dead history. By default it then adds
  * two thirds, so the heap of a steady load grows with every cycle. A small headroom stops that, but
- * makes G1 mark all the time if the heap holds lasting state instead. So it applies only while the
+ * makes G1 mark all the time if the heap holds lasting state instead. So it applies only once the
  * history packed in ten rounds amounts to a sixteenth of the heap, and never if the user has set
  * the option.
  */
@@ -22,6 +22,9 @@ final class HeapHeadroom {
   private static final String SMALL_PERCENT = "15";
   private static final int ROUNDS = 10;
   private static final int HEAP_FRACTION = 16;
+
+  /** It ends only at a much slower rate, because a single cycle without it enlarges the heap. */
+  private static final int ENDING_HEAP_FRACTION = 128;
 
   private final LongSupplier heapBytes;
   private int rounds;
@@ -39,7 +42,9 @@ final class HeapHeadroom {
   synchronized void packed(long bytes) {
     packedBytes += bytes;
     if (++rounds == ROUNDS) {
-      apply(packedBytes >= heapBytes.getAsLong() / HEAP_FRACTION);
+      apply(
+          packedBytes
+              >= heapBytes.getAsLong() / (usual == null ? HEAP_FRACTION : ENDING_HEAP_FRACTION));
       rounds = 0;
       packedBytes = 0;
     }

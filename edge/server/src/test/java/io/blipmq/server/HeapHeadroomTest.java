@@ -12,12 +12,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each case has its own JVM, because the option belongs to the process. */
 final class HeapHeadroomTest {
-  /** Prints the option after slow, fast, slow and fast history. */
+  /** Prints the option after each of several rates of history. */
   static final class Probe {
     public static void main(String[] args) {
       var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
       var headroom = new HeapHeadroom(() -> 16_000);
-      for (int bytes : new int[] {99, 100, 99, 100}) {
+      for (int bytes : new int[] {99, 100, 13, 12, 99}) {
         for (int round = 0; round < 10; round++) {
           headroom.packed(bytes);
         }
@@ -28,9 +28,9 @@ final class HeapHeadroomTest {
 
   @ParameterizedTest
   @CsvSource({
-    "-XX:+UseG1GC, -Xmx32m, 40 15 40 15",
-    "-XX:+UseG1GC, -XX:MinHeapFreeRatio=30, 30 30 30 30",
-    "-XX:+UseSerialGC, -Xmx32m, 40 40 40 40"
+    "-XX:+UseG1GC, -Xmx32m, 40 15 15 40 40",
+    "-XX:+UseG1GC, -XX:MinHeapFreeRatio=30, 30 30 30 30 30",
+    "-XX:+UseSerialGC, -Xmx32m, 40 40 40 40 40"
   })
   void theHeadroomIsSmallOnlyForG1AndFastHistory(String collector, String option, String expected)
       throws IOException, InterruptedException {
