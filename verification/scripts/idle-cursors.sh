@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures the memory that a reader of a pattern takes for each idle topic, with the launcher's
-# object layout. Prints a Markdown table after about a minute.
+# object layout. Prints a Markdown table after about two minutes.
 #
 #   verification/scripts/idle-cursors.sh
 # shellcheck source=verification/scripts/programs.sh

@@ -75,7 +75,6 @@ public final class CursorFigures {
 
   private static Bytes measure(Kind kind) throws IOException, InterruptedException, JMException {
     Path folder = Files.createTempDirectory("cursors");
-    long before = liveBytes();
     Broker broker =
         Broker.open(
             BrokerConfig.defaults(256L << 20),
@@ -104,14 +103,23 @@ public final class CursorFigures {
           left -= reader.poll((cursor, offset, attempt, qos, message) -> true, left);
         }
       }
+      awaitSleep(broker);
+      return new Bytes(liveBytes(), broker.budget().usedBytes());
+    } finally {
+      JournalFigures.delete(folder);
+    }
+  }
+
+  /** Waits until the maintenance rounds have stopped releasing memory. */
+  private static void awaitSleep(Broker broker) {
+    long before;
+    do {
+      before = broker.budget().usedBytes();
       long end = System.nanoTime() + REST.toNanos();
       while (System.nanoTime() - end < 0) {
         LockSupport.parkNanos(end - System.nanoTime());
       }
-      return new Bytes(liveBytes() - before, broker.budget().usedBytes());
-    } finally {
-      JournalFigures.delete(folder);
-    }
+    } while (broker.budget().usedBytes() < before);
   }
 
   private static ConsumerState subscribe(Broker broker, Kind kind, String name) {

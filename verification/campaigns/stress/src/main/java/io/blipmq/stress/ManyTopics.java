@@ -46,7 +46,10 @@ final class ManyTopics {
     Path folder = Files.createTempDirectory(Path.of(arguments[1]), "many-topics");
     int topics = Integer.parseInt(arguments[2]);
     boolean passed = false;
-    try (BrokerProcess broker = new BrokerProcess(folder, jar).withJvmFlag("-Xmx2g")) {
+    try (BrokerProcess broker =
+        new BrokerProcess(folder, jar)
+            .withJvmFlag("-Xmx2g")
+            .withJvmFlag("-XX:+UseCompactObjectHeaders")) {
       System.out.printf("many-topics: %,d topics, in %s%n", topics, folder);
       new ManyTopics(broker, topics).run();
       passed = true;
