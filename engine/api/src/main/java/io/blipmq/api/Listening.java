@@ -1,8 +1,9 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.LeftUnsettledException;
+import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.Warnings;
 import io.blipmq.api.internal.WorkTracker;
-import io.blipmq.api.spi.Logger;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,8 +34,6 @@ import org.jspecify.annotations.Nullable;
  * stops.
  */
 public final class Listening implements AutoCloseable {
-  private static final Logger LOG = Logger.of(Listening.class);
-
   private static final int MAX_WAITING = 64;
 
   /** Limits how often the ack deadlines of waiting deliveries are restarted. */
@@ -112,8 +111,9 @@ public final class Listening implements AutoCloseable {
    * It completes normally if this listener, its consumer or the broker was closed. Otherwise it
    * fails with the cause, such as {@link BlipException.TopicNotFound} if the topic was deleted.
    *
-   * <p>That cause is also logged. It goes to the uncaught exception handler too, unless this method
-   * has been called or {@link ListenOptions#withFailures} is set.
+   * <p>That cause is also logged, on standard error if there is no logger. A lost connection or a
+   * refused key goes to the uncaught exception handler too, unless this method has been called or
+   * {@link ListenOptions#withFailures} is set.
    */
   public CompletableFuture<Void> ended() {
     watched = true;
@@ -206,11 +206,21 @@ public final class Listening implements AutoCloseable {
     if (reason == null) {
       ended.complete(null);
     } else if (reported.compareAndSet(false, true)) {
-      LOG.warn("listener_ended reason={}", UncaughtExceptions.describe(reason));
-      if (!watched && !options.handlesFailures()) {
-        UncaughtExceptions.report(reason);
-      }
+      report(reason);
       ended.completeExceptionally(reason);
+    }
+  }
+
+  /** A deletion, or an executor's shutdown, is somebody's decision and not an uncaught failure. */
+  private void report(Throwable reason) {
+    String text = Printable.value(UncaughtExceptions.describe(reason));
+    Warnings.warn(Listening.class, "event=listener_ended reason=" + text);
+    boolean decided =
+        reason instanceof RejectedExecutionException
+            || reason instanceof BlipException.TopicNotFound
+            || reason instanceof BlipException.SubscriptionNotFound;
+    if (!decided && !watched && !options.handlesFailures()) {
+      UncaughtExceptions.report(reason);
     }
   }
 

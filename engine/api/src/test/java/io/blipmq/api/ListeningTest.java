@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
 /** Forces an order of events that real threads produce only rarely. */
@@ -43,11 +44,13 @@ final class ListeningTest {
     assertThat(uncaughtAfter(lost, ListenOptions.concurrent(2), false)).containsExactly(lost);
     assertThat(uncaughtAfter(lost, ListenOptions.inTurn(), true)).isEmpty();
     assertThat(uncaughtAfter(lost, handled, false)).isEmpty();
+    assertThat(uncaughtAfter(new RejectedExecutionException(), ListenOptions.inTurn(), false))
+        .isEmpty();
     assertThat(uncaughtAfter(new BlipException.Closed("closed"), ListenOptions.inTurn(), false))
         .isEmpty();
   }
 
-  private List<Throwable> uncaughtAfter(BlipException end, ListenOptions options, boolean watched) {
+  private List<Throwable> uncaughtAfter(Exception end, ListenOptions options, boolean watched) {
     List<Throwable> uncaught = new ArrayList<>();
     Thread.currentThread().setUncaughtExceptionHandler((_, thrown) -> uncaught.add(thrown));
     try {

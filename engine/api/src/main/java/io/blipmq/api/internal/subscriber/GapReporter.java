@@ -3,13 +3,11 @@ package io.blipmq.api.internal.subscriber;
 import io.blipmq.api.Gap;
 import io.blipmq.api.GapListener;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.spi.Logger;
+import io.blipmq.api.internal.Warnings;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
-import org.slf4j.helpers.NOPLogger;
 
 /**
  * Tells a program about the gaps of one consumer: through its listener, or else with at most one
@@ -28,7 +26,7 @@ public final class GapReporter {
 
   /** Creates the reporter for a consumer of a topic or pattern. */
   public GapReporter(String pattern, SubscribeOptions options) {
-    this(pattern, options, System::nanoTime, GapReporter::warn);
+    this(pattern, options, System::nanoTime, line -> Warnings.warn(GapReporter.class, line));
   }
 
   GapReporter(
@@ -66,31 +64,5 @@ public final class GapReporter {
     warned = true;
     warnedNanos = now;
     withheld = 0;
-  }
-
-  @SuppressWarnings("SystemOut") // the program has no logger
-  private static void warn(String line) {
-    if (hasLogger()) {
-      Logger.of(GapReporter.class).warn("{}", line);
-    } else {
-      System.err.println("blipmq: " + line);
-    }
-  }
-
-  private static boolean hasLogger() {
-    try {
-      return Slf4j.hasBackend();
-    } catch (NoClassDefFoundError withoutSlf4j) {
-      return false;
-    }
-  }
-
-  /** Needs SLF4J; without it, calling this class fails. */
-  private static final class Slf4j {
-    private Slf4j() {}
-
-    static boolean hasBackend() {
-      return !(LoggerFactory.getLogger(GapReporter.class) instanceof NOPLogger);
-    }
   }
 }
