@@ -34,8 +34,8 @@ import java.util.function.Function;
  * QoS 0 messages. The next run trusts that entry only if it is the log's last record, and replaces
  * it before it accepts messages. So a backup of a running broker counts as a crash.
  *
- * <p>Every later run stores its first arrival number, once a bookmark has been handed out. A broker
- * that has handed out none stores nothing, unless its log has messages without a number.
+ * <p>Every later run stores its first arrival number, once a bookmark has been handed out. A single
+ * broker that has handed out none stores nothing, unless its log has messages without a number.
  */
 public final class Epochs {
   private static final String KEY = "run";
@@ -203,6 +203,10 @@ public final class Epochs {
     clock.begin(services.environment().wall().millis());
     Message entry = table().get(KEY);
     if (entry == null) {
+      if (services.log().filter(Epochs::isLocal).isEmpty()) {
+        // This fixes the format level, so that the next leader need not hear from every member.
+        store();
+      }
       return;
     }
     inUse = true;

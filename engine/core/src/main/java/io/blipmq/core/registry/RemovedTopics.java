@@ -72,7 +72,7 @@ final class RemovedTopics {
           && TopicName.matches(pattern, entry.topic())) {
         // The name stays out of the reason, because the subscriber may not be allowed to see it.
         String reason = "a topic was removed, or its QoS 0 messages were dropped";
-        if (entry.whole()) {
+        if (entry.whole() && !entry.removal().mayPrecede(subscriber)) {
           return new Finding(Missed.CERTAIN, reason);
         }
         found = new Finding(Missed.POSSIBLE, reason);

@@ -139,7 +139,12 @@ public final class PartitionArrivals {
       notice();
       Missed missed = Missed.NONE;
       if (from < floor && !clock().precedes(floorMoment, subscriber)) {
-        missed = wanted(Math.min(end, floor), subscriber);
+        long gone = Math.min(end, floor);
+        missed = wanted(gone, subscriber);
+        if (missed == Missed.CERTAIN
+            && new Removal(before(gone).least(), gone - 1, floorMoment).mayPrecede(subscriber)) {
+          missed = Missed.POSSIBLE;
+        }
       }
       return end <= floor ? missed : missed.or(missedKept(Math.max(from, floor), end, subscriber));
     });
@@ -256,12 +261,13 @@ public final class PartitionArrivals {
     }
   }
 
-  /** Returns what deleting the partition removes. */
+  /** Returns what deleting the partition removes, including what the log has yet to confirm. */
   public Removal removal() {
     return partition.locked(() -> {
       notice();
       long end = chain.next();
-      return new Removal(last, end - 1, floor >= end ? floorMoment : clock().moment());
+      long newest = partition.visible() < end ? Math.max(last, before(end).least()) : last;
+      return new Removal(newest, end - 1, floor >= end ? floorMoment : clock().moment());
     });
   }
 

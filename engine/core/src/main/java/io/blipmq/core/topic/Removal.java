@@ -12,6 +12,11 @@ public record Removal(long arrival, long offset, long moment) {
     return new Removal(arrival, offset, ArrivalClock.EARLIER_RUN);
   }
 
+  /** Returns whether an earlier run may have removed the message before a replay began. */
+  public boolean mayPrecede(ArrivalMark subscriber) {
+    return moment == ArrivalClock.EARLIER_RUN && arrival < subscriber.since();
+  }
+
   /** Returns whether a subscriber had yet to finish the message when it was removed. */
   public boolean concerns(ArrivalMark subscriber, ArrivalClock clock) {
     return !subscriber.covers(arrival, offset) && !clock.precedes(moment, subscriber);

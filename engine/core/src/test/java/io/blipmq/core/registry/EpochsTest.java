@@ -137,6 +137,17 @@ class EpochsTest {
   }
 
   @Test
+  void aMessageThatIsConfirmedAfterItsTopicWasDeletedIsAGap() {
+    Bookmark bookmark = bookmark();
+    Engine.Answer answer = engine.send("t", Message.of("m"));
+    engine.broker.admin().delete("t");
+    engine.settle();
+
+    assertThat(answer.confirmation).isNotNull();
+    assertThat(missed(bookmark, "t")).isEqualTo(Missed.CERTAIN);
+  }
+
+  @Test
   void expiredTopicsAreAGapUntilTheyAreForgottenAndThenAPossibleOne() {
     engine = Engine.on(BrokerConfig.defaults(1 << 20), log);
     Bookmark bookmark = bookmark();

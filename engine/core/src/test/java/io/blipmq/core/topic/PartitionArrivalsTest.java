@@ -134,6 +134,12 @@ class PartitionArrivalsTest {
     engine.broker.admin().purge("t", List.of(5L));
 
     assertThat(missedAtResume(replay)).isEqualTo(Missed.CERTAIN);
+
+    restartFromCheckpoint();
+
+    assertThat(missedAtResume(replay))
+        .as("without the times of removal")
+        .isEqualTo(Missed.POSSIBLE);
   }
 
   @Test
