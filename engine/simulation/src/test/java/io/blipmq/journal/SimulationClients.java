@@ -8,6 +8,7 @@ import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
 import io.blipmq.journal.workload.StreamWorkload;
+import io.blipmq.journal.workload.SubscriberWorkload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +46,9 @@ public final class SimulationClients {
     }
     if (random.nextInt(8) == 0) {
       add(new MemoryWorkload(world, random));
+    }
+    if (random.nextInt(4) == 0) {
+      add(new SubscriberWorkload(world, random));
     }
     // Rare, because such a history costs as much as twenty others.
     if (random.nextInt(40) == 0) {

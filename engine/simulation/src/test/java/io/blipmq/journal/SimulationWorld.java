@@ -70,6 +70,11 @@ public interface SimulationWorld {
   /** Whether what the log has is there after any end. */
   boolean keepsAll();
 
+  /** Whether this broker directly follows one that was closed without any trouble. */
+  default boolean followsCleanStop() {
+    return false;
+  }
+
   /** Does something that may be refused; whether it was done. */
   boolean attempt(Runnable action);
 

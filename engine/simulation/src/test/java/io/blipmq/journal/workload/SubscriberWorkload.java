@@ -1,0 +1,349 @@
+package io.blipmq.journal.workload;
+
+import io.blipmq.api.Durability;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.Retention;
+import io.blipmq.api.Routing;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.journal.SimulationActions;
+import io.blipmq.journal.SimulationTrace;
+import io.blipmq.journal.SimulationWorkload;
+import io.blipmq.journal.SimulationWorld;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Subscribers without a group, on topics, partitions and patterns. They fall behind, are cut off
+ * and resume by bookmark, while messages expire and topics are purged, compacted and deleted.
+ * {@link ModelSubscriber} lists the promises.
+ */
+public final class SubscriberWorkload implements SimulationWorkload {
+  private static final String PLAIN = "s/e/plain";
+  private static final String FAST = "s/e/fast";
+  static final String MIXED = "s/e/mixed";
+  private static final String SHORT = "s/e/short";
+  private static final String PARTS = "s/parts";
+  private static final List<String> FLAGS = List.of("s/flags/a", "s/flags/b", "s/flags/c");
+  private static final String FILLER = "filler";
+  private static final int PARTITIONS = 3;
+  private static final int MAX_SUBSCRIBERS = 4;
+  private static final int MAX_MESSAGES = 1_000;
+  private static final int MAX_DELAY_MILLIS = 5_000;
+
+  private final SimulationWorld world;
+  private final Random random;
+  private final List<String> topics = new ArrayList<>();
+  private final List<ModelMessage> published = new ArrayList<>();
+  private final List<SubscriberConnection> connections = new ArrayList<>();
+  private int joined;
+
+  /** Whether this broker has synced its start, for which only a real one waits by itself. */
+  private boolean started;
+
+  public SubscriberWorkload(SimulationWorld world, Random random) {
+    this.world = world;
+    this.random = random;
+    topics.add(PLAIN);
+    for (List<String> some :
+        List.of(List.of(FAST), List.of(MIXED), List.of(SHORT), List.of(PARTS), FLAGS)) {
+      if (random.nextInt(3) > 0) {
+        topics.addAll(some);
+      }
+    }
+  }
+
+  @Override
+  public void addActions(SimulationActions actions) {
+    actions.always(10, () -> publish(any(topics), message -> {}));
+    actions.add(2, this::burst);
+    actions.add(2, () -> publishEvent(it -> it.ttlMillis(1 + random.nextInt(3_000))));
+    actions.add(2, () -> publishEvent(it -> it.delayMillis(1 + random.nextInt(MAX_DELAY_MILLIS))));
+    actions.add(2, this::fill);
+    actions.add(1, () -> purge(any(topics)));
+    actions.add(1, () -> delete(any(topics)));
+    actions.always(2, this::join);
+    actions.always(10, withAny(this::read));
+    actions.always(4, withAny(SubscriberConnection::cut));
+    actions.add(2, withAny(SubscriberConnection::heartbeat));
+    actions.always(2, withAny(one -> catchUp(one, false)));
+  }
+
+  private <T> T any(List<T> all) {
+    return all.get(random.nextInt(all.size()));
+  }
+
+  private Runnable withAny(Consumer<SubscriberConnection> action) {
+    return () -> {
+      if (!connections.isEmpty()) {
+        action.accept(any(connections));
+      }
+    };
+  }
+
+  // ---- publishers and operators
+
+  private void start() {
+    if (!started) {
+      world.sync();
+      started = true;
+    }
+  }
+
+  private BrokerTopic topic(String name) {
+    start();
+    TopicOptions options =
+        switch (name) {
+          case SHORT -> TopicOptions.defaults().withRetention(Retention.ofMessages(8));
+          case FILLER -> TopicOptions.defaults().withRetention(Retention.ofMessages(1));
+          case PARTS -> TopicOptions.defaults().withPartitions(PARTITIONS);
+          default -> null;
+        };
+    if (options != null && !world.broker().hasTopic(name)) {
+      world.broker().admin().create(name, options);
+    }
+    return world.broker().topic(name);
+  }
+
+  private void burst() {
+    String topic = any(topics);
+    for (int i = random.nextInt(40); i >= 0; i--) {
+      publish(topic, message -> {});
+    }
+  }
+
+  private void publishEvent(Consumer<Message.Builder> more) {
+    String topic = any(topics);
+    publish(FLAGS.contains(topic) ? PLAIN : topic, more);
+  }
+
+  private void publish(String name, Consumer<Message.Builder> more) {
+    if (published.size() >= MAX_MESSAGES) {
+      return;
+    }
+    BrokerTopic topic = topic(name);
+    int partition = random.nextInt(topic.partitions().size());
+    boolean fast = name.equals(FAST) || (name.equals(MIXED) && random.nextBoolean());
+    boolean flag = FLAGS.contains(name);
+    List<ModelMessage> batch = new ArrayList<>();
+    do {
+      int size = flag ? random.nextInt(4) : 1 + random.nextInt(random.nextInt(8) == 0 ? 600 : 20);
+      Message.Builder message =
+          Message.builder(new byte[size])
+              .qos(fast ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE)
+              .createdMillis(world.time().wallMillis());
+      more.accept(flag ? message.retained() : message);
+      var one = new ModelMessage(published.size(), name, partition, message, world.time().millis());
+      SimulationTrace.say("publish %s", one);
+      published.add(one);
+      batch.add(one);
+      connections.forEach(connection -> connection.model.published(one));
+    } while (!flag && !batch.getFirst().isDelayed() && random.nextInt(3) == 0);
+    List<Message> messages = batch.stream().map(one -> one.message).toList();
+    topic.publish(
+        topic.partitions().get(partition),
+        new Publication(messages, Durability.MEMORY, 0, 0, 0, Routing.toPartition(partition)),
+        world.listener((confirmation, refusal) -> answered(batch, confirmation != null)));
+  }
+
+  private void answered(List<ModelMessage> batch, boolean confirmed) {
+    SimulationTrace.say("%s is %s", batch.getFirst(), confirmed ? "confirmed" : "refused");
+    for (ModelMessage one : batch) {
+      one.confirmed = confirmed;
+      one.refused = !confirmed;
+    }
+  }
+
+  /** Surrounds the messages with traffic that nobody keeps, so that the journal compacts them. */
+  private void fill() {
+    for (int i = random.nextInt(4); i >= 0; i--) {
+      Message.Builder filler = Message.builder(new byte[3_000]);
+      filler.createdMillis(world.time().wallMillis());
+      world.publish(topic(FILLER), filler.build(), Durability.MEMORY, _ -> {});
+    }
+  }
+
+  private void purge(String topic) {
+    if (world.broker().hasTopic(topic)) {
+      start();
+      List<Long> upTo =
+          topic(topic).partitions().stream()
+              .map(one -> Math.max(0, one.visible() - random.nextInt(8)))
+              .toList();
+      SimulationTrace.say("purge %s before %s", topic, upTo);
+      removing(topic);
+      world.broker().admin().purge(topic, upTo);
+    }
+  }
+
+  private void delete(String topic) {
+    start();
+    removing(topic);
+    world.deleteTopic(topic);
+  }
+
+  private void removing(String topic) {
+    published.stream().filter(one -> one.topic.equals(topic)).forEach(one -> one.doubtful = true);
+    for (SubscriberConnection connection : connections) {
+      if (connection.model.reads(topic)) {
+        connection.model.allowDoubt();
+      }
+    }
+  }
+
+  // ---- subscribers
+
+  private void join() {
+    if (connections.size() == MAX_SUBSCRIBERS) {
+      SubscriberConnection leaving = any(connections);
+      if (random.nextInt(4) > 0 || !catchUp(leaving, false)) {
+        return;
+      }
+      leaving.cut();
+      connections.remove(leaving);
+    }
+    start();
+    var connection = new SubscriberConnection(newSubscriber(), world);
+    boolean replays = connection.model.options.start().isPresent();
+    if (replays) {
+      // Nothing else may change the history between the scan and the subscription.
+      world.runUntil(() -> false);
+    }
+    Set<Integer> stored = replays ? stored() : Set.of();
+    if (connection.connect()) {
+      connection.model.begin(stored);
+      connections.add(connection);
+    }
+  }
+
+  private ModelSubscriber newSubscriber() {
+    SubscribeOptions options =
+        SubscribeOptions.unnamed()
+            .withQos(random.nextInt(3) == 0 ? QoS.AT_LEAST_ONCE : QoS.AT_MOST_ONCE);
+    int kind = random.nextInt(7);
+    List<String> patterns =
+        switch (kind) {
+          case 0 -> List.of(any(topics));
+          case 1 -> List.of(PARTS);
+          case 2 -> List.of(random.nextBoolean() ? "s/flags/#" : FLAGS.getFirst());
+          case 3 -> List.of("s/e/+", PARTS);
+          case 4 -> List.of("s/e/+");
+          default -> List.of("s/#");
+        };
+    if (kind == 1) {
+      topic(PARTS);
+      options = options.withPartitions(random.nextInt(PARTITIONS));
+    } else if (random.nextInt(4) == 0) {
+      options = options.withPublicationOrder();
+    }
+    if (kind == 2) {
+      options = options.withRetained();
+    } else if (random.nextInt(3) == 0) {
+      options = options.from(new StartPosition.Earliest());
+    }
+    String name = "subscriber " + joined++;
+    SimulationTrace.say("%s follows %s with %s", name, patterns, options);
+    return new ModelSubscriber(name, patterns, options, world, published);
+  }
+
+  private void read(SubscriberConnection connection) {
+    if (connection.connect()) {
+      connection.poll(random.nextInt(30));
+      connection.receive(random.nextInt(40));
+    }
+  }
+
+  /**
+   * Lets a subscriber read everything, and checks it; returns false if the broker is in trouble.
+   */
+  private boolean catchUp(SubscriberConnection connection, boolean released) {
+    if (!world.hasRoom()) {
+      return false;
+    }
+    world.sync();
+    if (!connection.connect()) {
+      return false;
+    }
+    do {
+      connection.poll(Integer.MAX_VALUE);
+      connection.receive(Integer.MAX_VALUE);
+    } while (world.runUntil(connection::isSignaled));
+    connection.heartbeat();
+    connection.receive(Integer.MAX_VALUE);
+    if (!world.hasRoom()) {
+      return false;
+    }
+    connection.model.caughtUp(stored(), retained(), released);
+    return true;
+  }
+
+  /** Returns the messages that a new subscriber could get. */
+  private Set<Integer> stored() {
+    Set<Integer> ids = new HashSet<>();
+    for (String name : topics) {
+      for (Partition partition :
+          world.broker().findTopic(name).map(BrokerTopic::partitions).orElse(List.of())) {
+        MessageScan.run(
+            partition,
+            partition.firstKept(),
+            partition.visible(),
+            (_, message) -> {
+              if (message.ttlMillis() == 0) {
+                ids.add(ModelMessage.idOf(message));
+              }
+              return true;
+            });
+      }
+    }
+    return ids;
+  }
+
+  private Map<String, Integer> retained() {
+    Map<String, Integer> values = new TreeMap<>();
+    for (String topic : FLAGS) {
+      Message value = world.broker().retained().value(topic).confirmed();
+      if (value != null) {
+        values.put(topic, ModelMessage.idOf(value));
+      }
+    }
+    return values;
+  }
+
+  @Override
+  public void restarted(boolean lossy) {
+    started = false;
+    for (ModelMessage one : published) {
+      one.doubtful |= !world.keepsAll();
+    }
+    for (SubscriberConnection connection : connections) {
+      connection.brokerEnded();
+      // A restart forgets whether a removal came before a replay began.
+      if (!world.followsCleanStop() || connection.model.options.start().isPresent()) {
+        connection.model.allowDoubt();
+      }
+    }
+  }
+
+  @Override
+  public void finish() {
+    world.advance(Duration.ofMillis(MAX_DELAY_MILLIS));
+    world.afterShortage(() -> connections.forEach(one -> catchUp(one, true)));
+    connections.forEach(SubscriberConnection::cut);
+    topics.forEach(world::deleteTopic);
+    world.deleteTopic(PARTS);
+    world.deleteTopic(FILLER);
+  }
+}
