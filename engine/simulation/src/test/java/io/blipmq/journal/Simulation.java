@@ -56,6 +56,9 @@ final class Simulation implements SimulationWorld {
   /** Whether a power cut has come since the clients last had a broker. */
   private boolean powerCut;
 
+  /** Whether the last broker was closed without any trouble. */
+  private boolean closedCleanly;
+
   /** Whether this broker has had a faulty disk, or has been short of space or memory. */
   private boolean troubled;
 
@@ -345,14 +348,17 @@ final class Simulation implements SimulationWorld {
   private void end() {
     SimulationTrace.say("%s, %s", journal.stats(), broker.stats());
     publisher.lifeEnds();
+    closedCleanly = false;
     if (disk.ended()) {
       boolean power = random.nextBoolean();
       ended(power ? Ending.POWER : Ending.PROCESS);
     } else if (random.nextInt(3) == 0) {
+      boolean untroubled = hasRoom();
       broker.close();
       boolean clean = plan.calm() && !disk.ended();
       SimulationTrace.say("closed, clean %s", clean);
       if (clean) {
+        closedCleanly = untroubled;
         promises.ended(Ending.CLOSED);
         disk = random.nextBoolean() ? disk.afterPowerCut() : disk.afterProcessEnd();
       } else {
@@ -557,6 +563,11 @@ final class Simulation implements SimulationWorld {
   @Override
   public boolean keepsAll() {
     return plan.calm() && plan.worth() == Durability.SYNCED;
+  }
+
+  @Override
+  public boolean followsCleanStop() {
+    return closedCleanly && hasRoom();
   }
 
   @Override
