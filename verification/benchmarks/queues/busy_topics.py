@@ -25,7 +25,7 @@ SAMPLES = 16
 
 def history_length(broker: Broker, device: int, sent: int) -> int:
     """Reads a topic's history, and checks that it is the end of what the device has sent."""
-    path, start = f"/topics/{quote(topic(device), safe='')}/messages?max=512&from=", "earliest"
+    path, start = f"/topics/{quote(topic(device), safe='')}/messages?max=512&wait=0s&from=", "earliest"
     kept: list[bytes] = []
     while page := broker.request("GET", path + start)["messages"]:
         kept += (message["payload"].encode() for message in page)
