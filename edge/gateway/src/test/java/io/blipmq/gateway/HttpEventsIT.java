@@ -124,7 +124,7 @@ final class HttpEventsIT {
   }
 
   @Test
-  void aStreamResumesWithoutAGapAfterItsTopicWasDeleted() {
+  void aStreamIsToldThatItsTopicWasDeletedAndMissesNothingOfTheNewOne() {
     for (int i = 0; i < 5; i++) {
       http.post(T + "/messages", "seen").expect(200);
     }
@@ -132,18 +132,19 @@ final class HttpEventsIT {
     http.post(T + "/messages", "meanwhile").expect(200);
     try (RawHttp events = follow("Last-Event-ID: 4\r\n")) {
       http.post(T + "/messages", "next").expect(200);
+      assertThat(events.until("\n\n")).startsWith("event: gap\n");
       assertThat(events.until("\n\n")).startsWith("id: 0\ndata: {").contains("meanwhile");
       assertThat(events.until("\n\n")).startsWith("id: 1\ndata: {").contains("next");
     }
   }
 
   @Test
-  void theFirstIdIsTakenBackIfTheTopicGetsSeveralPartitions() {
+  void bookmarksReplaceTheFirstIdIfTheTopicGetsSeveralPartitions() {
     try (RawHttp events = follow("")) {
       events.until("id: -1\n\n");
       http.send("PUT", T, "{\"partitions\":2}").expect(200);
       http.post(T + "/messages", "x").expect(200);
-      assertThat(events.until("\n\n")).startsWith("id: \ndata: {");
+      assertThat(events.until("\n\n")).matches("(?s)id: [A-Za-z]\\S+\ndata: .*");
     }
   }
 

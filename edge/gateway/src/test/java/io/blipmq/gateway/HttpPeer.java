@@ -123,8 +123,11 @@ final class HttpPeer implements AutoCloseable {
       HttpResponse<InputStream> events =
           client.send(request("GET", path, "", headers), HttpResponse.BodyHandlers.ofInputStream());
       try (Scanner lines = new Scanner(events.body(), StandardCharsets.UTF_8)) {
-        String data = lines.nextLine().replaceFirst("data: ", "");
-        return new Answer(events.statusCode(), events.headers(), data);
+        String line = lines.nextLine();
+        while (events.statusCode() == 200 && !line.startsWith("data: ")) {
+          line = lines.nextLine();
+        }
+        return new Answer(events.statusCode(), events.headers(), line.replaceFirst("data: ", ""));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

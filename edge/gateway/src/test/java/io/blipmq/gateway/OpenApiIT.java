@@ -130,6 +130,12 @@ final class OpenApiIT {
     HttpPeer.Answer live = http.event("/api/v1/live?topic=t");
     call("live", "get", "/api/v1/live", live);
     call("live", "get", "/api/v1/live", http.event("/api/v1/live?limit=1"));
+    http.post("/api/v1/topics/followed/messages", "x").expect(200);
+    call(
+        "follow",
+        "get",
+        "/api/v1/events",
+        http.event("/api/v1/events?topics=followed&from=earliest"));
     server.advance(ActivityHistory.STEP);
     server.advance(ActivityHistory.STEP);
     call("history", "get", "/api/v1/history", http.get("/api/v1/history"));

@@ -14,6 +14,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -211,9 +212,9 @@ public final class Exchange {
   // ---- streamed responses
 
   /** Begins a response that continues until the peer disconnects. */
-  public void stream(String contentType) {
+  public void stream(String contentType, Map<String, String> headers) {
     streaming = true;
-    connection.stream(contentType);
+    connection.stream(contentType, headers);
   }
 
   /** Begins a response of a known length. */

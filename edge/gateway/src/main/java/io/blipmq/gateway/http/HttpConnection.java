@@ -281,8 +281,8 @@ final class HttpConnection extends Connection {
     transmission().answer(response).addListener(written -> sent(answered, written.isSuccess()));
   }
 
-  void stream(String contentType) {
-    transmission().stream(contentType);
+  void stream(String contentType, Map<String, String> headers) {
+    transmission().stream(contentType, headers);
   }
 
   void stream(Response head, long bytes) {

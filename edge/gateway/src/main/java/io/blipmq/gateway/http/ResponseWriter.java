@@ -22,6 +22,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import java.util.Map;
 
 /** Writes the responses of one connection. Used on its event loop. */
 final class ResponseWriter {
@@ -121,10 +122,11 @@ final class ResponseWriter {
   }
 
   /** Writes the head of a response that lasts until the connection ends. */
-  void stream(String contentType) {
+  void stream(String contentType, Map<String, String> headers) {
     last = true;
     HttpResponse begun = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
     begun.headers().set(HttpHeaderNames.CONTENT_TYPE, contentType);
+    headers.forEach(begun.headers()::set);
     // Without this, nginx holds events back until its buffer is full.
     begun.headers().set("x-accel-buffering", "no");
     HttpUtil.setTransferEncodingChunked(begun, chunks);

@@ -74,6 +74,7 @@ public final class Api {
                 HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(RetainedRequests::forget)),
             with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint())),
             get(TOPIC + "/messages", new Endpoint.ForTokens(reading(messages::read))),
+            get(ROOT + "/events", new Endpoint.ForTokens(messages::follow)),
             with(HttpMethod.POST, ROOT + "/tokens", TokenEndpoint::handle),
             get(TOPIC + "/messages/{id}", new JobEndpoint(config.maxWait())),
             without(HttpMethod.POST, TOPIC + "/messages/{id}/cancel", reading(JobEndpoint::cancel)),

@@ -1,51 +1,38 @@
 package io.blipmq.gateway.http.api;
 
-import io.blipmq.api.BlipException;
+import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
-import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.TopicName;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.ConsumerProgress;
-import io.blipmq.core.access.RetainedScan;
-import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.access.Subscriber;
+import io.blipmq.core.access.SubscriberSink;
 import io.blipmq.core.delivery.Cursor;
-import io.blipmq.core.delivery.DeliverySink;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
-import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Releasable;
-import io.blipmq.gateway.http.Values;
-import io.blipmq.wire.JsonWriter;
-import io.netty.buffer.Unpooled;
 import io.netty.util.concurrent.Future;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams a topic as server-sent events from an unnamed subscription, until the peer disconnects.
- * If the topic has one partition, an event's id is its offset, so that a reconnecting browser
- * resumes after the last event it saw. Used on the connection's event loop.
+ * Streams topics as server-sent events from a {@link Subscriber}, until the peer disconnects. A
+ * peer that reconnects with its last event id resumes there, and a {@code gap} event tells it if
+ * messages may be missing. Used on the connection's event loop.
  *
- * <p>A stream that begins with the retained messages has no ids, so each reconnect gets the current
- * values.
+ * <p>Ids are bookmarks, with two exceptions for peers that do not ask for them. On a topic with one
+ * partition, they are offsets. A stream that begins with the retained messages has none, so each
+ * reconnect gets the current values.
  *
  * <p>Nothing is polled while the socket is unwritable, so a peer that does not read costs only the
  * socket's buffer.
  */
-final class EventStream extends Mailbox.Letter implements DeliverySink, Releasable {
+final class EventStream extends Mailbox.Letter implements SubscriberSink, Releasable {
   static final String TYPE = "text/event-stream";
-  private static final String LAST_EVENT_ID = "Last-Event-ID";
-  private static final byte[] HEARTBEAT = ":\n\n".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] ID = "id: ".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] RETRY = "retry: 500\n\n".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] LINE_END = {'\n'};
-  private static final byte[] DATA = "data: ".getBytes(StandardCharsets.US_ASCII);
 
   private static final int POLL_MESSAGES = 256;
   private static final int PART_BYTES = 64 * 1024;
@@ -53,116 +40,123 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   /** The number of parts sent before yielding to the event loop's other connections. */
   private static final int MAX_PARTS = 16;
 
+  private enum Ids {
+    OFFSETS,
+    BOOKMARKS,
+    NONE
+  }
+
   private final Exchange exchange;
   private final Broker broker;
-  private final boolean numbered;
+  private final EventRequest request;
   private final long heartbeatMillis;
-  private @Nullable ConsumerState consumer;
-
-  /** The events of the current poll. Emptied between polls, because this memory is not counted. */
-  private JsonWriter part = new JsonWriter();
-
-  /** Whether the peer was sent an event id before the topic's partition count was known. */
-  private boolean provisionalId;
-
-  /** The retained messages that are still to be sent; null if there are none. */
-  private @Nullable RetainedScan retained;
-
+  private final EventBuffer part;
+  private @Nullable Subscriber subscriber;
+  private Ids ids = Ids.NONE;
   private boolean sending;
   private @Nullable Future<?> timer;
 
-  private EventStream(Exchange exchange, boolean numbered, long heartbeatMillis) {
+  private EventStream(Exchange exchange, EventRequest request, long heartbeatMillis) {
     this.exchange = exchange;
     this.broker = exchange.services().broker();
-    this.numbered = numbered;
+    this.request = request;
     this.heartbeatMillis = heartbeatMillis;
+    this.part = new EventBuffer(exchange.access().principal().payloads());
   }
 
-  static void begin(Exchange exchange, Duration heartbeat) {
+  static void begin(Exchange exchange, EventRequest request, Duration heartbeat) {
     exchange.services().refuseIfGoingDown();
-    String topic = exchange.request().path("topic");
-    Query query = exchange.request().query();
-    boolean withRetained = query.flag("retained");
-    if (withRetained && !query.text("from").orElse("latest").equals("latest")) {
-      throw new BlipException.InvalidRequest(
-          "a stream with retained=true continues with new messages; omit from");
-    }
-    boolean numbered = !TopicName.isPattern(topic) && !withRetained;
-    SubscribeOptions options = FetchParameters.options(query);
-    Optional<String> last =
-        withRetained ? Optional.empty() : exchange.request().header(LAST_EVENT_ID);
-    long resumesAt = 0;
-    if (last.isPresent() && !last.get().isEmpty()) {
-      if (!numbered) {
-        throw new BlipException.InvalidRequest(
-            "events for a pattern have no ids; omit " + LAST_EVENT_ID);
-      }
-      long seen =
-          last.get().equals("-1")
-              ? -1
-              : Values.number(LAST_EVENT_ID, last.get(), 0, Long.MAX_VALUE >> 1);
-      options = options.from(new StartPosition.Offset(seen + 1));
-      resumesAt = seen + 1;
-    }
-    EventStream stream = new EventStream(exchange, numbered, heartbeat.toMillis());
-    stream.provisionalId = last.filter("-1"::equals).isPresent();
-    stream.run(topic, options, withRetained, resumesAt);
+    new EventStream(exchange, request, heartbeat.toMillis()).run();
   }
 
-  private void run(String topic, SubscribeOptions options, boolean withRetained, long resumesAt) {
-    ConsumerState attached =
-        Api.broker(exchange).subscribe(topic, options, () -> exchange.post(this));
-    consumer = attached;
+  private void run() {
+    subscriber =
+        Api.broker(exchange)
+            .follow(
+                request.topics(),
+                request.resumingOptions(),
+                request.bookmark(),
+                () -> exchange.post(this));
     exchange.hold(this);
-    catchUpIfBeyondTheEnd(resumesAt);
-    if (withRetained) {
-      retained =
-          new RetainedScan(
-              Api.broker(exchange).filters(), attached, broker.clock(), () -> exchange.post(this));
-    }
-    exchange.stream(TYPE);
+    // A topic that does not exist yet has no partitions, and is expected to get one.
+    List<Long> positions =
+        request.allowsOffsets()
+            ? new ConsumerProgress(subscriber().consumer()).committed()
+            : List.of();
+    ids =
+        request.allowsOffsets() && positions.size() <= 1 && !prefersBookmarks()
+            ? Ids.OFFSETS
+            : otherIds();
+    boolean confirmed = request.asksForBookmarks() && ids != Ids.OFFSETS;
+    exchange.stream(TYPE, confirmed ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
     if (exchange.request().header("User-Agent").orElse("").startsWith("Mozilla/")) {
-      // A browser would wait 3 seconds before it reconnects, much longer than an election takes.
-      part.raw(RETRY);
-      flush();
+      part.retry();
     }
-    if (numbered) {
-      sendFirstId(options.start().orElseGet(StartPosition.Latest::new));
+    if (request.hasLostItsPlace()) {
+      part.gap(Gap.possible("the previous stream had no bookmarks"));
     }
-    attached.addCredit(POLL_MESSAGES, 0);
+    catchUpIfBeyondTheEnd(positions);
+    writeFirstId(positions);
+    flush();
+    subscriber().consumer().addCredit(POLL_MESSAGES, 0);
     send();
     beatLater();
   }
 
-  /**
-   * Handles an id that the topic has not reached: the topic was deleted, or a restart has lost its
-   * last messages. Starting at the end would skip the messages that were published since then.
-   */
-  private void catchUpIfBeyondTheEnd(long resumesAt) {
-    List<Long> committed = new ConsumerProgress(consumer()).committed();
-    if (committed.size() == 1 && committed.getFirst() < resumesAt) {
-      consumer().seek(new StartPosition.Time(broker.opened()));
-    }
+  private boolean prefersBookmarks() {
+    return subscriber().hasBookmarks()
+        && (request.asksForBookmarks() || request.bookmark().isPresent());
+  }
+
+  /** Returns the kind of ids to use where they are not offsets. */
+  private Ids otherIds() {
+    return request.allowsBookmarks() && subscriber().hasBookmarks() ? Ids.BOOKMARKS : Ids.NONE;
   }
 
   /**
-   * Sends an id without an event, which tells a peer that starts at the latest message its
-   * position. If the connection breaks before the first event, the peer resumes without a gap.
+   * Handles an offset that the topic has not reached: the topic was deleted, or a restart has lost
+   * its last messages. Starting at the end would skip the messages that were published since then.
    */
-  private void sendFirstId(StartPosition start) {
-    List<Long> committed = new ConsumerProgress(consumer()).committed();
+  private void catchUpIfBeyondTheEnd(List<Long> positions) {
+    long next = request.nextOffset().orElse(0L);
+    if (positions.size() <= 1 && (positions.isEmpty() ? 0 : positions.getFirst()) < next) {
+      part.gap(Gap.possible("the topic was deleted, or has lost its last messages"));
+      subscriber().consumer().seek(new StartPosition.Time(broker.opened()));
+    }
+  }
+
+  /** Tells the peer its position, so that it can resume even before the first message. */
+  private void writeFirstId(List<Long> positions) {
+    StartPosition start = request.resumingOptions().start().orElseGet(StartPosition.Latest::new);
     boolean latest =
         start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
-    if (latest && committed.size() <= 1) {
-      long next = committed.isEmpty() ? 0 : committed.getFirst();
-      provisionalId = committed.isEmpty();
-      part.raw(ID).value(next - 1).raw(LINE_END).raw(LINE_END);
-      flush();
+    if (ids == Ids.OFFSETS && latest) {
+      writePosition(Long.toString((positions.isEmpty() ? 0 : positions.getFirst()) - 1));
+    } else if (ids == Ids.BOOKMARKS) {
+      subscriber().bookmark().ifPresent(this::writePosition);
+    } else if (ids == Ids.NONE && request.asksForBookmarks()) {
+      writePosition(EventRequest.NO_BOOKMARK);
     }
   }
 
-  private ConsumerState consumer() {
-    return Objects.requireNonNull(consumer);
+  /** Writes an id without a message. A page sees an id only if its event has a name and data. */
+  private void writePosition(String id) {
+    part.id(id);
+    if (request.asksForBookmarks()) {
+      part.notice("bookmark");
+    } else {
+      part.nothing();
+    }
+  }
+
+  private void writeBookmark() {
+    if (ids == Ids.BOOKMARKS) {
+      subscriber().bookmark().ifPresent(part::id);
+    }
+  }
+
+  private Subscriber subscriber() {
+    return Objects.requireNonNull(subscriber);
   }
 
   @Override
@@ -190,49 +184,22 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   }
 
   private void flush() {
-    JsonWriter events = part;
-    part = new JsonWriter();
-    exchange.send(Unpooled.wrappedBuffer(events.view()));
+    if (part.size() > 0) {
+      exchange.send(part.take());
+    }
   }
 
   /** Sends the available events; false if none are left. */
   private boolean sendPart() {
-    if (retained != null) {
-      return sendRetained(retained);
-    }
-    int taken = consumer().poll(this, POLL_MESSAGES);
+    int taken = subscriber().poll(this, POLL_MESSAGES);
     if (taken > 0) {
-      consumer().addCredit(taken, 0);
-      flush();
-      return true;
+      subscriber().consumer().addCredit(taken, 0);
     }
-    if (consumer().ended().isPresent()) {
+    flush();
+    if (taken == 0 && subscriber().consumer().ended().isPresent()) {
       exchange.endStream();
     }
-    return false;
-  }
-
-  /** Sends the next retained messages; false if the scan must wait. */
-  private boolean sendRetained(RetainedScan scan) {
-    boolean more = true;
-    for (int i = 0; more && i < POLL_MESSAGES && part.size() < PART_BYTES; i++) {
-      more = scan.step(this::writeRetained);
-    }
-    if (part.size() > 0) {
-      flush();
-    }
-    if (scan.isDone()) {
-      retained = null;
-      return true;
-    }
-    return more;
-  }
-
-  private void writeRetained(String topic, int partition, long offset, Message message) {
-    var place = new MessageJson.Place(topic, partition, offset, 1, QoS.AT_MOST_ONCE);
-    part.raw(DATA);
-    MessageJson.writeRetained(part, place, message, exchange.access().principal().payloads());
-    part.raw(LINE_END).raw(LINE_END);
+    return taken > 0;
   }
 
   @Override
@@ -240,22 +207,48 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     if (part.size() >= PART_BYTES) {
       return false;
     }
-    if (numbered && cursor.brokerTopic().partitions().size() == 1) {
-      part.raw(ID).value(offset).raw(LINE_END);
-    } else if (provisionalId) {
-      // An empty id makes the peer forget its last event id.
-      part.raw(ID).raw(LINE_END);
+    if (ids == Ids.OFFSETS && cursor.brokerTopic().partitions().size() > 1) {
+      ids = otherIds();
+      if (ids == Ids.NONE) {
+        part.id(request.asksForBookmarks() ? EventRequest.NO_BOOKMARK : "");
+      }
     }
-    provisionalId = false;
-    part.raw(DATA);
-    MessageJson.write(
-        part,
-        new MessageJson.Place(cursor, offset, attempt, qos),
-        null,
-        message,
-        exchange.access().principal().payloads());
-    part.raw(LINE_END).raw(LINE_END);
+    if (ids == Ids.OFFSETS) {
+      part.id(offset);
+    }
+    writeBookmark();
+    part.message(new MessageJson.Place(cursor, offset, attempt, qos), message);
     return true;
+  }
+
+  @Override
+  public boolean retained(String topic, int partition, long offset, Message message) {
+    if (part.size() >= PART_BYTES) {
+      return false;
+    }
+    part.retained(new MessageJson.Place(topic, partition, offset, 1, QoS.AT_MOST_ONCE), message);
+    return true;
+  }
+
+  @Override
+  public void gap(Gap gap) {
+    writeBookmark();
+    part.gap(gap);
+  }
+
+  @Override
+  public void syncing() {
+    if (request.asksForBookmarks()) {
+      part.notice("syncing");
+    }
+  }
+
+  @Override
+  public void synced() {
+    if (request.asksForBookmarks()) {
+      writeBookmark();
+      part.notice("synced");
+    }
   }
 
   private void beatLater() {
@@ -265,7 +258,12 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
   private void beat() {
     if (!exchange.over()) {
       if (exchange.writable()) {
-        exchange.send(Unpooled.wrappedBuffer(HEARTBEAT));
+        part.heartbeat();
+        if (ids == Ids.BOOKMARKS) {
+          subscriber().advance();
+          subscriber().bookmark().ifPresent(this::writePosition);
+        }
+        flush();
       }
       beatLater();
     }
@@ -286,6 +284,6 @@ final class EventStream extends Mailbox.Letter implements DeliverySink, Releasab
     if (timer != null) {
       timer.cancel(false);
     }
-    broker.unsubscribe(consumer());
+    broker.unsubscribe(subscriber().consumer());
   }
 }

@@ -18,7 +18,7 @@ final class FetchParameters {
   private static final Duration DEFAULT_WAIT = Duration.ofSeconds(1);
   static final long MAX_ACK_DEADLINE_MILLIS = 24L * 3_600_000;
 
-  private static final List<String> FOLLOWING = List.of("from", "filter", "retained");
+  private static final List<String> FOLLOWING = List.of("from", "filter", "retained", "after");
   private static final List<String> READING = List.of("from", "filter", "max", "wait");
   private static final List<String> RECEIVING =
       List.of(
@@ -27,6 +27,7 @@ final class FetchParameters {
           "filter",
           "strict_filter",
           "priority",
+          "publication_order",
           "preset",
           "worker",
           "max",
@@ -74,6 +75,9 @@ final class FetchParameters {
     if (query.text("priority").isPresent()) {
       options = options.withPriority(topics(query.text("priority").get()));
     }
+    if (query.flag("publication_order")) {
+      options = options.withPublicationOrder();
+    }
     if (query.text("preset").isPresent()) {
       var ignored = preset(query.text("preset").get());
       options = options.forJobs();
@@ -99,7 +103,7 @@ final class FetchParameters {
   }
 
   /** Splits at commas; a comma within a name has a backslash in front. */
-  private static String[] topics(String list) {
+  static String[] topics(String list) {
     return Stream.of(list.split("(?<!\\\\),", -1))
         .map(name -> name.replace("\\,", ","))
         .toArray(String[]::new);

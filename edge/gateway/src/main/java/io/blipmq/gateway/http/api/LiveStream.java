@@ -6,6 +6,7 @@ import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Releasable;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,7 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
 
   void begin() {
     exchange.hold(this);
-    exchange.stream(EventStream.TYPE);
+    exchange.stream(EventStream.TYPE, Map.of());
   }
 
   /** Offers a new update. Any thread. */

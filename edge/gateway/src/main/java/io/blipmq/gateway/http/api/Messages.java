@@ -20,31 +20,51 @@ record Messages(HttpConfig config, Receipts receipts) {
    * event stream, depending on what the client accepts.
    */
   void read(Exchange exchange) {
-    if (exchange.request().query().text("group").isPresent()) {
-      exchange.access().refuseToken("join a group");
-    }
-    if (BrowseEndpoint.isMeant(exchange.request().query())) {
+    refuseGroupWithToken(exchange);
+    String accepted = exchange.request().header("Accept").orElse("");
+    boolean events = accepted.contains(EventStream.TYPE);
+    // A stream has the parameter after too, so a page is for clients that accept something else.
+    if (BrowseEndpoint.isMeant(exchange.request().query())
+        && !(accepted.equals(EventStream.TYPE)
+            && exchange.request().query().text("before").isEmpty())) {
       BrowseEndpoint.answer(exchange);
       return;
     }
-    boolean events =
-        exchange.request().header("Accept").filter(a -> a.contains(EventStream.TYPE)).isPresent();
     if (!events && isDeprecatedReceive(exchange.request())) {
       FetchParameters.checkReceive(exchange.request().query());
     } else {
       FetchParameters.checkRead(exchange.request().query(), events);
     }
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
-      exchange.answer(
-          Response.of(
-              HttpResponseStatus.OK,
-              events ? EventStream.TYPE : Response.JSON,
-              Unpooled.EMPTY_BUFFER));
+      answerHead(exchange, events ? EventStream.TYPE : Response.JSON);
     } else if (events) {
-      EventStream.begin(exchange, config.heartbeat());
+      EventStream.begin(exchange, EventRequest.forTopic(exchange.request()), config.heartbeat());
     } else {
       FetchEndpoint.begin(exchange, receipts, config.maxWait());
     }
+  }
+
+  /** Streams several topics over one connection, of which a browser has only six for a host. */
+  void follow(Exchange exchange) {
+    refuseGroupWithToken(exchange);
+    EventRequest request =
+        EventRequest.forTopics(exchange.request(), exchange.access().principal());
+    request.topics().forEach(exchange.access()::subscribe);
+    if (exchange.request().method().equals(HttpMethod.HEAD)) {
+      answerHead(exchange, EventStream.TYPE);
+    } else {
+      EventStream.begin(exchange, request, config.heartbeat());
+    }
+  }
+
+  private static void refuseGroupWithToken(Exchange exchange) {
+    if (exchange.request().query().text("group").isPresent()) {
+      exchange.access().refuseToken("join a group");
+    }
+  }
+
+  private static void answerHead(Exchange exchange, String type) {
+    exchange.answer(Response.of(HttpResponseStatus.OK, type, Unpooled.EMPTY_BUFFER));
   }
 
   /**

@@ -11,7 +11,7 @@ import tools.jackson.core.JsonParser;
 
 /** Answers one request for a browser token. Used on the connection's event loop. */
 final class TokenEndpoint {
-  private static final int MAX_TOPICS = 32;
+  static final int MAX_TOPICS = 32;
   private static final long MAX_TTL_MILLIS = Duration.ofDays(7).toMillis();
 
   private List<String> topics = List.of();

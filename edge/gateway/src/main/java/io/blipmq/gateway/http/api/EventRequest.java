@@ -1,0 +1,116 @@
+package io.blipmq.gateway.http.api;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
+import io.blipmq.core.access.Subscriber;
+import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.http.Query;
+import io.blipmq.gateway.http.Request;
+import io.blipmq.gateway.http.Values;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A request for an event stream. Immutable.
+ *
+ * @param asksForBookmarks whether the client wants bookmarks as ids on every kind of stream, and
+ *     understands all named events
+ * @param lastId the id to resume after: an offset, a bookmark or {@link #NO_BOOKMARK}
+ */
+record EventRequest(
+    List<String> topics,
+    SubscribeOptions options,
+    boolean asksForBookmarks,
+    Optional<String> lastId) {
+  /** The header that asks for bookmarks. The response repeats it unless its ids are offsets. */
+  static final String BOOKMARKS = "Blipmq-Bookmarks";
+
+  /**
+   * The id of a stream that asks for bookmarks while a cluster has none. It marks the next request
+   * as a reconnect, which is told of a gap.
+   */
+  static final String NO_BOOKMARK = "none";
+
+  private static final String LAST_EVENT_ID = "Last-Event-ID";
+  private static final String AFTER = "after";
+  private static final List<String> PARAMETERS =
+      List.of("topics", "from", "filter", "retained", AFTER);
+
+  /** Reads a request for the topic or pattern in its path. */
+  static EventRequest forTopic(Request request) {
+    boolean asks =
+        request.query().text(AFTER).isPresent()
+            || Values.flag(BOOKMARKS, request.header(BOOKMARKS).orElse("false"));
+    return of(request, List.of(request.path("topic")), asks);
+  }
+
+  /** Reads a request for a list of topics, by default those of the sender's token. */
+  static EventRequest forTopics(Request request, Principal sender) {
+    request.query().allow(PARAMETERS);
+    List<String> own = sender.holdsToken() ? sender.permissions().subscribe() : List.of();
+    List<String> topics =
+        request.query().text("topics").map(FetchParameters::topics).map(List::of).orElse(own);
+    if (topics.isEmpty() || topics.size() > TokenEndpoint.MAX_TOPICS) {
+      throw new BlipException.InvalidRequest(
+          "the request names %d topics; send topics=a,b with 1 to %d topics or patterns"
+              .formatted(topics.size(), TokenEndpoint.MAX_TOPICS));
+    }
+    return of(request, topics, true);
+  }
+
+  private static EventRequest of(Request request, List<String> topics, boolean asks) {
+    Query query = request.query();
+    SubscribeOptions options = FetchParameters.options(query);
+    if (query.flag("retained")) {
+      if (!query.text("from").orElse("latest").equals("latest")) {
+        throw new BlipException.InvalidRequest(
+            "a stream with retained=true continues with new messages; omit from");
+      }
+      options = options.withRetained();
+    }
+    // A browser repeats its first URL when it reconnects, so the header is the newer id.
+    Optional<String> lastId =
+        request
+            .header(LAST_EVENT_ID)
+            .filter(id -> !id.isEmpty())
+            .or(() -> query.text(AFTER))
+            .filter(id -> !id.isEmpty() && (asks || !query.flag("retained")));
+    return new EventRequest(topics, options, asks, lastId);
+  }
+
+  /** Whether the ids can be offsets, provided that the topic has one partition. */
+  boolean allowsOffsets() {
+    return topics.size() == 1 && !TopicName.isPattern(topics.getFirst()) && !options.hasRetained();
+  }
+
+  /** Whether the ids can be bookmarks. */
+  boolean allowsBookmarks() {
+    return asksForBookmarks || !options.hasRetained();
+  }
+
+  /** Whether the client has reconnected, but has no position to resume from. */
+  boolean hasLostItsPlace() {
+    return lastId.filter(NO_BOOKMARK::equals).isPresent();
+  }
+
+  /** Returns the last id, if it can only be a bookmark. The engine refuses a malformed one. */
+  Optional<String> bookmark() {
+    return lastId.filter(
+        id -> !hasLostItsPlace() && (Subscriber.isBookmark(id) || !allowsOffsets()));
+  }
+
+  /** Returns the offset after the last id, if that is an offset. */
+  Optional<Long> nextOffset() {
+    return lastId
+        .filter(id -> !hasLostItsPlace() && bookmark().isEmpty())
+        .map(id ->
+            id.equals("-1") ? 0 : Values.number(LAST_EVENT_ID, id, 0, Long.MAX_VALUE >> 1) + 1);
+  }
+
+  /** Returns the options, with the start that an offset as the last id stands for. */
+  SubscribeOptions resumingOptions() {
+    return nextOffset().map(next -> options.from(new StartPosition.Offset(next))).orElse(options);
+  }
+}
