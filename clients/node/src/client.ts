@@ -7,6 +7,7 @@ import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
 import { BlipError, ProxyRefused, Refused, Unavailable, WrongAnswer } from './errors.js';
+import { EventReader, type Gap } from './events.js';
 import { Nodes, parseNode, testAddress } from './nodes.js';
 import { warnOfUnknown } from './options.js';
 import { type Fields, GENERATED_ID_PREFIX, type Line } from './payload.js';
@@ -272,26 +273,26 @@ export class Client {
    *
    * @internal
    */
-  async *events(target: string, signal: AbortSignal): AsyncGenerator<Fields, void> {
-    const headers: Record<string, string> = { accept: 'text/event-stream' };
-    const sending = { headers, signal, direct: true, silence: 6 * ANSWER_MILLIS };
+  async *events(target: string, signal: AbortSignal): AsyncGenerator<Fields | Gap, void> {
+    const reader = new EventReader();
     while (!signal.aborted) {
       const node = this.nodes.current;
       try {
-        let rest = '';
-        for await (const chunk of await this.#open(node, 'GET', target, undefined, sending)) {
-          const events = (rest + chunk).split('\n\n');
-          rest = events.pop() ?? '';
-          for (const event of events) {
-            const id = /(?:^|\n)id: ([^\n]*)/.exec(event)?.[1];
-            const data = /(?:^|\n)data: ([^\n]*)/.exec(event)?.[1];
-            if (id) headers['last-event-id'] = id;
-            if (signal.aborted) return;
-            if (data && !/(?:^|\n)event: /.test(event)) yield JSON.parse(data) as Fields;
+        const sending = { headers: reader.requestHeaders, signal, direct: true, silence: 6 * ANSWER_MILLIS };
+        const response = await this.#open(node, 'GET', target, undefined, sending);
+        try {
+          yield* reader.opened(response.headers);
+          for await (const chunk of response) {
+            for (const event of reader.parse(chunk as string)) {
+              if (signal.aborted) return;
+              yield event;
+            }
           }
+        } finally {
+          response.destroy();
         }
       } catch (error) {
-        if (!signal.aborted) this.#temporary(node, error);
+        if (!signal.aborted && !reader.forgetsIdAfter(error)) this.#temporary(node, error);
       }
       await sleep(MAX_PAUSE_MILLIS / 2, undefined, { signal }).catch(() => {});
     }

@@ -1,11 +1,13 @@
 export { Client, type ClientOptions } from './client.js';
 export { DeadLetter, type DeadLetterOptions, type DeadLetterPage } from './dead-letters.js';
 export { BlipError, JobFailed, Refused, Reject, RetryLater, Timeout, Unavailable } from './errors.js';
+export { Gap } from './events.js';
 export { type Cancellation, JobHandle } from './handle.js';
 export { type Handler, Job, type JobOptions } from './job.js';
 export type { JobPage, ListedJob, ListOptions } from './listing.js';
 export { Message, type PublishOptions } from './payload.js';
-export { type EnqueueOptions, type Limits, Queue, type QueueOptions, type Retries, type ScheduleOptions, Topic, type TopicOptions } from './queue.js';
+export { type EnqueueOptions, type Limits, Queue, type QueueOptions, type Retries, type ScheduleOptions, type TopicOptions } from './queue.js';
 export type { Status } from './results.js';
 export { startBroker, type TestBroker, type TestBrokerOptions } from './testing.js';
+export { type FollowOptions, Topic, type TopicPublishOptions } from './topic.js';
 export { Worker, type WorkOptions } from './worker.js';

@@ -20,6 +20,7 @@ export interface Source {
   pattern: string;
   group: string;
   priority: readonly string[];
+  publicationOrder?: boolean;
 }
 
 interface Listener {
@@ -56,12 +57,13 @@ export class Leases {
 
   /** Leases up to `count` messages. Tries each node once, and then throws Unavailable. */
   async receive(count: number, waitMillis: number): Promise<Fields[]> {
-    const { client, pattern, group, priority } = this.#source;
+    const { client, pattern, group, priority, publicationOrder } = this.#source;
     const target = path(['topics', pattern, 'receive'], {
       group,
       preset: 'jobs',
       worker: this.#worker,
       priority: priority.map((topic) => topic.replaceAll(',', '\\,')).join(',') || undefined,
+      publication_order: publicationOrder ? 'true' : undefined,
       max: Math.min(count, MAX_RECEIPTS),
       wait: `${waitMillis}ms`,
     });

@@ -26,6 +26,7 @@ export interface Fields {
   ttl_ms?: number;
   attempt?: number;
   failures?: number;
+  retained?: boolean;
   key?: string;
   headers?: Record<string, string>;
   encoding: string;
@@ -122,6 +123,11 @@ export class Message<Data = unknown> {
     this.topic = fields.topic ?? '';
     this.key = fields.key;
     this.headers = fields.headers ?? {};
+  }
+
+  /** True for the current values with which `follow` begins if it is asked to, and false for changes. */
+  get retained(): boolean {
+    return this.#fields.retained ?? false;
   }
 
   /** The payload as it was published. */

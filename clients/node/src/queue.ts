@@ -1,4 +1,4 @@
-// Queues of jobs, and plain topics.
+// Queues of jobs.
 
 import { randomUUID } from 'node:crypto';
 import { type Client, type ClientOptions, NO_GROUP, path, sharedClient } from './client.js';
@@ -11,7 +11,7 @@ import type { Source } from './leases.js';
 import { type JobPage, listJobs, type ListOptions } from './listing.js';
 import type { Nodes } from './nodes.js';
 import { refuseUnknown, warn, warnOfUnknown } from './options.js';
-import { encode, Message, type PublishOptions, SHORT_ID_PREFIX } from './payload.js';
+import { encode, type PublishOptions, SHORT_ID_PREFIX } from './payload.js';
 import { Schedules } from './schedules.js';
 import { Worker, type WorkOptions } from './worker.js';
 
@@ -25,6 +25,8 @@ export interface QueueOptions extends TopicOptions {
   group?: string;
   /** The priorities, most urgent first. Each has its own topic, `name/priority`. */
   priorities?: readonly string[];
+  /** Gives the workers of a pattern first attempts in the order of their publication across its topics. */
+  publicationOrder?: boolean;
 }
 
 export interface EnqueueOptions extends PublishOptions {
@@ -62,8 +64,10 @@ export interface ScheduleOptions {
   scoped?: boolean;
 }
 
-const TOPIC_OPTIONS = ['client', 'address', 'apiKey', 'tls', 'timeout'];
-const PUBLISH_OPTIONS = ['key', 'delay', 'ttl', 'dedupId', 'headers'];
+/** @internal */
+export const TOPIC_OPTIONS = ['client', 'address', 'apiKey', 'tls', 'timeout'];
+/** @internal */
+export const PUBLISH_OPTIONS = ['key', 'delay', 'ttl', 'dedupId', 'headers'];
 const ENQUEUE_OPTIONS = [...PUBLISH_OPTIONS, 'keepResult', 'priority'];
 
 /** A topic and the group whose workers share its jobs. Creating one performs no I/O. */
@@ -76,11 +80,12 @@ export class Queue<Data = unknown, Result = unknown> {
   #nodes: Nodes | undefined;
 
   constructor(name: string, options: QueueOptions = {}) {
-    warnOfUnknown('Queue', options, [...TOPIC_OPTIONS, 'group', 'priorities']);
-    const { client = sharedClient(options), group = 'workers', priorities = [] } = options;
+    warnOfUnknown('Queue', options, [...TOPIC_OPTIONS, 'group', 'priorities', 'publicationOrder']);
+    const { client = sharedClient(options), group = 'workers', priorities = [], publicationOrder } = options;
+    if (publicationOrder && priorities.length > 0) throw new TypeError('priorities contradict publicationOrder; use one of them');
     const priority = priorities.map((each) => `${name}/${each}`);
     this.name = name;
-    this.#source = { client, group, priority, pattern: priority.length > 0 ? `${name}/+` : name };
+    this.#source = { client, group, priority, publicationOrder, pattern: priority.length > 0 ? `${name}/+` : name };
     this.#schedules = new Schedules(client, name, priority);
   }
 
@@ -213,53 +218,6 @@ export class Queue<Data = unknown, Result = unknown> {
     } catch (error) {
       if (!(error instanceof Refused && error.code === NO_GROUP)) throw error;
       await client.request('PUT', target, { preset: 'jobs' });
-    }
-  }
-}
-
-/** A plain topic, or a pattern to follow. Creating one performs no I/O. */
-export class Topic<Data = unknown> {
-  readonly name: string;
-  readonly #client: Client;
-
-  constructor(name: string, options: TopicOptions = {}) {
-    warnOfUnknown('Topic', options, TOPIC_OPTIONS);
-    this.name = name;
-    this.#client = options.client ?? sharedClient(options);
-  }
-
-  /** Publishes bytes or a JSON value, and resolves once the broker has stored it. */
-  async publish(data: Data, options: PublishOptions = {}): Promise<void> {
-    warnOfUnknown('publish', options, PUBLISH_OPTIONS);
-    await this.#client.publish(this.name, encode(data, options));
-  }
-
-  /**
-   * Yields messages from `latest`, `earliest`, `offset:N` or `time:T` on, and acknowledges nothing.
-   * After a reconnect, a topic with one partition resumes without a gap; anything else begins at
-   * `from` again. The `signal` and the iterator's `return` end it at once, also on a quiet topic.
-   */
-  follow(from = 'latest', options: { signal?: AbortSignal } = {}): AsyncGenerator<Message<Data>, void> {
-    warnOfUnknown('follow', options, ['signal']);
-    const stop = new AbortController();
-    const messages = this.#follow(from, stop, options.signal);
-    // A generator's own methods would wait for the next message.
-    const [finish, fail] = [messages.return.bind(messages), messages.throw.bind(messages)];
-    messages.return = (value) => (stop.abort(), finish(value));
-    messages.throw = (error) => (stop.abort(), fail(error));
-    return messages;
-  }
-
-  async *#follow(from: string, stop: AbortController, signal?: AbortSignal): AsyncGenerator<Message<Data>, void> {
-    if (signal?.aborted) return;
-    const abort = () => stop.abort();
-    signal?.addEventListener('abort', abort);
-    try {
-      for await (const fields of this.#client.events(path(['topics', this.name, 'messages'], { from }), stop.signal)) {
-        yield new Message<Data>(fields);
-      }
-    } finally {
-      signal?.removeEventListener('abort', abort);
     }
   }
 }

@@ -3,7 +3,7 @@
 from ._client import Client
 from ._dead_letters import DeadLetter, DeadLetterPage
 from ._errors import BlipError, JobFailed, Refused, Reject, RetryLater, Unavailable
-from ._events import Follower
+from ._events import Follower, Gap
 from ._handle import Cancellation, JobHandle, Status
 from ._job import Job
 from ._listing import JobPage, ListedJob
@@ -18,6 +18,7 @@ __all__ = [
     "DeadLetter",
     "DeadLetterPage",
     "Follower",
+    "Gap",
     "Job",
     "JobFailed",
     "JobHandle",

@@ -163,9 +163,10 @@ class Client:
 
         Once `cancelled` is set, it ends with the broker's next event or heartbeat.
         """
-        from ._events import EventStream
+        from ._events import EventStream, Gap
 
-        return EventStream(self._transport, target, cancelled).read()
+        events = EventStream(self._transport, target, cancelled).read()
+        return (event for event in events if not isinstance(event, Gap))
 
     def _send(self, method: str, target: str, body: Json | bytes | None = None) -> Sent:
         """The tests of release 1.1.0 watch this method."""

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import http.client
+import inspect
 import io
 import json
 import socket
 import threading
-from collections.abc import AsyncGenerator, Generator, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import AsyncGenerator, Callable, Generator, Iterator
+from contextlib import aclosing, contextmanager, suppress
+from dataclasses import dataclass
 
-from ._background import shut_down
-from ._errors import BlipError
+from ._background import log, shut_down
+from ._errors import BlipError, Refused
 from ._payload import Json, Message
 from ._transport import ANSWER_SECONDS, MAX_PAUSE_SECONDS, NETWORK_ERRORS, Node, Transport, is_temporary
 
@@ -20,15 +22,74 @@ from ._transport import ANSWER_SECONDS, MAX_PAUSE_SECONDS, NETWORK_ERRORS, Node,
 SILENCE_SECONDS = 6 * ANSWER_SECONDS
 READ_BYTES = 1 << 16
 
+# Asks for bookmarks as event ids. A broker that sends them repeats the header.
+BOOKMARKS = "Blipmq-Bookmarks"
+LAST_EVENT_ID = "Last-Event-ID"
+# Marks a new message that has become its topic's current value.
+WAS_RETAINED = "mqtt-retain"
+
+
+@dataclass(frozen=True)
+class Gap:
+    """A notice that a follower has missed messages. Unless it is `certain`, the broker cannot tell."""
+
+    certain: bool
+    #: The cause, in words for a log.
+    reason: str
+
+    def __str__(self) -> str:
+        return f"messages {'were' if self.certain else 'may have been'} missed: {self.reason}"
+
+
+OnGap = Callable[[Gap], object]
+
+
+def warning_for(topic: str) -> OnGap:
+    return lambda gap: log.warning("following %s: %s; pass on_gap to handle this", topic, gap)
+
+
+class _RetainedTopics:
+    """The topics whose values a follower holds. A value that was cleared during a gap is only absent afterwards."""
+
+    def __init__(self) -> None:
+        self._current: set[str] = set()
+        # The topics that had a value before the gap, and have had none since.
+        self._doubtful: set[str] = set()
+
+    def syncing(self) -> None:
+        self._doubtful |= self._current
+        self._current.clear()
+
+    def saw(self, message: Json) -> None:
+        if message.get("retained") or WAS_RETAINED in message.get("headers", ()):
+            self._doubtful.discard(message["topic"])
+            if message.get("payload"):
+                self._current.add(message["topic"])
+            else:
+                self._current.discard(message["topic"])
+
+    def synced(self) -> list[Json]:
+        """Returns a message without a payload for each value that is gone."""
+        gone, self._doubtful = sorted(self._doubtful), set()
+        empty = {"retained": True, "encoding": "utf-8", "payload": ""}
+        return [{"topic": topic, "headers": {WAS_RETAINED: "1"}, **empty} for topic in gone]
+
 
 class EventStream:
     """Reconnects for as long as it takes, and resumes by event id. It has one reader."""
 
-    def __init__(self, transport: Transport, target: str, cancelled: threading.Event | None = None) -> None:
+    def __init__(
+        self, transport: Transport, target: str, cancelled: threading.Event | None = None, *, bookmarks: bool = False
+    ) -> None:
         self._transport = transport
         self._target = "/api/v1" + target
         self._cancelled = cancelled or threading.Event()
         self._headers = {**transport.headers, "Accept": b"text/event-stream"}
+        if bookmarks:
+            self._headers[BOOKMARKS] = b"true"
+        # Whether the last response had bookmarks; None before the first.
+        self._had_bookmarks: bool | None = None
+        self._retained: _RetainedTopics | None = None
         self._socket: socket.socket | None = None
         self._partial = bytearray()
 
@@ -38,7 +99,7 @@ class EventStream:
         if self._socket is not None:
             shut_down(self._socket)
 
-    def read(self) -> Generator[Json, None, None]:
+    def read(self) -> Generator[Json | Gap, None, None]:
         while not self._cancelled.is_set():
             node = self._transport.current
             connection = self._transport.connect(node, SILENCE_SECONDS)
@@ -51,6 +112,7 @@ class EventStream:
                 with connection.getresponse() as response:
                     if response.status != 200:
                         raise self._transport.failure(node, response.status, response.headers, response.read())
+                    yield from self._opened(response.headers)
                     while not self._cancelled.is_set() and (data := response.read1(READ_BYTES)):
                         yield from self._parse(data)
             except (BlipError, *NETWORK_ERRORS) as error:
@@ -59,7 +121,7 @@ class EventStream:
                 connection.close()
             self._cancelled.wait(MAX_PAUSE_SECONDS / 2)
 
-    async def aread(self) -> AsyncGenerator[Json, None]:
+    async def aread(self) -> AsyncGenerator[Json | Gap, None]:
         while True:
             node = self._transport.current
             self._partial.clear()
@@ -72,6 +134,8 @@ class EventStream:
                 status, headers = await response.head()
                 if status != 200:
                     raise self._transport.failure(node, status, headers, await response.read())
+                for gap in self._opened(headers):
+                    yield gap
                 while data := await response.read():
                     for event in self._parse(data):
                         yield event
@@ -89,19 +153,49 @@ class EventStream:
             raise ValueError("the API key has a line break; remove it")
         return b"\r\n".join([*lines, b"", b""])
 
-    def _parse(self, data: bytes) -> Iterator[Json]:
+    def _opened(self, headers: http.client.HTTPMessage) -> Iterator[Gap]:
+        """Reports a reconnect without a bookmark, after which the broker cannot know of a gap."""
+        had, has = self._had_bookmarks, BOOKMARKS in headers
+        self._had_bookmarks = has
+        if had and not has:
+            self._headers.pop(LAST_EVENT_ID, None)
+        if had is not None and not (had and LAST_EVENT_ID in self._headers):
+            yield Gap(False, "the connection was lost, and the broker had sent no bookmark to resume from")
+
+    def _parse(self, data: bytes) -> Iterator[Json | Gap]:
         self._partial += data
         if b"\n" not in data:
             return
         *events, self._partial = self._partial.split(b"\n\n")
         for event in events:
-            fields = dict(line.partition(b": ")[::2] for line in bytes(event).splitlines())
-            if fields.get(b"id"):
-                self._headers["Last-Event-ID"] = fields[b"id"]
-            if b"data" in fields and b"event" not in fields and not self._cancelled.is_set():
-                yield json.loads(fields[b"data"])
+            if self._cancelled.is_set():
+                return
+            fields = dict(line.partition(b":")[::2] for line in bytes(event).splitlines())
+            if event_id := fields.get(b"id", b"").strip():
+                self._headers[LAST_EVENT_ID] = event_id
+            if b"data" in fields:
+                yield from self._handle(fields.get(b"event", b"").strip(), fields[b"data"])
+
+    def _handle(self, name: bytes, data: bytes) -> Iterator[Json | Gap]:
+        if not name:
+            message = json.loads(data)
+            if self._retained:
+                self._retained.saw(message)
+            yield message
+        elif name == b"gap":
+            gap = json.loads(data)
+            yield Gap(gap["certain"], gap["reason"])
+        elif name == b"syncing":
+            self._retained = self._retained or _RetainedTopics()
+            self._retained.syncing()
+        elif name == b"synced" and self._retained:
+            yield from self._retained.synced()
 
     def _failed(self, node: Node, error: Exception) -> None:
+        # A broker that is older than the previous one refuses its bookmark.
+        if isinstance(error, Refused) and error.code == 400 and LAST_EVENT_ID in self._headers:
+            del self._headers[LAST_EVENT_ID]
+            return
         if isinstance(error, BlipError):
             if not is_temporary(error):
                 raise error
@@ -151,12 +245,15 @@ class _Response:
 class Follower(Iterator[Message]):
     """The messages of a topic. Use it as a context manager, or call `close`."""
 
-    def __init__(self, stream: EventStream) -> None:
+    def __init__(self, stream: EventStream, on_gap: OnGap | None = None) -> None:
         self._stream = stream
+        self._on_gap = on_gap or warning_for("a topic")
         self._events = stream.read()
 
     def __next__(self) -> Message:
-        return Message(next(self._events))
+        while isinstance(event := next(self._events), Gap):
+            self._on_gap(event)
+        return Message(event)
 
     def close(self) -> None:
         """Closes the connection and ends the iteration, even if another thread is waiting for a message."""
@@ -170,3 +267,12 @@ class Follower(Iterator[Message]):
 
     def __exit__(self, *error: object) -> None:
         self.close()
+
+
+async def follow_async(stream: EventStream, on_gap: OnGap) -> AsyncGenerator[Message, None]:
+    async with aclosing(stream.aread()) as events:
+        async for event in events:
+            if not isinstance(event, Gap):
+                yield Message(event)
+            elif inspect.isawaitable(handled := on_gap(event)):
+                await handled

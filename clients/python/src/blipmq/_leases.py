@@ -44,14 +44,14 @@ class Leases:
         *,
         limit: float | None = None,
         on_settled: Callable[[], None] = lambda: None,
+        publication_order: bool = False,
     ) -> None:
         self._client = client
         self._transport = transport_of(client)
         self._pattern = pattern
         order = ",".join(topic.replace(",", "\\,") for topic in priority) or None
-        self._target = path(
-            "topics", pattern, "receive", group=group, preset="jobs", worker=uuid.uuid4().hex, priority=order
-        )
+        orders = {"priority": order, "publication_order": "true" if publication_order else None}
+        self._target = path("topics", pattern, "receive", group=group, preset="jobs", worker=uuid.uuid4().hex, **orders)
         self._on_lost = on_lost
         self._on_settled = on_settled
         self._pid = os.getpid()

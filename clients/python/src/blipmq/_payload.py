@@ -112,6 +112,11 @@ class Message:
         self.key: str | None = fields.get("key")
         self.headers: dict[str, str] = fields.get("headers", {})
 
+    @property
+    def retained(self) -> bool:
+        """True for the current values with which `follow(retained=True)` begins, and False for changes."""
+        return bool(self._fields.get("retained"))
+
     @cached_property
     def payload(self) -> bytes:
         """The payload as it was published."""

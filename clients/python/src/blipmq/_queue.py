@@ -14,7 +14,7 @@ from ._background import warn_once
 from ._client import NO_GROUP, Client, in_thread, path, publish_unique, transport_of
 from ._dead_letters import DeadLetter, DeadLetterPage, DeadLetters
 from ._errors import BlipError, Refused
-from ._events import EventStream, Follower
+from ._events import EventStream, Follower, OnGap, follow_async, warning_for
 from ._groups import check_group, is_pattern, related_patterns
 from ._handle import JobHandle
 from ._job import Handler
@@ -49,11 +49,15 @@ def _line(
     ttl: Duration | None,
     headers: Mapping[str, str] | None,
     dedup_id: str | None = None,
+    *,
+    retain: bool = False,
 ) -> Json:
     line = encode(data, headers, key)
     set_times(line, delay, ttl)
     if dedup_id is not None:
         line["headers"]["blip-dedup-id"] = dedup_id
+    if retain:
+        line["headers"]["blip-retain"] = "true"
     return line
 
 
@@ -71,12 +75,25 @@ class Queue:
     """A topic and the group whose workers share its jobs. Creating one performs no I/O.
 
     With `priorities`, most urgent first, each has its own topic, `name/priority`. The pattern
-    `name/+` manages such a queue without listing them.
+    `name/+` manages such a queue without listing them. With `publication_order`, the workers of a
+    pattern get first attempts in the order of their publication across its topics.
     """
 
+    # The pickles of earlier releases lack this field.
+    _publication_order = False
+
     def __init__(
-        self, name: str, client: Client | None = None, *, group: str = "workers", priorities: Sequence[str] = ()
+        self,
+        name: str,
+        client: Client | None = None,
+        *,
+        group: str = "workers",
+        priorities: Sequence[str] = (),
+        publication_order: bool = False,
     ) -> None:
+        if publication_order and priorities:
+            raise ValueError("priorities contradict publication_order; use one of them")
+        self._publication_order = publication_order
         self.name = name
         self.group = group
         self.client = client or Client()
@@ -284,8 +301,8 @@ class Queue:
         self, handler: Handler, concurrency: int, timeout: Duration | None, on_stuck: OnStuck | None = None
     ) -> Worker:
         seconds = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
-        priority = list(self._topics.values())
-        return Worker(self.client, self._pattern, self.group, priority, handler, concurrency, seconds, on_stuck)
+        source = self.client, self._pattern, self.group, list(self._topics.values())
+        return Worker(*source, handler, concurrency, seconds, on_stuck, publication_order=self._publication_order)
 
     @property
     def _dead_letters(self) -> DeadLetters:
@@ -372,9 +389,13 @@ class Topic:
         delay: Duration | datetime | None = None,
         ttl: Duration | None = None,
         headers: Mapping[str, str] | None = None,
+        retain: bool = False,
     ) -> None:
-        """Publishes bytes or a JSON value, and returns once the broker has stored it."""
-        self.client.publish(self.name, [_line(data, key, delay, ttl, headers)])
+        """Publishes bytes or a JSON value, and returns once the broker has stored it.
+
+        With `retain`, it also becomes the topic's current value. Empty bytes clear that value.
+        """
+        self.client.publish(self.name, [_line(data, key, delay, ttl, headers, retain=retain)])
 
     async def apublish(
         self,
@@ -384,24 +405,33 @@ class Topic:
         delay: Duration | datetime | None = None,
         ttl: Duration | None = None,
         headers: Mapping[str, str] | None = None,
+        retain: bool = False,
     ) -> None:
         """Like `publish`, for async code."""
-        line = _line(data, key, delay, ttl, headers)
+        line = _line(data, key, delay, ttl, headers, retain=retain)
         await in_thread(self.client, lambda: self.client.publish(self.name, [line]))
 
-    def follow(self, start: str = "latest") -> Follower:
+    def follow(self, start: str = "latest", *, retained: bool = False, on_gap: OnGap | None = None) -> Follower:
         """Yields messages from `latest`, `earliest`, `offset:N` or `time:T` on, and acknowledges nothing.
 
-        After a reconnect, a topic with one partition resumes without a gap; anything else begins at
-        `start` again. Any thread can end the iteration with `close`.
+        It connects when the iteration begins, and resumes after a reconnect. If messages may be
+        missing, it calls `on_gap` before it yields the next one, or else logs a warning. With
+        `retained`, the current values come first, and again after each gap. Any thread can end the
+        iteration with `close`.
         """
-        return Follower(self._stream(start))
+        return Follower(self._stream(start, retained), on_gap or warning_for(self.name))
 
-    async def afollow(self, start: str = "latest") -> AsyncGenerator[Message, None]:
-        """Like `follow`, for `async for`. It uses no thread, and cancelling the task closes its connection."""
-        async with aclosing(self._stream(start).aread()) as events:
-            async for fields in events:
-                yield Message(fields)
+    async def afollow(
+        self, start: str = "latest", *, retained: bool = False, on_gap: OnGap | None = None
+    ) -> AsyncGenerator[Message, None]:
+        """Like `follow`, for `async for`. It uses no thread, and cancelling the task closes its connection.
 
-    def _stream(self, start: str) -> EventStream:
-        return EventStream(transport_of(self.client), path("topics", self.name, "messages", **{"from": start}))
+        `on_gap` may be an async function.
+        """
+        async with aclosing(follow_async(self._stream(start, retained), on_gap or warning_for(self.name))) as messages:
+            async for message in messages:
+                yield message
+
+    def _stream(self, start: str, retained: bool) -> EventStream:
+        target = path("topics", self.name, "messages", retained="true" if retained else None, **{"from": start})
+        return EventStream(transport_of(self.client), target, bookmarks=True)

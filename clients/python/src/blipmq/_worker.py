@@ -67,6 +67,8 @@ class Worker:
         concurrency: int,
         timeout: float | None,
         on_stuck: OnStuck | None = None,
+        *,
+        publication_order: bool = False,
     ) -> None:
         if concurrency < 1:
             raise ValueError(f"concurrency is {concurrency}; use 1 or more")
@@ -76,6 +78,7 @@ class Worker:
         self._client = client
         self._group = group
         self._priority = priority
+        self._publication_order = publication_order
         self._handler = handler
         self._is_async = inspect.iscoroutinefunction(handler)
         self._concurrency = concurrency
@@ -113,7 +116,13 @@ class Worker:
                 self._ended = Future()
                 self._ended.set_running_or_notify_cancel()
                 source = self._client, self.pattern, self._group, self._priority
-                self._leases = Leases(*source, self._lost, limit=self._timeout, on_settled=self._advance)
+                self._leases = Leases(
+                    *source,
+                    self._lost,
+                    limit=self._timeout,
+                    on_settled=self._advance,
+                    publication_order=self._publication_order,
+                )
                 self._leases.extender.on_canceled = self._canceled
                 # Python waits for an executor's threads when it exits, but not for a Pool's.
                 self._pool: ThreadPoolExecutor | Pool = (
