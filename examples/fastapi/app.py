@@ -44,4 +44,4 @@ async def start_export(customer: int) -> dict[str, str]:
 async def events(customer: int) -> dict[str, str]:
     # A real application takes the customer from the visitor's session.
     token = await client.atoken([f"progress/{customer}"], ttl=900)
-    return {"url": f"http://{ADDRESS}/api/v1/topics/progress%2F{customer}/messages?access_token={token}"}
+    return {"url": f"http://{ADDRESS}/api/v1/events?access_token={token}"}

@@ -18,7 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A chat and a live dashboard in the browser. This program serves live.html and publishes made-up
- * measurements until it is stopped. The page talks to the daemon directly, which filters for it.
+ * measurements until it is stopped. The page talks to the daemon directly, over one stream.
  * Arguments: the daemon's address and the port of the page.
  */
 final class LivePage {
@@ -32,9 +32,10 @@ final class LivePage {
       while (true) {
         for (String host : List.of("eu-web", "eu-db", "us-web", "us-db")) {
           String percent = Integer.toString(ThreadLocalRandom.current().nextInt(20, 90));
-          // Not worth journaling: the next measurement replaces it.
-          blip.topic("live/cpu")
-              .publish(Message.builder(percent).key(host).qos(QoS.AT_MOST_ONCE).build());
+          // Not worth journaling or keeping for long: the next measurement replaces it.
+          Message.Builder measurement = Message.builder(percent).key(host).qos(QoS.AT_MOST_ONCE);
+          String region = host.substring(0, 2);
+          blip.topic("live/cpu/" + region).publish(measurement.ttl(Duration.ofSeconds(30)).build());
         }
         LockSupport.parkNanos(Duration.ofMillis(500).toNanos());
       }

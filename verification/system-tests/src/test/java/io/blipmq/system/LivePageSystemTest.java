@@ -3,7 +3,6 @@ package io.blipmq.system;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.Message;
 import io.blipmq.api.Topic;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,9 +28,9 @@ final class LivePageSystemTest {
         Daemon daemon = Daemon.in(folder).with("BLIPMQ_HTTP_ALLOWED_ORIGINS", "*").start();
         BlipMQ broker = daemon.client();
         Running example = example(daemon)) {
-      Topic chat = broker.topic("live/chat");
-      chat.publish(Message.builder("My order is late").key("support").build());
-      chat.publish(Message.builder("Who deploys today?").key("general").build());
+      Topic support = broker.topic("live/chat/support");
+      support.publish("My order is late");
+      broker.publish("live/chat/general", "Who deploys today?");
       browser.watch();
       browser.look(1000, 500, false);
       browser.go(example.line("open ").substring("open ".length()));
@@ -43,7 +42,7 @@ final class LivePageSystemTest {
 
       browser.run("region.value = 'us'; region.dispatchEvent(new Event('change'))");
       browser.run("room.value = 'support'; room.dispatchEvent(new Event('change'))");
-      chat.publish(Message.builder("It ships today").key("support").build());
+      support.publish("It ships today");
       assertThat(see(browser, "us-web", "us-db", "My order", "It ships"))
           .doesNotContain("eu-", "Who deploys", "I do");
       assertThat(browser.complaints()).isEmpty();
