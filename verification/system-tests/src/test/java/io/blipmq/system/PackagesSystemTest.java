@@ -57,7 +57,7 @@ final class PackagesSystemTest {
     APPLICATIONS(
         "sys",
         "test_applications test_http test_keeper test_pickles test_processes test_queues"
-            + " test_queue_permissions test_settlements");
+            + " test_queue_permissions test_settlements test_follow");
 
     private final String requirement;
     private final String modules;
@@ -121,6 +121,18 @@ final class PackagesSystemTest {
   @Tag("campaign")
   void everyWorkerKeepsTheContractInAClusterWithTls() throws Exception {
     runContract("--cluster", "--deadline=10");
+  }
+
+  @Test
+  @Tag("slow")
+  void everySubscriberResumesAfterCutsAKillAndAFailover() throws Exception {
+    runSubscribers("--cuts=5", "--kills=1", "--failovers=1");
+  }
+
+  @Test
+  @Tag("campaign")
+  void everySubscriberResumesAfterManyFaults() throws Exception {
+    runSubscribers();
   }
 
   @Test
@@ -220,6 +232,18 @@ final class PackagesSystemTest {
     Stream<String> command =
         Stream.concat(Stream.of(pythonWith("celery"), "contract.py"), Stream.of(options));
     expectSuccess(start("../verification/campaigns/workers", "", command.toArray(String[]::new)));
+  }
+
+  private void runSubscribers(String... options) throws IOException, InterruptedException {
+    assumeNode();
+    assumeTrue(
+        Programs.find("chromium", "chromium-browser", "google-chrome").isPresent(),
+        "no chromium: apt install chromium");
+    expectSuccess(start("node", "", "node_modules/.bin/tsc", "--noCheck"));
+    Stream<String> command =
+        Stream.concat(Stream.of(pythonWith("sys"), "subscribers.py"), Stream.of(options));
+    expectSuccess(
+        start("../verification/campaigns/subscribers", "", command.toArray(String[]::new)));
   }
 
   private void runNodeTests() throws IOException, InterruptedException {

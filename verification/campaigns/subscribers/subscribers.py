@@ -1,0 +1,235 @@
+#!/usr/bin/env python3
+"""One subscriber of each kind follows a pattern through cuts and kills, and then through a cluster's failovers.
+
+Each must end with every confirmed message, once and in order, and with the broker's retained flags.
+A cut must not cause a gap. Requires Chromium, JAVA_HOME, a built checkout with the Node.js package,
+and clients/python/src on PYTHONPATH.
+
+A subscriber prints "TOPIC: PAYLOAD" for a message, and the notice of `blipmq sub` for a gap. The
+page also prints "syncing" when it clears its flags.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import random
+import shutil
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+
+from blipmq import Client, Topic, Unavailable
+from page import open_page
+from proxy import BAD_GATEWAY, Proxy
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+from broker_process import LAUNCHER, ROOT, BrokerProcess, Process, check, form_cluster
+
+HERE = Path(__file__).resolve().parent
+PATTERN = "run/#"
+PATIENCE = 120
+TOKEN_SECONDS = 4
+IN_THE_BROWSER = ("page", "eventsource")
+
+
+def commands() -> dict[str, list[str]]:
+    classes = f"{ROOT}/verification/system-tests/target/test-classes:{ROOT}/clients/cli/target/blipmq/lib/*"
+    java = [f"{os.environ['JAVA_HOME']}/bin/java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classes]
+    return {
+        "java-receive": [*java, "io.blipmq.system.CampaignSubscriber", "receive", PATTERN],
+        "java-listen": [*java, "io.blipmq.system.CampaignSubscriber", "listen", PATTERN],
+        "sub": [str(LAUNCHER), "sub", PATTERN, "--retained", "--format", "topic"],
+        "python": [sys.executable, str(HERE / "follower.py"), "sync", PATTERN],
+        "python-async": [sys.executable, str(HERE / "follower.py"), "async", PATTERN],
+        "node": ["node", str(HERE / "follower.mjs"), PATTERN],
+    }
+
+
+def until(condition: Callable[[], object], what: Callable[[], str]) -> None:
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        if time.monotonic() > deadline:
+            sys.exit(f"WRONG: waited in vain for {what()}")
+        time.sleep(0.05)
+
+
+class Publisher(threading.Thread):
+    """Publishes numbered lines to old, new and partitioned topics, and sets and clears flags."""
+
+    def __init__(self, client: Client, seed: int) -> None:
+        super().__init__(daemon=True)
+        self._client, self._random = client, random.Random(seed)
+        self.confirmed = 0
+        self.flags: dict[str, str] = {}
+        self.stopping = threading.Event()
+        client.request("PUT", "/topics/run%2Flines%2Fwide", {"partitions": 4})
+        self.set_flag("run/flags/first", "on")
+
+    def set_flag(self, topic: str, value: str) -> None:
+        Topic(topic, self._client).publish(value.encode(), retain=True)
+        self.flags[topic] = value
+
+    def run(self) -> None:
+        choose = self._random.choice
+        while not self.stopping.wait(0.02):
+            topic = choose(["wide", "wide", "a", "b", "b/c", f"new/{self.confirmed // 200}"])
+            key, numbers = choose("pqrstu"), range(self.confirmed, self.confirmed + choose([1, 1, 1, 7]))
+            lines = [{"payload": str(number), "key": key, "headers": {}} for number in numbers]
+            self._client.publish(f"run/lines/{topic}", lines)
+            self.confirmed = numbers.stop
+            if self._random.random() < 0.3:
+                self.set_flag(f"run/flags/{choose(range(12))}", choose(["", str(numbers.stop), str(numbers.stop)]))
+
+
+class Output:
+    """What one subscriber has printed so far."""
+
+    def __init__(self, stack: ExitStack, folder: Path) -> None:
+        folder.mkdir()
+        (folder / "log").touch()
+        self.kind = folder.name
+        self._log = stack.enter_context((folder / "log").open())
+        self._rest = ""
+        self.messages = self.lines = self.gaps = 0
+        self.flags: dict[str, str] = {}
+
+    def read(self) -> Output:
+        *lines, self._rest = (self._rest + self._log.read()).split("\n")
+        for line in lines:
+            topic, _, payload = line.partition(": ")
+            self.messages += topic.startswith("run/")
+            if topic.startswith("run/lines/") and payload != "hello":
+                check(payload == str(self.lines), f"{self.kind} got line {payload} in place of {self.lines}")
+                self.lines += 1
+            elif topic.startswith("run/flags/"):
+                self.flags[topic] = payload
+            elif line == "syncing":
+                self.flags.clear()
+            elif line.startswith("blipmq: messages "):
+                self.gaps += 1
+        return self
+
+
+def with_values(flags: dict[str, str]) -> dict[str, str]:
+    return {topic: value for topic, value in flags.items() if value}
+
+
+class Run:
+    """Brokers, the subscribers and a publisher. They run until the stack closes."""
+
+    def __init__(self, stack: ExitStack, folder: Path, nodes: int, arguments: argparse.Namespace) -> None:
+        settings = {"BLIPMQ_HTTP_ALLOWED_ORIGINS": "*", "BLIPMQ_METRICS_ENABLED": "false"}
+        self.nodes = [BrokerProcess(stack, folder / f"n{index}", **settings) for index in range(nodes)]
+        form_cluster(stack, self.nodes)
+        for node in self.nodes:
+            node.launch()
+        addresses, ports = [node.address for node in self.nodes], [node.port for node in self.nodes]
+        self.client = Client(addresses, timeout=PATIENCE - 20)
+        self.publisher = Publisher(self.client, arguments.seed)
+        self.proxies = [Proxy(ports, BAD_GATEWAY), Proxy(ports)]
+        # The Java client follows a cluster's redirects, so a proxy would not stay in its way.
+        address = self.proxies[1].address if nodes == 1 else ",".join(addresses)
+        programs = {kind: command for kind, command in commands().items() if kind not in arguments.without}
+        self.outputs = [Output(stack, folder / kind) for kind in (*programs, *IN_THE_BROWSER)]
+        for kind, command in programs.items():
+            Process(stack, folder / kind, command, {"BLIPMQ_ADDR": address}).launch()
+        issuer = Client(addresses, timeout=0)
+        proxies = self.proxies[0].address, self.proxies[1].address
+        open_page(stack, folder, proxies, lambda: issuer.token(PATTERN, ttl=TOKEN_SECONDS))
+
+        def greet() -> bool:
+            Topic("run/lines/a", self.client).publish(b"hello")
+            return min(each.read().messages for each in self.outputs) > 0
+
+        until(greet, lambda: f"{[each.kind for each in self.outputs if not each.messages]} to subscribe")
+        self.publisher.start()
+        stack.callback(self.publisher.stopping.set)
+
+    def await_lines(self, count: int) -> None:
+        def behind() -> dict[str, int]:
+            return {each.kind: each.lines for each in self.outputs if each.read().lines < count}
+
+        until(lambda: not behind(), lambda: f"{count} lines, of {self.publisher.confirmed} confirmed: {behind()}")
+
+    def await_news(self) -> None:
+        """Waits until every subscriber has a line that is published from now on, and so is connected."""
+        self.await_lines(self.publisher.confirmed + 10)
+
+    def cut(self) -> None:
+        for proxy in self.proxies:
+            proxy.cut()
+        self.await_news()
+
+    def kill_leader(self) -> None:
+        alone = len(self.nodes) == 1
+        node = self.nodes[0 if alone else int(self.client.request("GET", "/cluster")["leader"][1:])]
+        node.stop(kill=True)
+        if not alone:
+            self.await_news()
+        node.launch()
+        until(lambda: answers(node), lambda: f"{node.folder.name} to start")
+        self.await_news()
+
+    def finish(self, title: str) -> None:
+        self.publisher.stopping.set()
+        self.publisher.join()
+        self.await_lines(self.publisher.confirmed)
+        listed = self.client.request("GET", "/retained?limit=1000")["retained"]
+        flags = {each["topic"]: each["payload"] for each in listed}
+        check(flags == with_values(self.publisher.flags), f"the broker has {flags}, not {self.publisher.flags}")
+        # The plain EventSource has not asked for retained values.
+        copies = [each for each in self.outputs if each.kind != "eventsource"]
+
+        def differing() -> dict[str, dict[str, str]]:
+            return {each.kind: each.flags for each in copies if with_values(each.read().flags) != flags}
+
+        until(lambda: not differing(), lambda: f"the flags {flags}: {differing()}")
+        gaps = ", ".join(f"{each.kind} {each.gaps}" for each in self.outputs)
+        print(f"{title}: each got {self.publisher.confirmed:,} lines and {len(flags)} flags; gaps: {gaps}", flush=True)
+
+
+def answers(node: BrokerProcess) -> bool:
+    client = Client(node.address, timeout=0)
+    try:
+        return bool(client.request("GET", "/stats"))
+    except Unavailable:
+        return False
+    finally:
+        client.close()
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    for name, default in {"cuts": 50, "kills": 5, "failovers": 3, "seed": 1}.items():
+        parser.add_argument(f"--{name}", type=int, default=default)
+    parser.add_argument("--without", nargs="*", default=[], choices=list(commands()), help="programs to leave out")
+    arguments = parser.parse_args()
+    folder = Path(tempfile.mkdtemp(prefix="blipmq-subscribers-"))
+    print(f"the logs are in {folder}, and stay there after a failure", flush=True)
+    if arguments.cuts or arguments.kills:
+        with ExitStack() as stack:
+            run = Run(stack, folder / "single", 1, arguments)
+            for _ in range(arguments.cuts):
+                run.cut()
+            told = [each.kind for each in run.outputs if each.gaps]
+            check(not told, f"{told} reported a gap after a mere cut")
+            for _ in range(arguments.kills):
+                run.kill_leader()
+            run.finish(f"{arguments.cuts} cuts and {arguments.kills} kills")
+    if arguments.failovers:
+        with ExitStack() as stack:
+            run = Run(stack, folder / "cluster", 3, arguments)
+            run.await_news()
+            for _ in range(arguments.failovers):
+                run.kill_leader()
+            run.finish(f"{arguments.failovers} failovers")
+    shutil.rmtree(folder, ignore_errors=True)
+
+
+if __name__ == "__main__":
+    main()
