@@ -56,7 +56,8 @@ final class HttpPagingIT {
     for (var route : http.get(ROOT + "/openapi.json").json().get("paths").properties()) {
       JsonNode get = route.getValue().path("get");
       String template = route.getKey();
-      if (get.isMissingNode() || get.has("tags") || template.contains("{backup}")) {
+      boolean streamed = template.contains("{backup}") || template.endsWith("/events");
+      if (get.isMissingNode() || get.has("tags") || streamed) {
         continue;
       }
       String path =

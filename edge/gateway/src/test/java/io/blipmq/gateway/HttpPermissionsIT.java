@@ -174,7 +174,11 @@ final class HttpPermissionsIT {
         String path =
             route.template().replace("/messages/{id}", "/messages/0:0").replaceAll("\\{\\w+}", "t");
         String method = route.method().name();
-        if (!method.equals("GET") || path.endsWith("/messages") || path.contains("/backups")) {
+        if (path.endsWith("/events")) {
+          peer.get(path + "?topics=t").problem(403, 403);
+        } else if (!method.equals("GET")
+            || path.endsWith("/messages")
+            || path.contains("/backups")) {
           assertThat(peer.send(method, path, "").status()).as(method + path).isEqualTo(403);
         } else {
           HttpPeer.Answer figures = path.endsWith("/live") ? peer.event(path) : peer.get(path);

@@ -78,6 +78,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
                 request.bookmark(),
                 () -> exchange.post(this));
     exchange.hold(this);
+    exchange.connection().countSubscriptions(() -> exchange.over() ? 0 : request.topics().size());
     // A topic that does not exist yet has no partitions, and is expected to get one.
     List<Long> positions =
         request.allowsOffsets()
