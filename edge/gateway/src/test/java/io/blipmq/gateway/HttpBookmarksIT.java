@@ -156,7 +156,7 @@ final class HttpBookmarksIT {
     publish("a", "next");
 
     ids.forEach((target, id) -> {
-      try (Events events = new Events(target, "Last-Event-ID: " + id)) {
+      try (Events events = new Events(target, "Last-Event-ID: " + id, "User-Agent: Mozilla/5.0")) {
         assertThat(events.next(1)).containsExactly("gap");
         assertThat(events.lastText).contains("\ndata:{\"certain\":").doesNotContain("data: ");
         assertThat(events.next(1)).containsExactly("next");

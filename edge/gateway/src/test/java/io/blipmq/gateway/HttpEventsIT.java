@@ -132,7 +132,7 @@ final class HttpEventsIT {
     http.post(T + "/messages", "meanwhile").expect(200);
     try (RawHttp events = follow("Last-Event-ID: 4\r\n")) {
       http.post(T + "/messages", "next").expect(200);
-      assertThat(events.until("\n\n")).startsWith("event: gap\n");
+      assertThat(events.until("\n\n")).isEqualTo("event: gap\n\n");
       assertThat(events.until("\n\n")).startsWith("id: 0\ndata: {").contains("meanwhile");
       assertThat(events.until("\n\n")).startsWith("id: 1\ndata: {").contains("next");
     }

@@ -72,6 +72,10 @@ final class EventBuffer {
     events.endObject().raw(EVENT_END);
   }
 
+  void gapWithoutData() {
+    events.raw(ascii("event: gap")).raw(EVENT_END);
+  }
+
   /** Writes an event that has only a name. */
   void notice(String name) {
     named(name).endObject().raw(EVENT_END);

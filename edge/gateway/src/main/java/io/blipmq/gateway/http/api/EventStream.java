@@ -90,11 +90,11 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
             : otherIds();
     boolean confirmed = request.asksForBookmarks() && ids != Ids.OFFSETS;
     exchange.stream(TYPE, confirmed ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
-    if (exchange.request().header("User-Agent").orElse("").startsWith("Mozilla/")) {
+    if (isBrowser()) {
       part.retry();
     }
     if (request.hasLostItsPlace()) {
-      part.gap(Gap.possible("the previous stream had no bookmarks"));
+      writeGap(Gap.possible("the previous stream had no bookmarks"));
     }
     catchUpIfBeyondTheEnd(positions);
     writeFirstId(positions);
@@ -102,6 +102,10 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     subscriber().consumer().addCredit(POLL_MESSAGES, 0);
     send();
     beatLater();
+  }
+
+  private boolean isBrowser() {
+    return exchange.request().header("User-Agent").orElse("").startsWith("Mozilla/");
   }
 
   private boolean prefersBookmarks() {
@@ -121,7 +125,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   private void catchUpIfBeyondTheEnd(List<Long> positions) {
     long next = request.nextOffset().orElse(0L);
     if (positions.size() <= 1 && (positions.isEmpty() ? 0 : positions.getFirst()) < next) {
-      part.gap(Gap.possible("the topic was deleted, or has lost its last messages"));
+      writeGap(Gap.possible("the topic was deleted, or has lost its last messages"));
       subscriber().consumer().seek(new StartPosition.Time(broker.opened()));
     }
   }
@@ -153,6 +157,15 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   private void writeBookmark() {
     if (ids == Ids.BOOKMARKS) {
       subscriber().bookmark().ifPresent(part::id);
+    }
+  }
+
+  /** Programs that read a stream without bookmarks may take any event with data for a message. */
+  private void writeGap(Gap gap) {
+    if (ids == Ids.BOOKMARKS || request.asksForBookmarks() || isBrowser()) {
+      part.gap(gap);
+    } else {
+      part.gapWithoutData();
     }
   }
 
@@ -234,7 +247,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   @Override
   public void gap(Gap gap) {
     writeBookmark();
-    part.gap(gap);
+    writeGap(gap);
   }
 
   @Override
