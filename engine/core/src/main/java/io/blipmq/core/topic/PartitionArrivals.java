@@ -34,6 +34,9 @@ public final class PartitionArrivals {
   /** Whether the log has refused a publication, whose slots may have stayed empty. */
   private boolean refused;
 
+  /** The index has seen the chunks before this one, which only slow readers still hold. */
+  private Chunk unindexed;
+
   /** Where the last seek ended. Subscribers that reconnect together need not walk the chain. */
   private @Nullable Chunk recent;
 
@@ -64,6 +67,7 @@ public final class PartitionArrivals {
     this.chain = chain;
     this.history = history;
     this.memory = memory;
+    this.unindexed = history.head();
     this.floor = history.firstKept();
     if (floor > 0) {
       index.add(floor, 0);
@@ -185,7 +189,8 @@ public final class PartitionArrivals {
   /** Returns what is known about the number of the last message before an offset. */
   private Bounds before(long offset) {
     long least = index.atLeast(offset);
-    for (Chunk chunk = memory.first(); chunk != null && chunk.base < offset; chunk = chunk.next) {
+    Chunk start = unindexed.base < offset ? unindexed : memory.first();
+    for (Chunk chunk = start; chunk != null && chunk.base < offset; chunk = chunk.next) {
       least = Math.max(least, lastIn(chunk, offset));
       if (offset <= end(chunk) && least > 0) {
         return new Bounds(least, least);
@@ -243,6 +248,7 @@ public final class PartitionArrivals {
   void unlinkChunks() {
     notice();
     addLandmarks(index, history.head());
+    unindexed = history.head();
     memory.unlink();
     Chunk hint = recent;
     if (hint != null && hint.isUnlinked()) {
@@ -252,7 +258,7 @@ public final class PartitionArrivals {
 
   /** Adds the end of each chunk with kept messages, up to a chunk; null for all of them. */
   private void addLandmarks(ArrivalIndex landmarks, @Nullable Chunk until) {
-    Chunk chunk = memory.first();
+    Chunk chunk = unindexed;
     for (; chunk != null && chunk != until; chunk = chunk.next) {
       long number = end(chunk) > floor ? lastIn(chunk, chunk.end) : 0;
       if (number > 0) {
