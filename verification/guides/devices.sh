@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# For guides.sh: "Move from mosquitto" of docs/devices.md, with a device on another machine.
+# For guides.sh: the steps of docs/mosquitto.md, with a device on another machine.
 
-page=docs/devices.md
+page=docs/mosquitto.md
 mosquitto_passwd -c -b passwd admin secret
 mosquitto_passwd -b passwd kitchen 'crème brûlée'
 printf '%s\n' 'user admin' 'topic #' 'pattern sensors/%u' >acl

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Nothing waits for silence: after each step a conductor sends each connected client a marker at
  * QoS 2, which comes behind everything that the step has caused. The methods marked "Difference"
- * allow for the differences that docs/devices.md lists, and for nothing else.
+ * allow for the differences that docs/mosquitto.md lists, and for nothing else.
  */
 final class MqttConversation {
   private static final int STEPS = 20;
