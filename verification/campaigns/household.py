@@ -30,6 +30,7 @@ TOPICS_EACH = 25
 READERS = 5
 PICTURE_BYTES = 200_000
 UNACKNOWLEDGED = 10
+FIRST_PHONES = 3_000
 PUBLISH = 3
 NO_RETAINED = 0x20
 
@@ -185,6 +186,9 @@ class House:
         self.leave_tablet()
         for _ in range(DEVICES * TOPICS_EACH):
             self.update_next()
+        # A short run must also reach the state in which the scanner has taken all that it may.
+        while self.refused_phones == 0 and self.phones < FIRST_PHONES:
+            self.scan()
         periods = {self.take_picture: 0.2, self.visit: seconds / 20, self.add_device: seconds / 10}
         began = time.monotonic()
         due = dict.fromkeys(periods, began)
@@ -225,10 +229,10 @@ def main() -> None:
         house = House(broker.port)
         try:
             house.run(options.seconds)
+            report(broker, house)
         except (SystemExit, OSError):
             print(broker.log.read_text()[-3_000:], file=sys.stderr)
             raise
-        report(broker, house)
     print("passed")
 
 
