@@ -12,6 +12,7 @@ the scanner may be refused.
 from __future__ import annotations
 
 import argparse
+import json
 import re
 import socket
 import sys
@@ -209,6 +210,8 @@ def report(broker: BrokerProcess, house: House) -> None:
     print(f"{house.phones} one-time topics, {house.refused_phones} of them refused")
     with urllib.request.urlopen(f"http://{HOST}:{broker.metrics_port}/metrics") as page:
         print(*re.findall(r"^blipmq_memory_.*", page.read().decode(), re.MULTILINE), sep="\n")
+    with urllib.request.urlopen(f"http://{broker.address}/api/v1/explain") as page:
+        print("explain:", *(finding["code"] for finding in json.load(page)["findings"]))
     status = Path(f"/proc/{broker.process.pid}/status")
     if status.exists():
         print("peak resident memory:", int(re.findall(r"VmHWM:\s*(\d+)", status.read_text())[0]) >> 10, "MiB")

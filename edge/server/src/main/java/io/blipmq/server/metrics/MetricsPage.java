@@ -36,6 +36,15 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
   /** A subscription's figures on one topic. */
   private record Row(String topic, SubscriptionStats stats) {}
 
+  /** The rows that are shown, by each of the figures that select them. */
+  private record Rows(Ranking<Row> byLag, Ranking<Row> byPinned, Ranking<Row> byLost) {
+    void add(Row row) {
+      byLag.add(row);
+      byPinned.add(row);
+      byLost.add(row);
+    }
+  }
+
   /**
    * Renders the metrics of a running broker.
    *
@@ -43,16 +52,29 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
    */
   String text(Figures figures, Optional<ClusterView> cluster) {
     Exposition out = new Exposition();
-    List<TopicStats> topics = figures.topics();
-    broker(out, figures.broker(), topics.stream().mapToLong(TopicStats::delayed).sum());
+    // Rank by a counter that only grows, so that the selection of topics is fairly stable.
+    Ranking<TopicStats> topics = new Ranking<>(maxTopics, TopicStats::published);
+    Rows rows =
+        new Rows(
+            rank(SubscriptionStats::lag),
+            rank(SubscriptionStats::pinnedBytes),
+            rank(SubscriptionStats::lost));
+    long delayed = 0;
+    // The figures of all subscriptions on all topics may not fit in the heap at once.
+    for (TopicStats topic : figures.topics()) {
+      delayed += topic.delayed();
+      topics.add(topic);
+      topic.subscriptions().forEach(stats -> rows.add(new Row(topic.name(), stats)));
+    }
+    broker(out, figures.broker(), delayed);
     MemoryMetrics.write(out, figures.memory());
     deduplication(out, figures.broker().dedup());
     connections(out, figures.connections());
     incidents(out, figures.connections());
     absentSessions(out, figures.absentSessions());
     journal(out, figures.journal());
-    TopicMetrics.write(out, topics, maxTopics);
-    subscriptions(out, topics);
+    TopicMetrics.write(out, topics);
+    subscriptions(out, rows);
     deadLetters(out, figures.deadLetters());
     attempts(out, figures.attempts());
     new ConnectorMetrics(out, figures.connectors()).write();
@@ -281,16 +303,12 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
             out.histogram("wal_fsync_seconds", "How long syncs of the journal took.", latency));
   }
 
-  private void subscriptions(Exposition out, List<TopicStats> topics) {
-    List<Row> all =
-        topics.stream()
-            .flatMap(topic -> topic.subscriptions().stream().map(s -> new Row(topic.name(), s)))
-            .toList();
-    List<Row> rows = most(all, SubscriptionStats::lag);
+  private static void subscriptions(Exposition out, Rows all) {
+    List<Row> rows = all.byLag().highest();
     out.gauge(
         "blipmq_subscriptions_not_shown",
         "Subscriptions left out of the families below, which show those with the largest lag.",
-        all.size() - rows.size());
+        all.byLag().leftOut());
     each(out, rows, "lag", "Messages not settled yet.", SubscriptionStats::lag);
     each(out, rows, "inflight", "Deliveries not settled yet.", SubscriptionStats::inFlight);
     each(out, rows, "consumers", "Consumers attached.", SubscriptionStats::consumers);
@@ -303,13 +321,13 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     // Ranked separately: one old message can pin more of the journal than a long lag does.
     each(
         out,
-        most(all, SubscriptionStats::pinnedBytes),
+        all.byPinned().highest(),
         "pinned_bytes",
         "Size of the journal segments that are kept for unsettled messages.",
         SubscriptionStats::pinnedBytes);
     each(
         out,
-        most(all, SubscriptionStats::lost),
+        all.byLost().highest(),
         "lost",
         "Messages that the subscription missed because the journal could not read them.",
         SubscriptionStats::lost);
@@ -380,11 +398,8 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
   }
 
   /** Returns the rows with the largest values, up to the limit. */
-  private List<Row> most(List<Row> all, ToLongFunction<SubscriptionStats> figure) {
-    return all.stream()
-        .sorted(Comparator.comparingLong((Row row) -> figure.applyAsLong(row.stats())).reversed())
-        .limit(maxSubscriptions)
-        .toList();
+  private Ranking<Row> rank(ToLongFunction<SubscriptionStats> figure) {
+    return new Ranking<>(maxSubscriptions, row -> figure.applyAsLong(row.stats()));
   }
 
   private static void each(

@@ -2,7 +2,6 @@ package io.blipmq.server.metrics;
 
 import io.blipmq.api.DropStats;
 import io.blipmq.api.TopicStats;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
@@ -12,17 +11,12 @@ final class TopicMetrics {
 
   private TopicMetrics() {}
 
-  static void write(Exposition out, List<TopicStats> topics, int most) {
-    // Rank by a counter that only grows, so that the selection of topics is fairly stable.
-    List<TopicStats> shown =
-        topics.stream()
-            .sorted(Comparator.comparingLong(TopicStats::published).reversed())
-            .limit(most)
-            .toList();
+  static void write(Exposition out, Ranking<TopicStats> topics) {
+    List<TopicStats> shown = topics.highest();
     out.gauge(
         "blipmq_topics_not_shown",
         "Topics left out of the families below, which show those with most messages published.",
-        topics.size() - shown.size());
+        topics.leftOut());
     out.family("blipmq_topic_published_total", Exposition.Type.COUNTER, "Messages accepted.");
     each(out, shown, "published_total", TopicStats::published);
     gauge(out, shown, "messages", "Messages kept for late subscribers.", TopicStats::depth);

@@ -9,6 +9,7 @@ import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.TopicEntry;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,9 +18,23 @@ import java.util.stream.Stream;
 
 /** Lists topics with their statistics and subscriptions. Any thread. */
 public record TopicListing(Registry registry) {
-  /** Returns all topics but the dormant ones, sorted by name. */
+  /**
+   * Returns all topics but the dormant ones, sorted by name. A topic's figures are read whenever
+   * the list is asked for them, because those of all topics may not fit in the heap.
+   */
   public List<TopicStats> awake() {
-    return entries("", "").filter(BrokerTopic.class::isInstance).map(this::stats).toList();
+    List<TopicEntry> topics = entries("", "").filter(BrokerTopic.class::isInstance).toList();
+    return new AbstractList<>() {
+      @Override
+      public TopicStats get(int index) {
+        return stats(topics.get(index));
+      }
+
+      @Override
+      public int size() {
+        return topics.size();
+      }
+    };
   }
 
   /** Returns the first topics with a prefix that come after a name. */

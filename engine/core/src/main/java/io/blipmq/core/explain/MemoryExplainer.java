@@ -16,13 +16,14 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Explains what uses the memory. */
 record MemoryExplainer(EngineView engine) {
   private static final int MAX_HOLDERS = 20;
   private static final int MAX_SUMMARIZED = 3;
 
-  private record User(long bytes, Finding finding) {}
+  private record User(long bytes, Supplier<Finding> finding) {}
 
   List<Finding> explain() {
     List<User> users = new ArrayList<>();
@@ -38,13 +39,14 @@ record MemoryExplainer(EngineView engine) {
           }
         }
       }
-      users.add(new User(bytes, topic(topic, bytes)));
+      long all = bytes;
+      users.add(new User(all, () -> topic(topic, all)));
     }
     for (Subscription subscription : engine.subscriptions()) {
       long bytes = new SubscriptionReport(subscription).heldBytes();
-      users.add(new User(bytes, subscription(subscription, bytes)));
+      users.add(new User(bytes, () -> subscription(subscription, bytes)));
       long behind = unread.getOrDefault(subscription, 0L);
-      users.add(new User(behind, backlog(subscription, behind)));
+      users.add(new User(behind, () -> backlog(subscription, behind)));
     }
     List<Finding> found = new ArrayList<>();
     found.add(all(engine.memory().get()));
@@ -52,7 +54,7 @@ record MemoryExplainer(EngineView engine) {
         .filter(user -> user.bytes() > 0)
         .sorted(Comparator.comparingLong(User::bytes).reversed())
         .limit(MAX_HOLDERS)
-        .map(User::finding)
+        .map(user -> user.finding().get())
         .forEach(found::add);
     return found;
   }
