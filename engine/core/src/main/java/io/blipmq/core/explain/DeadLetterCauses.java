@@ -27,13 +27,14 @@ final class DeadLetterCauses {
   enum Cause {
     DEADLINE(
         "was not acknowledged before its deadline",
-        "Make the worker acknowledge its messages, extend the deadline while it works, or raise the"
-            + " group's ack deadline."),
-    FAILED("failed in the worker", "Fix the error reported in the blip-dead-detail header."),
-    REJECTED("was rejected by the worker", "Fix the problem that makes the worker reject them."),
+        "Make the consumer acknowledge its messages, extend the deadline while it works, or raise"
+            + " the group's ack deadline."),
+    FAILED("failed in the consumer", "Fix the error reported in the blip-dead-detail header."),
+    REJECTED(
+        "was rejected by the consumer", "Fix the problem that makes the consumer reject them."),
     WORKER_LOST(
-        "was running when its worker died",
-        "Find out why these messages crash the worker; it may be running out of memory."),
+        "was in flight when its consumer died",
+        "Find out why these messages crash the consumer; it may be running out of memory."),
     /** A dead letter from an earlier release, which did not record the cause. */
     UNKNOWN("failed or passed its deadline", "Fix the cause.");
 

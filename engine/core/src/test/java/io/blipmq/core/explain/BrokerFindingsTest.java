@@ -237,7 +237,7 @@ final class BrokerFindingsTest {
       assertThat(only(one).why())
           .isEqualTo(
               "3 dead letters are in $dlq/orders/billing. The last attempt was not acknowledged"
-                  + " before its deadline (2 letters), or failed in the worker (1 letter).");
+                  + " before its deadline (2 letters), or failed in the consumer (1 letter).");
       assertThat(only(one).remedy()).contains("extend the deadline");
     }
   }

@@ -62,10 +62,10 @@ class DeadLetterExplanationTest {
         .isEqualTo("Group \"g\" of \"mail/+\" has 3 dead letters");
     assertThat(group("mail/+").stream().skip(1).map(Finding::why))
         .containsExactlyInAnyOrder(
-            "1 dead letter is in $dlq/mail/urgent/g. The last attempt was rejected by the worker"
+            "1 dead letter is in $dlq/mail/urgent/g. The last attempt was rejected by the consumer"
                 + " (1 letter).",
-            "2 dead letters are in $dlq/mail/normal/g. The last attempt was rejected by the worker"
-                + " (2 letters).");
+            "2 dead letters are in $dlq/mail/normal/g. The last attempt was rejected by the"
+                + " consumer (2 letters).");
   }
 
   @Test

@@ -153,7 +153,7 @@ final class MessageExplanationTest {
             "message-dead-letter",
             "It used up its delivery attempts without being acknowledged."
                 + " The last attempt"
-                + " failed in the worker. It is in $dlq/t/g."),
+                + " failed in the consumer. It is in $dlq/t/g."),
         state(
             "filtered out, read",
             engine -> {
