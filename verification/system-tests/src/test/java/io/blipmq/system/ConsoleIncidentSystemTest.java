@@ -164,7 +164,7 @@ final class ConsoleIncidentSystemTest {
     assertThat(row("jobs")).matches("jobs Redis list \\S+ \\S+ 3 0 3 .*");
     assertThat(window.shows("$dlq/")).isFalse();
     window.fill("Name prefix", "$").see("$dlq/mail/mailer");
-    window.go("topics/jobs").see("Redis list length\n3");
+    window.go("topics/jobs?tab=figures").see("Redis list length\n3");
   }
 
   @Test

@@ -119,6 +119,32 @@ final class ConsoleJobsSystemTest {
     save(window, "group-charts-" + width);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1280, 390})
+  void aPlainGroupHasMessagesAndConsumers(int width) throws Exception {
+    String topic = "events-" + width;
+    Consumer consumer =
+        broker.subscribe(
+            topic,
+            SubscribeOptions.group("billing")
+                .withRetryBackoff(Duration.ofHours(1))
+                .withAckDeadline(Duration.ofHours(1)));
+    fail(consumer, topic, 0, 2);
+    broker.topic(topic).publish("held");
+    assertThat(consumer.receive(LONG)).isPresent();
+    browser.look(width, 800, false);
+    ConsoleWindow window =
+        ConsoleWindow.open(browser, daemon.port()).go("groups/" + topic + "/billing");
+    window.see("Every message is failing").see("holds 1 message").see("Consumers\n1");
+    save(window, "plain-group-" + width);
+
+    assertThat(browser.run("document.querySelector('main').innerText"))
+        .contains("\nMessages\n", "Messages in flight")
+        .doesNotContainIgnoringCase("worker")
+        .doesNotContainPattern("(?i)(?<!blipmq )job");
+    assertThat(browser.run("document.documentElement.scrollWidth <= innerWidth")).isEqualTo("true");
+  }
+
   @Test
   void deadJobsShowTheirErrorToo() throws Exception {
     failing("dead", 3, 0);

@@ -60,7 +60,7 @@ final class ConsolePicturesSystemTest {
           new Screen("journal", "journal", ".wal", false),
           new Screen("settings", "settings", "wal.fsync_policy", false),
           new Screen("audit", "audit", "topic.created", false),
-          new Screen("topic", "topics/orders%2Fcreated", "Partitions", true),
+          new Screen("topic", "topics/orders%2Fcreated?tab=figures", "Partitions", true),
           new Screen("overview", "", "Furthest behind", true));
 
   @Test

@@ -7,7 +7,6 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Job;
 import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.Schedules;
@@ -15,7 +14,6 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
-import io.blipmq.connectors.webhook.SigningKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,12 +46,7 @@ final class ConsoleSystemTest {
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     browser = Browser.open(folder);
-    daemon =
-        Daemon.in(folder)
-            .with(
-                "BLIPMQ_CONNECTORS_WEBHOOKS",
-                "name=crm;topic=leads;url=http://127.0.0.1/hook;secret=" + SigningKey.generate())
-            .start();
+    daemon = Daemon.in(folder).start();
     broker = daemon.client();
     browser.watch();
     browser.look(1280, 800, false);
@@ -78,9 +71,17 @@ final class ConsoleSystemTest {
   }
 
   @Test
-  void showsAWebhookThatFailsAndLeadsToItsGroup() throws Exception {
-    broker.topic("leads").publish(Message.builder("Ann").qos(QoS.AT_MOST_ONCE).build());
-    console().go("connectors").see("not public").checkAccess().press("leads").see("webhook-crm");
+  void publishesAndClearsARetainedValue() throws Exception {
+    ConsoleWindow window = console().go("publish?topic=flags%2Fdark").fill("Payload", "dusk");
+    window.press("Retain").press("Save as template").press("Publish").see("Offset 0");
+    window.go("retained").see("Expires").see("dusk");
+    window.go("topics/flags%2Fdark").see("Offset 0").see("dusk");
+
+    // The template remembers the box.
+    window.go("publish").see("Templates").press("flags/dark");
+    browser.run("until('the box', () => document.querySelector('[name=retain]').checked)");
+    window.fill("Payload", "").press("Publish").see("Offset 1").press("Remove the template");
+    window.go("retained?filter=flags%2F%23").see("No retained messages");
   }
 
   @Test
@@ -110,7 +111,9 @@ final class ConsoleSystemTest {
         .fill("Name", "shop/orders")
         .fill("Partitions", "2")
         .press("Create")
-        .see("No subscribers")
+        .see("The topic is empty")
+        .press("Figures")
+        .see("No subscriptions")
         .press("Change")
         .fill("Time to live", "60")
         .press("Save")
@@ -179,14 +182,14 @@ final class ConsoleSystemTest {
       Job job = broker.enqueue("exports", Message.builder("report").keepResult().build());
       Delivery delivery = workers.receive(LONG).orElseThrow();
       ConsoleWindow page = console().go("topics/exports?tab=job");
-      page.fill("Job id", "none").press("Look up").see("is not a message id");
+      page.fill("Message id", "none").press("Look up").see("is not a message id");
       List<String> complaints =
           Awaitility.await().atMost(LONG).until(browser::complaints, found -> !found.isEmpty());
       assertThat(complaints).singleElement().asString().contains("400");
-      page.fill("Job id", job.id()).press("Look up").see("A worker has it");
+      page.fill("Message id", job.id()).press("Look up").see("A consumer has it");
       broker.reply(delivery, Message.of("<b>17 rows</b>")).join();
       workers.ack(delivery);
-      page.see("A worker has finished it").see("<b>17 rows</b>").checkAccess();
+      page.see("A consumer has finished it").see("<b>17 rows</b>").checkAccess();
 
       page.go("publish").fill("Topic", "exports").press("Publish").see("Its id is");
       delivery = workers.receive(LONG).orElseThrow();
@@ -223,7 +226,7 @@ final class ConsoleSystemTest {
               const login = app.live.lost();
               await held.promise;
               location.hash = '#/topics/early?tab=job&id=0:0';
-              await see('It waits for a worker');
+              await see('It waits for a consumer');
               released.resolve();
               await login;
               return lookUps;
@@ -296,7 +299,8 @@ final class ConsoleSystemTest {
     TopicOptions small =
         TopicOptions.defaults().withRetention(new Retention(9, 1_000, Duration.ZERO));
     broker.topics().create("prices", small);
-    ConsoleWindow window = console().go("topics/prices").press("Change").fill("Keep at most", "20");
+    ConsoleWindow window =
+        console().go("topics/prices?tab=figures").press("Change").fill("Keep at most", "20");
     TopicOptions other =
         small
             .withRetention(new Retention(9, 1_000, Duration.ofDays(1)), WhenFull.FAIL)
@@ -386,7 +390,7 @@ final class ConsoleSystemTest {
         .checkAccess()
         .press("Save")
         .see("Ack deadline\n90s")
-        .see("running jobs are redelivered")
+        .see("messages in flight are redelivered")
         .press("Change")
         .press("Apply the preset for jobs")
         .press("Save")
@@ -419,7 +423,7 @@ final class ConsoleSystemTest {
           .go("dead-letters")
           .press("mailer")
           .see("third")
-          .see("The worker rejected it on attempt 1. no such address")
+          .see("The consumer rejected it on attempt 1. no such address")
           .press("Edit a copy")
           .see("Every group of mail gets this copy")
           .checkAccess()

@@ -13,6 +13,12 @@ const HOUR_SECONDS = 3_600;
 /** Nobody has looked for so long. */
 const GAP_SECONDS = 30;
 
+/** The possible distances between the lines of the value axis. Fractions would be rounded to 0, 1, 1. */
+const STEPS = Array.from({ length: 16 }, (_, power) => [1, 2, 5].map(step => step * 10 ** power)).flat();
+
+/** Leaves out a label that rounding has made equal to the one below it. @param {string[]} labels */
+const distinct = labels => labels.map((label, i) => (label === labels[i - 1] ? null : label));
+
 const dark = matchMedia('(prefers-color-scheme: dark)');
 
 export class Chart {
@@ -57,7 +63,7 @@ export class Chart {
         scales: { x: { range: this.#times }, y: { range: (/** @type {any} */ _, /** @type {number} */ __, /** @type {number} */ most) => [0, Math.max(1, most * 1.1)] } },
         axes: [
           { ...axis, grid: { show: false }, space: 90, size: 30, values: '{HH}:{mm}:{ss}' },
-          { ...axis, grid: { stroke: color('--line'), width: 1 }, size: 62, space: 42, values: (/** @type {any} */ _, /** @type {number[]} */ all) => all.map(text) },
+          { ...axis, grid: { stroke: color('--line'), width: 1 }, size: 62, space: 42, incrs: STEPS, values: (/** @type {any} */ _, /** @type {number[]} */ all) => distinct(all.map(text)) },
         ],
         series: [{}, ...this.lines.map(line => ({ stroke: color(line.color), width: 1.75, fill: color(line.color) + '14', points: { show: false } }))],
         hooks: { setCursor: [(/** @type {any} */ plot) => { this.#at = plot.cursor.idx; this.app.draw(); }] },

@@ -3,6 +3,27 @@ import { html } from './lit-html.js';
 import * as api from './api.js';
 import { confirm, tell } from './dialog.js';
 
+/** @param {any} finding */
+export const isDeadWebhook = finding => finding.code === 'webhook-fails';
+
+/**
+ * Makes one finding of a failing webhook and the findings on its group, which are its consequences.
+ * It takes the place and the severity of the first of them.
+ * @param {any[]} all the most severe first
+ * @returns {any[]}
+ */
+export function merged(all) {
+  const causes = new Map(all.filter(each => isDeadWebhook(each) && each.group).map(each => [each.group, each]));
+  return all.flatMap(finding => {
+    const cause = causes.get(finding.group);
+    if (!cause) {
+      return [finding];
+    }
+    const related = all.filter(each => each.group === cause.group);
+    return finding === related[0] ? [{ ...cause, severity: finding.severity, effects: related.filter(each => each !== cause) }] : [];
+  });
+}
+
 /**
  * @param {import('./app.js').app} app
  * @param {any[]} all
@@ -11,12 +32,12 @@ import { confirm, tell } from './dialog.js';
 export const findings = (app, all, changed) => all.length === 0 ? '' : html`<ul class="findings">${all.map(finding => html`
   <li class=${`card finding ${finding.severity}`}>
     <h3><span class="hidden">${finding.severity}: </span>${finding.title}</h3>
-    <p>${finding.why}</p>
+    <p>${[finding, ...(finding.effects ?? [])].map(each => each.why).join(' ')}</p>
     ${finding.remedy ? html`<p class="remedy">${finding.remedy}</p>` : ''}
     <div class="filters">
       ${finding.group ? look(api.path('groups', finding.topic, finding.group), 'group')
         : finding.topic ? look(api.path('topics', finding.topic), 'topic') : ''}
-      ${finding.actions.map((/** @type {any} */ action) => act(app, finding, action, changed))}
+      ${[finding, ...(finding.effects ?? [])].map(each => each.actions.map((/** @type {any} */ action) => act(app, each, action, changed)))}
     </div>
   </li>`)}</ul>`;
 

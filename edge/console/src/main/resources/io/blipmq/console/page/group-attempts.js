@@ -1,8 +1,9 @@
-// How a group's attempts end, why they fail, and how long jobs wait and run.
+// How a group's attempts end, why they fail, and how long messages wait and run.
 import { html } from './lit-html.js';
 import * as api from './api.js';
 import { Chart } from './chart.js';
 import { count, duration, number, rate } from './format.js';
+import { capitalized } from './group-words.js';
 
 /**
  * @typedef {{ count: number, sum_ms: number }} Times
@@ -68,7 +69,7 @@ export class GroupAttempts {
     }
   }
 
-  /** Jobs with few retries are soon dead, and then only their dead letters have the error. @param {number} pending */
+  /** Messages with few retries are soon dead, and then only their dead letters have the error. @param {number} pending */
   async #readLetters(pending) {
     if (!pending) {
       [this.#letters, this.#letterCount] = [[], 0];
@@ -85,8 +86,12 @@ export class GroupAttempts {
     }
   }
 
-  /** Says how many attempts fail, and with which errors. @param {import('./group-jobs.js').Page} [page] */
-  failuresView(page) {
+  /**
+   * Says how many attempts fail, and with which errors.
+   * @param {import('./group-words.js').Words} words
+   * @param {import('./group-jobs.js').Page} [page]
+   */
+  failuresView({ item }, page) {
     const { recent = 0, recent_failed: failed = 0 } = this.#samples.at(-1) ?? {};
     const errors = page?.errors.length ? page.errors : this.#letters;
     if (errors.length === 0 && failed === 0) {
@@ -94,10 +99,10 @@ export class GroupAttempts {
     }
     const total = errors.reduce((sum, each) => sum + each.jobs, 0);
     const source = errors === this.#letters ? `the latest ${count(total, 'dead letter')}`
-      : `${page?.errors_sampled ? 'a sample of ' : ''}${count(total, 'retrying job')}`;
+      : `${page?.errors_sampled ? 'a sample of ' : ''}${count(total, `retrying ${item}`)}`;
     const all = failed > 1 && failed === recent;
     return html`<section class=${`card finding ${all ? 'error' : 'warning'}`} aria-label="Failures">
-      <h2>${all ? 'Every job is failing' : 'Jobs have failed'}</h2>
+      <h2>${all ? `Every ${item} is failing` : `${capitalized(item)}s have failed`}</h2>
       <p>${failed > 0 ? `${number(failed)} of the last ${count(recent, 'attempt')} failed.` : ''} ${total > 0 ? `Errors of ${source}:` : ''}</p>
       ${total > 0 ? list(errors.slice(0, ERRORS_SHOWN)) : ''}
       ${errors.length > ERRORS_SHOWN ? html`<details><summary>${count(errors.length - ERRORS_SHOWN, 'other error')}</summary>${list(errors.slice(ERRORS_SHOWN))}</details>` : ''}

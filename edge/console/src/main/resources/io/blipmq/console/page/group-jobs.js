@@ -1,9 +1,10 @@
-// A group's running, retrying and scheduled jobs, with their errors and workers.
+// A group's messages that are in flight, retrying or delayed, with their errors and consumers.
 import { html } from './lit-html.js';
 import * as api from './api.js';
 import { ask } from './dialog.js';
 import { choice } from './fields.js';
-import { ago, count, duration, number } from './format.js';
+import { ago, count, duration } from './format.js';
+import { capitalized } from './group-words.js';
 import { jobLink } from './job.js';
 import { table } from './table.js';
 
@@ -13,18 +14,21 @@ import { table } from './table.js';
  * @typedef {{ error: string, jobs: number }} ErrorCount
  * @typedef {{ name: string, jobs: number }} Worker
  * @typedef {{ jobs: Job[], next?: string, errors: ErrorCount[], errors_sampled: boolean, workers: Worker[] }} Page
+ * @typedef {import('./group-words.js').Words} Words
  */
 
 const PAGE_SIZE = 15;
 const REFRESH_MILLIS = 3_000;
 
-/** @type {Record<string, string>} */
-const OUTCOMES = {
-  not_started: 'The job was canceled before it started.',
-  may_have_started: 'The job was canceled, but may have started.',
-  running: 'The job was canceled, and runs until its worker stops.',
-  ended: 'The job had already ended.',
-};
+const STATUSES = ['running', 'retrying', 'scheduled'];
+
+/** @param {Words} words @returns {Record<string, string>} */
+const outcomes = ({ item, consumer }) => ({
+  not_started: `The ${item} was canceled before any ${consumer} received it.`,
+  may_have_started: `The ${item} was canceled, but a ${consumer} may have received it.`,
+  running: `The ${item} was canceled, but its ${consumer} may continue with it.`,
+  ended: `The ${item} had already ended.`,
+});
 
 /** Rows must not move under the pointer or the keyboard's focus. */
 const isInUse = () => Boolean(document.querySelector('.jobs tbody :focus-visible')
@@ -41,9 +45,10 @@ export class GroupJobs {
   #requests = 0;
   #refreshAt = Infinity;
 
-  /** @param {typeof import('./app.js').app} app @param {string} path @param {string} group */
-  constructor(app, path, group) {
+  /** @param {typeof import('./app.js').app} app @param {string} path @param {string} group @param {() => Words} words */
+  constructor(app, path, group, words) {
     this.app = app;
+    this.words = words;
     this.path = `${path}/jobs`;
     this.group = group;
     this.#load();
@@ -87,49 +92,55 @@ export class GroupJobs {
   async #retry(job) {
     const answer = await this.app.attempt(this.#change(job, 'retry'));
     if (answer) {
-      this.app.say(answer.retried ? 'The job is due now.' : 'The job no longer waits for a retry or a delay.');
+      this.app.say(`The ${this.words().item} ${answer.retried ? 'is due now' : 'no longer waits for a retry or a delay'}.`);
       this.#load();
     }
   }
 
   /** @param {Job} job */
   #cancel = job => ask({
-    title: 'Cancel this job?',
-    button: 'Cancel the job',
+    title: `Cancel this ${this.words().item}?`,
+    button: `Cancel the ${this.words().item}`,
     dismiss: 'Keep it',
     danger: true,
-    body: () => html`<p>The job <code>${job.id}</code> is ${job.status}.
+    body: () => html`<p>The ${this.words().item} <code>${job.id}</code> is ${this.words().status(job.status)}.
       ${job.status === 'scheduled' ? 'No group will receive it.' : 'This group will not receive it again.'}</p>`,
     submit: async () => {
       const { outcome } = await this.#change(job, 'cancel');
-      this.app.say(OUTCOMES[outcome] ?? outcome);
+      this.app.say(outcomes(this.words())[outcome] ?? outcome);
       this.#load();
     },
   });
 
   /** @returns {import('./table.js').Column<Job>[]} */
   #columns() {
+    const words = this.words();
+    const consumer = capitalized(words.consumer);
     /** The label is shown on narrow screens, which have no heading row. @param {string} label @param {string | number} [text] */
     const cell = (label, text) => (text ? html`<span data-label=${label} title=${text}>${text}</span>` : '');
     return [
       { title: 'Id', cell: job => html`<a class="mono" title=${job.id} href=${`${jobLink(job.topic, job.id)}&group=${encodeURIComponent(this.group)}`}>${job.id}</a>` },
-      { title: 'Status', cell: job => html`<span class=${job.status === 'retrying' ? 'tag warning' : 'tag'}>${job.status} ${job.due ? ago(job.due) : ''}</span>` },
+      { title: 'Status', cell: job => html`<span class=${job.status === 'retrying' ? 'tag warning' : 'tag'}>${words.status(job.status)} ${job.due ? ago(job.due) : ''}</span>` },
       { title: 'Key', cell: job => cell('Key', job.key) },
-      { title: 'Worker', cell: job => cell('Worker', job.worker) },
+      { title: consumer, cell: job => cell(consumer, job.worker) },
       { title: 'Attempt', right: true, cell: job => cell('Attempt', job.attempts) },
       { title: 'Age', right: true, cell: job => cell('Age', duration(job.age_ms)) },
       { title: 'Last error', wide: true, cell: job => cell('Error', job.last_error) },
       { title: 'Actions', right: true, cell: job => ((job.status === 'scheduled' ? this.app.may.change : api.me.changes) ? html`
-        ${job.due ? html`<button class="small" @click=${() => this.#retry(job)}>${job.status === 'scheduled' ? 'Run now' : 'Retry now'}</button>` : ''}
+        ${job.due ? html`<button class="small" @click=${() => this.#retry(job)}>${job.status === 'scheduled' ? 'Deliver now' : 'Retry now'}</button>` : ''}
         <button class="small danger" @click=${() => this.#cancel(job)}>Cancel …</button>` : '') },
     ];
   }
 
   view() {
     const next = this.#page?.next;
-    return html`<section class="card jobs" aria-label="Jobs">
-      <div class="title"><h2>Jobs</h2>
-        ${choice(this.app, 'status', 'Status', [['all', 'All'], ['running', 'Running'], ['retrying', 'Retrying'], ['scheduled', 'Scheduled']])}
+    const { item, status } = this.words();
+    const title = `${capitalized(item)}s`;
+    const [running, retrying, scheduled] = STATUSES.map(status);
+    const wanted = this.app.query.get('status');
+    return html`<section class="card jobs" aria-label=${title}>
+      <div class="title"><h2>${title}</h2>
+        ${choice(this.app, 'status', 'Status', [['all', 'All'], ['running', capitalized(running)], ['retrying', capitalized(retrying)], ['scheduled', capitalized(scheduled)]])}
         <span class="space"></span>
         ${next || this.#trail.length > 0 ? html`<span class="filters">
           <button class="small" ?disabled=${this.#trail.length === 0} @click=${() => this.turn(this.#trail.slice(0, -1))}>Previous</button>
@@ -138,21 +149,23 @@ export class GroupJobs {
       </div>
       ${this.#failure ? html`<p class="body error-text" role="alert">${this.#failure}</p>` : ''}
       ${this.#page ? table({
-        label: 'List of jobs',
+        label: `List of ${item}s`,
         columns: this.#columns(),
         rows: this.#page.jobs,
         key: job => `${job.topic} ${job.id} ${job.status}`,
-        empty: `No ${this.#trail.length > 0 ? 'further ' : ''}job is ${this.app.query.get('status') ?? 'running, retrying or scheduled'}.`,
+        empty: `No ${this.#trail.length > 0 ? 'further ' : ''}${item} is ${wanted ? status(wanted) : `${running}, ${retrying} or ${scheduled}`}.`,
       }) : ''}
     </section>`;
   }
 
   workersView() {
     const workers = this.summary?.workers ?? [];
-    return workers.length === 0 ? '' : html`<section class="card" aria-label="Workers">
-      <div class="title"><h2>Workers</h2><span class="muted">${number(workers.length)}</span></div>
+    const { item, consumer } = this.words();
+    const title = `${capitalized(consumer)}s`;
+    return workers.length === 0 ? '' : html`<section class="card" aria-label=${title}>
+      <div class="title"><h2>${title}</h2></div>
       <ul class="list">${workers.map(worker => html`<li><span class="mono">${worker.name}</span>
-        ${worker.jobs === 0 ? 'idle' : `holds ${count(worker.jobs, 'job')}`}</li>`)}</ul>
+        ${worker.jobs === 0 ? 'idle' : `holds ${count(worker.jobs, item)}`}</li>`)}</ul>
     </section>`;
   }
 }

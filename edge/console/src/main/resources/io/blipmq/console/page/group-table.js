@@ -33,7 +33,7 @@ export const topicColumn = { title: 'Topic', by: group => group.topic, cell: gro
 export const groupColumns = [
   { title: 'Group', by: group => group.group, cell: group => !group.group.startsWith('#')
     ? tagged(html`<a href=${address(group)}>${group.group}</a>`, ...state(group))
-    : html`<span class="muted">one client ${group.group}</span>` },
+    : html`<span class="muted">one consumer ${group.group}</span>` },
   { title: 'Lag', right: true, by: group => group.lag, cell: group => compact(group.lag) },
   { title: 'Consumers', right: true, minor: true, by: group => group.consumers, cell: group => number(group.consumers) },
   { title: 'Dead letters', right: true, minor: true, by: group => group.pending_dead_letters, cell: group => deadLetters(group.topic, group) },

@@ -1,4 +1,4 @@
-// Looks up a job by its id, and shows its status and its result.
+// Looks up a message by its id, and shows its status and its result.
 import { html } from './lit-html.js';
 import * as api from './api.js';
 import { ago, time } from './format.js';
@@ -7,19 +7,25 @@ import { format, payload } from './payload.js';
 /** The tag and the meaning of each status. @type {Record<string, [string, string]>} */
 const STATUSES = {
   scheduled: ['', 'It is delayed, and not due yet.'],
-  waiting: ['', 'It waits for a worker.'],
-  running: ['', 'A worker has it.'],
+  waiting: ['', 'It waits for a consumer.'],
+  running: ['', 'A consumer has it.'],
   retrying: ['warning', 'An attempt has failed, and another will follow.'],
-  done: ['ok', 'A worker has finished it.'],
+  done: ['ok', 'A consumer has finished it.'],
   dead: ['error', 'It is a dead letter.'],
   dropped: ['error', 'It will not be delivered.'],
   unknown: ['warning', 'The broker does not know what became of it.'],
 };
 
-/** A job with one of these statuses is looked up again with each update of the live figures. */
+/** The statuses that the console calls by the names of its figures. @type {Record<string, string>} */
+const NAMES = { running: 'in flight', scheduled: 'delayed' };
+
+/** Returns the word for a status of the API. @param {string} status */
+export const statusName = status => NAMES[status] ?? status;
+
+/** A message with one of these statuses is looked up again with each update of the live figures. */
 const UNFINISHED = ['scheduled', 'waiting', 'running', 'retrying'];
 
-/** Returns the address of a job's page. @param {string} topic @param {string} id */
+/** Returns the address of a message's status. @param {string} topic @param {string} id */
 export const jobLink = (topic, id) => `#${api.path('topics', topic)}?tab=job&id=${encodeURIComponent(id)}`;
 
 /** @param {typeof import('./app.js').app} app @param {string} topic */
@@ -56,8 +62,8 @@ export function jobLookup(app, topic) {
 
   function status() {
     const [tag, meaning] = STATUSES[job.status] ?? ['', ''];
-    return html`<section class="card message" aria-label="Job">
-      <div class="title"><h2>Job</h2><span class=${`tag ${tag}`}>${job.status}</span></div>
+    return html`<section class="card message" aria-label="Status">
+      <div class="title"><h2>Message</h2><span class=${`tag ${tag}`}>${statusName(job.status)}</span></div>
       <div class="body">
         <p>${meaning} ${job.status === 'dead' && app.may.watch ? html`<a href="#/dead-letters">See the dead letters</a>` : ''}</p>
         <dl class="facts">
@@ -83,7 +89,7 @@ export function jobLookup(app, topic) {
     },
     view: () => html`
       <form class="filters" @submit=${submit}>
-        <input class="wide" name="id" required aria-label="Job id" placeholder="Job id" autocomplete="off" spellcheck="false" .value=${app.query.get('id') ?? ''}>
+        <input class="wide" name="id" required aria-label="Message id" placeholder="Message id" autocomplete="off" spellcheck="false" .value=${app.query.get('id') ?? ''}>
         <input name="group" aria-label="Group" placeholder="Group (optional)" autocomplete="off" spellcheck="false" .value=${app.query.get('group') ?? ''}>
         <button class="primary">Look up</button>
       </form>

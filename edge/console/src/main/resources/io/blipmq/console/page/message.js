@@ -41,9 +41,9 @@ export function messageView(app, message, actions) {
 /** How the last attempt at a dead letter ended. @type {Record<string, string>} */
 const CAUSES = {
   deadline: 'Its ack deadline passed',
-  failed: 'The worker failed',
-  rejected: 'The worker rejected it',
-  'worker-lost': 'Its worker died',
+  failed: 'The consumer failed',
+  rejected: 'The consumer rejected it',
+  'worker-lost': 'Its consumer died',
 };
 
 /** The headers that {@link why} puts into words. */

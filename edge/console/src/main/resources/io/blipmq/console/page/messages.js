@@ -24,9 +24,10 @@ const newestFirst = messages => messages.sort((a, b) => b.created.localeCompare(
 /**
  * @param {import('./app.js').app} app
  * @param {string} topic
- * @param {{ columns?: import('./table.js').Column<any>[], actions?: (message: any) => unknown, empty?: unknown }} [more]
+ * @param {{ columns?: import('./table.js').Column<any>[], actions?: (message: any) => unknown, empty?: unknown, forbidden?: () => boolean }} [more]
+ *   `forbidden` is called if the key may not read the topic, and returns whether it has dealt with that
  */
-export function messageBrowser(app, topic, { columns, actions, empty } = {}) {
+export function messageBrowser(app, topic, { columns, actions, empty, forbidden } = {}) {
   const scroll = new Scroll(app);
   /** @type {any[]} */
   let messages = [];
@@ -47,7 +48,8 @@ export function messageBrowser(app, topic, { columns, actions, empty } = {}) {
   async function load(where) {
     loading = true;
     const mine = turn;
-    const page = await app.attempt(api.get(api.path('topics', topic, 'messages'), { ...parameters(), max: PAGE, ...where }));
+    const page = await app.attempt(api.get(api.path('topics', topic, 'messages'), { ...parameters(), max: PAGE, ...where })
+      .catch(error => (error.status === 403 && mine === turn && forbidden?.() ? undefined : Promise.reject(error))));
     if (mine !== turn) {
       return undefined;
     }

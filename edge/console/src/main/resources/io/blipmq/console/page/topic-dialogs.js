@@ -97,7 +97,7 @@ export function purgeTopic(app, topic) {
     name: topic,
     button: 'Purge',
     preview: () => api.change('POST', path, undefined, { dry_run: true }),
-    describe: found => html`<p>This deletes <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)}), forevery group.
+    describe: found => html`<p>This deletes <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)}), for every group.
       Messages published from now on are not affected.</p>`,
     act: async found => {
       const done = await api.change('POST', path, { up_to: found.up_to });

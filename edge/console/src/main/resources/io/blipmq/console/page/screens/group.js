@@ -3,26 +3,27 @@ import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { Chart } from '../chart.js';
 import { ask, confirm } from '../dialog.js';
-import { findings } from '../findings.js';
+import { findings, isDeadWebhook, merged } from '../findings.js';
 import { compact, count, duration, exact, number, time } from '../format.js';
 import { head } from '../frame.js';
 import { GroupAttempts } from '../group-attempts.js';
 import { GroupJobs } from '../group-jobs.js';
 import { deadLetters } from '../group-table.js';
+import { capitalized, isForJobs, wordsOf } from '../group-words.js';
 
 const EXPLAIN_MILLIS = 5_000;
 
 /** The findings that the sections for workers and failures replace. */
 const SHOWN_ELSEWHERE = ['consumer', 'group-failing'];
 
-/** The member, its title, a hint, and the text for a setting that the group lacks. */
-const SETTINGS = [
+/** The member, its title, a hint, and the text for a setting that the group lacks. @param {import('../group-words.js').Words} words */
+const settings = ({ item, consumer, running }) => [
   ['ack_deadline_ms', 'Ack deadline', 'per attempt'],
   ['max_retries', 'Retries', 'at most'],
   ['retry_backoff_ms', 'Retry backoff', 'doubles'],
-  ['max_lost_workers', 'Lost workers', 'at most'],
-  ['max_running', 'Running jobs', 'at most', 'no limit'],
-  ['rate_limit', 'Rate limit', 'jobs per period', 'no limit'],
+  ['max_lost_workers', `Lost ${consumer}s`, 'at most'],
+  ['max_running', capitalized(running), 'at most', 'no limit'],
+  ['rate_limit', 'Rate limit', `${item}s per period`, 'no limit'],
   ['rate_period_ms', 'Rate period', 'for the limit', '1s'],
 ];
 
@@ -33,8 +34,9 @@ const shown = (group, member) => (group[member] === undefined ? '' : member.ends
 export default function group(app, pattern, name) {
   const topic = app.query.get('topic') ?? pattern;
   const path = api.path('topics', pattern, 'groups', name);
+  const words = () => wordsOf(now);
   const backlog = new Chart(app, [{ title: 'Lag', color: '--accent', text: compact }]);
-  const jobs = new GroupJobs(app, path, name);
+  const jobs = new GroupJobs(app, path, name, words);
   const attempts = new GroupAttempts(app, path, `$dlq/${topic}/${name}`);
   const heading = `${pattern} · ${name}`;
   /** @type {any} */
@@ -118,18 +120,18 @@ export default function group(app, pattern, name) {
           <button class="danger" @click=${remove}>Delete</button>` : '',
       })}
       ${missing ? html`<p class="notice">The group ${name} of ${pattern} no longer exists.</p>` : ''}
-      ${attempts.failuresView(jobs.summary)}
+      ${reasons?.findings.some(isDeadWebhook) ? '' : attempts.failuresView(words(), jobs.summary)}
       ${now ? html`
         <dl class="figures">
           ${[
             ['Lag', compact(now.lag)],
             ['In flight', compact(now.in_flight)],
             ['Oldest unsettled', now.oldest_unsettled_ms > 0 ? duration(now.oldest_unsettled_ms) : '–'],
-            ['Workers', number(jobs.summary?.workers.length)],
+            isForJobs(now) ? ['Workers', number(jobs.summary?.workers.length)] : ['Consumers', number(now.consumers)],
             ['Dead letters', deadLetters(topic, now)],
           ].map(([title, value]) => html`<div class="card figure"><dt>${title}</dt><dd>${value}</dd></div>`)}
         </dl>` : ''}
-      ${findings(app, (reasons?.findings ?? []).filter((/** @type {{ code: string }} */ each) => !SHOWN_ELSEWHERE.includes(each.code)), explain)}
+      ${findings(app, merged((reasons?.findings ?? []).filter((/** @type {{ code: string }} */ each) => !SHOWN_ELSEWHERE.includes(each.code))), explain)}
       ${jobs.view()}
       ${jobs.workersView()}
       <div class="grid">${Object.entries({ Lag: backlog, ...attempts.charts }).map(([title, chart]) => html`<section class="card" aria-label=${title}>
@@ -139,8 +141,8 @@ export default function group(app, pattern, name) {
       ${now?.ack_deadline_ms ? html`<section class="card" aria-label="Settings">
         <div class="title"><h2>Settings</h2><span class="space"></span>
           ${app.may.change ? html`<button class="small" @click=${() => configure(app, path, now)}>Change</button>` : ''}</div>
-        <dl class="body facts">${SETTINGS.map(([member, title, , unset]) => html`<dt>${title}</dt><dd>${unset && !now[member] ? unset : shown(now, member)}</dd>`)}
-          <dt>After a restart</dt><dd>${now.keep_leases ? 'running jobs stay with their workers' : 'running jobs are redelivered'}</dd></dl>
+        <dl class="body facts">${settings(words()).map(([member, title, , unset]) => html`<dt>${title}</dt><dd>${unset && !now[member] ? unset : shown(now, member)}</dd>`)}
+          <dt>After a restart</dt><dd>${now.keep_leases ? 'running jobs stay with their workers' : 'messages in flight are redelivered'}</dd></dl>
       </section>` : ''}
       ${now ? html`<section class="card" aria-label="Since the broker started">
         <div class="title"><h2>Since the broker started</h2></div>
@@ -163,17 +165,18 @@ export default function group(app, pattern, name) {
  * @param {any} group
  */
 function configure(app, path, group) {
+  const words = wordsOf(group);
   ask({
     title: `Settings of ${group.group}`,
     button: 'Save',
-    body: () => html`<div class="fields">${SETTINGS.map(([member, title, hint, unset = 'default']) => html`<label>${title} <small>${hint}</small>
+    body: () => html`<div class="fields">${settings(words).map(([member, title, hint, unset = 'default']) => html`<label>${title} <small>${hint}</small>
         <input name=${member} type=${member.endsWith('_ms') ? 'text' : 'number'} min="0" value=${shown(group, member)} placeholder=${unset} autocomplete="off"
           pattern=".*[A-Za-z].*" title=${member.endsWith('_ms') ? 'A duration with its unit, such as 30s or 5m' : ''}></label>`)}
-        <label class="check wide"><input type="checkbox" name="keep_leases" ?checked=${group.keep_leases}> Keep running jobs with their workers through a restart</label>
-        <label class="check wide"><input type="checkbox" name="preset"> Apply the preset for jobs, which keeps running jobs and retries for about a day</label></div>
+        <label class="check wide"><input type="checkbox" name="keep_leases" ?checked=${group.keep_leases}> Keep ${words.running} with their ${words.consumer}s through a restart</label>
+        <label class="check wide"><input type="checkbox" name="preset"> Apply the preset for jobs, which does that and retries for about a day</label></div>
       <p class="hint">Changes apply to all consumers immediately. Leave a field empty to use the broker’s default. A consumer that subscribes with its own values overwrites these.</p>`,
     submit: async data => {
-      const changes = SETTINGS.map(([member]) => [member, String(data.get(member)).trim()])
+      const changes = settings(words).map(([member]) => [member, String(data.get(member)).trim()])
         .filter(([member, text]) => text !== shown(group, member))
         .map(([member, text]) => [member, text === '' ? null : member.endsWith('_ms') ? text : Number(text)]);
       if (data.has('keep_leases') !== (group.keep_leases ?? false)) {

@@ -3,7 +3,7 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { Chart } from '../chart.js';
-import { explain, findings } from '../findings.js';
+import { explain, findings, merged } from '../findings.js';
 import { bytes, compact, count, duration, number, rate } from '../format.js';
 import { head } from '../frame.js';
 import { groupsTable } from '../group-table.js';
@@ -31,7 +31,7 @@ export default function overview(app) {
   async function look() {
     looked = performance.now();
     const [explained, groups] = await Promise.all([
-      api.get('/explain').catch(() => report),
+      api.get('/explain').then(answer => ({ ...answer, findings: merged(answer.findings) })).catch(() => report),
       api.get('/groups', { sort: 'lag', limit: 5 }).catch(() => ({ groups: behind })),
     ]);
     report = explained;
@@ -79,8 +79,8 @@ export default function overview(app) {
           ${figure('Messages in', rate(broker?.publish_rate))}
           ${figure('Messages out', rate(broker?.delivery_rate))}
           ${figure('Lag', compact(broker?.lag))}
-          ${figure('Memory', bytes(broker?.memory_bytes), broker?.memory_bytes, broker?.memory_limit_bytes)}
-          ${journal ? figure('Journal', bytes(journal.stored_bytes), journal.stored_bytes, journal.limit_bytes) : ''}
+          ${figure('Memory', bytes(broker?.memory_bytes), broker?.memory_bytes, broker?.memory_limit_bytes, severity(found, 'memory-full', 'memory-short'))}
+          ${journal ? figure('Journal', bytes(journal.stored_bytes), journal.stored_bytes, journal.limit_bytes, severity(found, 'journal-refuses', 'journal-degraded')) : ''}
         </dl>
         <section class="card" aria-label="Messages per second">
           <div class="title"><h2>Messages per second</h2><span class="space"></span>${traffic.legend()}</div>
@@ -118,11 +118,19 @@ function state({ findings, checked }) {
     : html`<p class="state" role="status">${icon('dead')}<span><b>${count(bad, 'problem')} ${bad === 1 ? 'needs' : 'need'} attention</b></span></p>`;
 }
 
-/** @param {string} name @param {string} value @param {number} [used] @param {number} [limit] */
-function figure(name, value, used, limit) {
+/**
+ * The color of a gauge. The share in use cannot tell it, because history takes the room that is free and gives it back.
+ * @param {any[]} found the most severe first
+ * @param {string[]} codes
+ * @returns {string}
+ */
+const severity = (found, ...codes) => found.find(each => codes.includes(each.code))?.severity ?? '';
+
+/** @param {string} name @param {string} value @param {number} [used] @param {number} [limit] @param {string} [color] */
+function figure(name, value, used, limit, color) {
   const share = limit ? (used ?? 0) / limit : 0;
   return html`<div class="card figure"><dt>${name}</dt><dd>${value} ${limit ? html`<small>of ${bytes(limit)}</small>
-    <div class=${`meter ${share > 0.9 ? 'error' : share > 0.75 ? 'warning' : ''}`}><i .style=${`width:${Math.ceil(share * 100)}%`}></i></div>` : ''}</dd></div>`;
+    <div class=${`meter ${color}`}><i .style=${`width:${Math.ceil(share * 100)}%`}></i></div>` : ''}</dd></div>`;
 }
 
 /** @param {any} about @param {any} broker @returns {[string, unknown][]} */

@@ -8,6 +8,9 @@ import { repeat } from '../directives/repeat.js';
 
 const TEMPLATES = 'blipmq-templates';
 
+/** The header that makes a message its topic's retained value. */
+const RETAIN = 'blip-retain';
+
 /** @returns {any[]} */
 const templates = () => JSON.parse(localStorage.getItem(TEMPLATES) ?? '[]');
 
@@ -31,7 +34,7 @@ export default function publish(app) {
   /** @param {any} message */
   function fill(message) {
     draft = message;
-    headers = Object.entries(message.headers ?? {}).map(([name, value]) => ({ name, value: String(value) }));
+    headers = Object.entries(message.headers ?? {}).filter(([name]) => name !== RETAIN).map(([name, value]) => ({ name, value: String(value) }));
     version++;
     app.draw();
   }
@@ -52,7 +55,7 @@ export default function publish(app) {
   function read(form) {
     const data = new FormData(form);
     const seconds = (/** @type {string} */ name) => Math.round(Number(data.get(name) || 0) * 1000);
-    const given = headers.filter(header => header.name !== '');
+    const given = headers.filter(header => header.name !== '').concat(data.has('retain') ? [{ name: RETAIN, value: '1' }] : []);
     return {
       topic: String(data.get('topic')),
       message: {
@@ -110,6 +113,7 @@ export default function publish(app) {
     <fieldset class="wide"><legend>Headers</legend>
       ${headers.map(line)}
       <button type="button" class="small" @click=${() => { headers = [...headers, { name: '', value: '' }]; app.draw(); }}>Add a header</button></fieldset>
+    <label class="check wide"><input type="checkbox" name="retain" ?checked=${RETAIN in (draft.headers ?? {})}> Retain: keep it as the topic’s current value; an empty payload clears the value</label>
     <label class="check wide"><input type="checkbox" name="qos" ?checked=${draft.qos !== 0}> QoS 1: confirm once the message is in the journal</label>
     <div class="wide filters">
       <button class="primary" ?disabled=${busy}>Publish</button>

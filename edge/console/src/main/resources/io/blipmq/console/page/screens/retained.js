@@ -1,4 +1,4 @@
-// The last message of each topic that MQTT clients have asked to keep for those who come later.
+// The current value of each topic, which its publisher has asked to keep for later consumers.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { ask, confirm } from '../dialog.js';
@@ -32,7 +32,7 @@ export default function retained(app) {
     title: `Clear the retained message of ${row.topic}?`,
     button: 'Clear',
     danger: true,
-    body: () => html`<p>New subscribers will not get it.</p><pre class="payload" tabindex="0">${summary(row)}</pre>`,
+    body: () => html`<p>New consumers will not get it.</p><pre class="payload" tabindex="0">${summary(row)}</pre>`,
     submit: async () => {
       await api.change('DELETE', api.path('retained', row.topic));
       app.say(`The retained message of ${row.topic} was cleared.`);
@@ -45,7 +45,7 @@ export default function retained(app) {
     name: filter() ?? '#',
     button: 'Clear',
     preview: () => api.change('DELETE', '/retained', undefined, { filter: filter() ?? '#', dry_run: true }),
-    describe: found => html`<p>This removes <b>${count(found.messages, 'retained message')}</b>. New subscribers will not get them.</p>`,
+    describe: found => html`<p>This removes <b>${count(found.messages, 'retained message')}</b>. New consumers will not get them.</p>`,
     act: async found => {
       const done = await api.change('DELETE', '/retained', undefined, { filter: filter() ?? '#', up_to: found.up_to });
       app.say(`${count(done.messages, 'retained message')} removed.`);
@@ -59,7 +59,8 @@ export default function retained(app) {
     live: () => list.tick(),
     view: () => html`
       ${head(app, 'Retained', { actions: app.may.change && list.rows.length > 0 ? html`<button class="danger" @click=${clearAll}>Clear ${filter() ? 'all that match' : 'all'}</button>` : '' })}
-      <div class="filters" role="search">${field(app, 'filter', 'MQTT filter: home/+/temperature')}${list.total()}</div>
-      ${list.view(html`<strong>No retained messages</strong>MQTT clients can publish a retained message for future subscribers.`)}`,
+      <div class="filters" role="search">${field(app, 'filter', 'Pattern: home/+/temperature')}${list.total()}</div>
+      ${list.view(html`<strong>No retained messages</strong>A retained message is a topic’s current value, which new consumers can get first.
+        <br><code>blipmq pub flags/dark on --retain</code>`)}`,
   };
 }

@@ -12,7 +12,7 @@ import { table } from '../table.js';
 import { tail } from '../tail.js';
 import { changeTopic, deleteTopic, purgeTopic } from '../topic-dialogs.js';
 
-const tabs = { '': 'Figures', messages: 'Messages', live: 'Live tail', job: 'Job status' };
+const tabs = { messages: 'Messages', live: 'Live tail', figures: 'Figures', job: 'Message status' };
 
 /** @param {import('../app.js').app} app @param {string} name */
 export default function topic(app, name) {
@@ -26,6 +26,7 @@ export default function topic(app, name) {
   /** @type {{ view: () => unknown, changed?: () => void, tick?: () => void } | undefined} */
   let part;
   let tab = '';
+  let first = 'messages';
 
   async function load() {
     try {
@@ -36,11 +37,21 @@ export default function topic(app, name) {
     app.draw();
   }
 
+  /** A key that may watch the topic but not read it begins with the figures. */
+  function forbidden() {
+    if (!app.may.watch || app.query.has('tab')) {
+      return false;
+    }
+    first = 'figures';
+    choose();
+    return true;
+  }
+
   function choose() {
-    const wanted = app.query.get('tab') ?? (app.may.watch ? '' : 'messages');
+    const wanted = app.query.get('tab') ?? first;
     if (wanted !== tab) {
       tab = wanted;
-      part = tab === 'messages' ? messageBrowser(app, name) : tab === 'live' ? tail(app, name) : tab === 'job' ? jobLookup(app, name) : undefined;
+      part = tab === 'messages' ? messageBrowser(app, name, { forbidden }) : tab === 'live' ? tail(app, name) : tab === 'job' ? jobLookup(app, name) : undefined;
     } else {
       part?.changed?.();
     }
@@ -69,7 +80,7 @@ export default function topic(app, name) {
       <section class="card" aria-label="Subscriptions">
         <div class="title"><h2>Subscriptions</h2><span class="space"></span>
           ${now.groups?.length < now.subscriptions ? html`<a href=${`#/groups?prefix=${encodeURIComponent(name)}`}>${number(now.groups.length)} of ${number(now.subscriptions)}; see all groups</a>` : ''}</div>
-        ${groupsTable(now.groups ?? [], html`<strong>No subscribers</strong>A new group can read the stored messages by starting at the earliest.
+        ${groupsTable(now.groups ?? [], html`<strong>No subscriptions</strong>A new group can read the stored messages by starting at the earliest.
           <br><code>${blipmq('sub', [name], [['--group', 'billing']])}</code>`)}
       </section>
       <div class="grid">
@@ -118,7 +129,7 @@ export default function topic(app, name) {
             <button class="danger" @click=${() => deleteTopic(app, name)}>Delete</button>` : ''}`,
       })}
       <nav class="choice" aria-label="Parts">${Object.entries(tabs).filter(([value]) => value === 'messages' || value === 'job' || app.may.watch).map(([value, title]) => html`
-        <a href=${`#${api.path('topics', name)}${value ? `?tab=${value}` : ''}`} aria-current=${value === tab ? 'page' : 'false'}>${title}</a>`)}</nav>
+        <a href=${`#${api.path('topics', name)}?tab=${value}`} aria-current=${value === tab ? 'page' : 'false'}>${title}</a>`)}</nav>
       ${missing ? html`<p class="notice error">${missing}</p>` : part ? part.view() : now ? figures() : ''}`,
   };
 }
