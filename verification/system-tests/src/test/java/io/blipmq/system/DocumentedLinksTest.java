@@ -39,6 +39,7 @@ final class DocumentedLinksTest {
   private static final Pattern CODE = Pattern.compile("`[^`\n]*`");
   private static final Pattern LINK = Pattern.compile("]\\((?![a-z]+:)([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
+  private static final Pattern NAMED_ANCHOR = Pattern.compile("<a id=\"([\\w-]+)\">");
   private static final Pattern MENTION = Pattern.compile("\\b(docs/[\\w/-]+\\.md(?:#[\\w-]+)?)");
   private static final Pattern SCRIPT = Pattern.compile("\\b(verification/[\\w/-]+\\.(?:sh|py))");
 
@@ -95,9 +96,9 @@ final class DocumentedLinksTest {
         : Files.isRegularFile(target) && anchors(target).contains(parts[1]);
   }
 
-  /** Derives anchors from headings as GitHub does. */
+  /** Derives anchors from headings as GitHub does, and adds those that the page names itself. */
   private static Set<String> anchors(Path page) throws IOException {
-    Set<String> anchors = new HashSet<>();
+    Set<String> anchors = new HashSet<>(find(NAMED_ANCHOR, prose(page)));
     for (String heading : find(HEADING, prose(page))) {
       String plain = LINK.matcher(heading.strip()).replaceAll("").toLowerCase(Locale.ROOT);
       String anchor = plain.replaceAll("(?U)[^\\w -]", "").replace(' ', '-');
