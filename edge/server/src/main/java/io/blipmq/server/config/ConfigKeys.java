@@ -179,7 +179,7 @@ final class ConfigKeys {
           "wal.history_percent",
           integer(0, 100),
           JournalConfig.DEFAULT_HISTORY_PERCENT,
-          "The share of the journal's space for [history](semantics.md#history), which is kept for"
+          "The share of the journal's space for [history](topics.md#history), which is kept for"
               + " future groups.");
   static final ConfigKey<Long> HISTORY_AGE_MS =
       key(
@@ -202,7 +202,7 @@ final class ConfigKeys {
           integer(0, 1 << 30),
           1_024,
           "The number of recent messages that a topic keeps in memory for future subscriptions."
-              + " 0 leaves only the [limit in bytes](semantics.md#history).");
+              + " 0 leaves only the [limit in bytes](topics.md#history).");
   static final ConfigKey<Boolean> HISTORY_IN_MEMORY =
       key(
           "queues.history_in_memory",
@@ -216,7 +216,7 @@ final class ConfigKeys {
           truth(),
           false,
           "If true, a broker that has no memory for a new topic, subscription or session deletes"
-              + " its oldest [unread topics](semantics.md#resource-limits) of up to 64 messages,"
+              + " its oldest [unread topics](overload.md#resource-limits) of up to 64 messages,"
               + " with their QoS 1 messages. Topics with a group or a retained message stay.");
   static final ConfigKey<Integer> SUBSCRIBER_CAPACITY =
       key(
@@ -231,7 +231,7 @@ final class ConfigKeys {
           oneOf(OverflowPolicy.class),
           OverflowPolicy.DROP_OLDEST,
           "The default policy for a subscription that [reaches its"
-              + " capacity](semantics.md#falling-behind).");
+              + " capacity](overload.md#falling-behind).");
   static final ConfigKey<Long> MEMORY_LIMIT_BYTES =
       key(
           "queues.memory_limit_bytes",
@@ -310,7 +310,7 @@ final class ConfigKeys {
           "delivery.max_lost_workers",
           integer(0, 1_000_000),
           SubscriptionSettings.DEFAULT_MAX_LOST_WORKERS,
-          "How many workers a [suspect message](semantics.md#lost-workers) may kill before it"
+          "How many workers a [suspect message](settling.md#lost-workers) may kill before it"
               + " becomes a dead letter. 0 disables the count.");
   static final ConfigKey<GroupStart> NEW_GROUPS_START =
       key(
