@@ -125,24 +125,25 @@ final class Consumers {
   }
 
   int poll(Poller poller, DeliverySink sink, int max, boolean lingers) {
+    return lock.call(() -> pollLocked(poller, sink, max, lingers));
+  }
+
+  /** Polls for a caller that has the lock. Taking it twice would keep all polled cursors awake. */
+  int pollLocked(Poller poller, DeliverySink sink, int max, boolean lingers) {
     ConsumerState consumer = poller.consumer;
     ConnectedConsumer connection = consumer.connection;
-    return lock.call(() -> {
-      consumer.showRevoked(sink);
-      subscription.dispatcher.linger(
-          lingers && consumers.size() == 1 && cursors.all().size() <= MAX_LINGERING);
-      if (consumer.ended != null) {
-        return 0;
-      }
-      if (subscription.keepsLeases()
-          && connection.gate == null
-          && subscription.deliveries.isConnection(consumer)) {
-        connection.gate = new DeliveryGate(consumer);
-      }
-      return connection.gate == null
-          ? dispatch(poller, sink, max)
-          : connection.gate.poll(sink, max);
-    });
+    consumer.showRevoked(sink);
+    subscription.dispatcher.linger(
+        lingers && consumers.size() == 1 && cursors.all().size() <= MAX_LINGERING);
+    if (consumer.ended != null) {
+      return 0;
+    }
+    if (subscription.keepsLeases()
+        && connection.gate == null
+        && subscription.deliveries.isConnection(consumer)) {
+      connection.gate = new DeliveryGate(consumer);
+    }
+    return connection.gate == null ? dispatch(poller, sink, max) : connection.gate.poll(sink, max);
   }
 
   /** Delivers the messages that a consumer may take now. The lock is held. */

@@ -166,7 +166,8 @@ public final class SubscriberState {
       // This poll tells whatever it finds.
       signalled = true;
       try {
-        int taken = max > 0 ? subscription.consumers.poll(consumer.poller, relay, max, lingers) : 0;
+        int taken =
+            max > 0 ? subscription.consumers.pollLocked(consumer.poller, relay, max, lingers) : 0;
         if (keepsMarks && !ordered && subscription.cursors().size() <= MAX_CURSORS_TO_SCAN) {
           advance();
         }

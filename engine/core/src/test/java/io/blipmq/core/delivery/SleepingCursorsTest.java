@@ -121,6 +121,28 @@ final class SleepingCursorsTest {
   }
 
   @Test
+  void aSubscribersPollWakesFewCursorsAtOnce() {
+    engine = Engine.inMemory(BrokerConfig.defaults(LIMIT));
+    createTopics();
+    SubscribeOptions options = SubscribeOptions.unnamed();
+    Engine.Reader reader = engine.reader("t/#", options);
+    SubscriberState subscriber = SubscriberState.of(reader.consumer, options, true);
+    reader.consumer.addCredit(TOPICS, 0);
+    topics().forEach(topic -> engine.publish(topic, Engine.qos0(topic)).confirmed());
+
+    List<String> texts = new ArrayList<>();
+    subscriber.poll(
+        (cursor, offset, attempt, qos, message) -> {
+          assertThat(awake(reader)).isLessThan(TOPICS / 4);
+          return texts.add(message.text());
+        },
+        gap -> texts.add("gap"),
+        TOPICS,
+        false);
+    assertThat(texts).isEqualTo(topics());
+  }
+
+  @Test
   void cursorsWakeAndDeliverWhenMemoryIsFull() {
     engine = Engine.inMemory(BrokerConfig.defaults(LIMIT));
     createTopics();
