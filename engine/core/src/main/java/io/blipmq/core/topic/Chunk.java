@@ -5,6 +5,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.core.port.LogPage;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.Objects;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,9 @@ public final class Chunk {
   long end;
 
   volatile @Nullable Chunk next;
+
+  /** Set by {@link History#linkBack}; null for the first chunk. Guarded by the partition's lock. */
+  @Nullable Chunk previous;
 
   /** Whether the chunk has QoS 1 messages, which the log would have too. */
   boolean loggable;
@@ -244,9 +248,17 @@ public final class Chunk {
     return following == this ? null : following;
   }
 
-  /** Removes this chunk from the chain once no reader needs it. Requires the partition's lock. */
-  void unlink() {
+  /**
+   * Removes this chunk, the first of the chain, once no reader needs it. Requires the partition's
+   * lock.
+   *
+   * @return the next chunk
+   */
+  Chunk unlink() {
+    Chunk following = Objects.requireNonNull(next);
+    following.previous = null;
     next = this;
+    return following;
   }
 
   /** Whether this chunk has been removed from the chain. Requires the partition's lock. */

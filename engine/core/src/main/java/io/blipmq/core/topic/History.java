@@ -31,6 +31,10 @@ final class History {
   private final boolean logged;
   private final SparseIndex sparseIndex = new SparseIndex();
   private Chunk head;
+
+  /** The chunks up to this one have their {@link Chunk#previous}. */
+  private Chunk linked;
+
   private Retention retention;
   private boolean exact;
   private volatile long firstKept;
@@ -49,6 +53,7 @@ final class History {
 
   History(Chunk head, Retention retention, boolean exact, boolean logged) {
     this.head = head;
+    this.linked = head;
     this.retention = retention;
     this.exact = exact;
     this.logged = logged;
@@ -379,8 +384,25 @@ final class History {
     return following(head, offset);
   }
 
-  private static Chunk following(Chunk from, long offset) {
-    Chunk chunk = from;
+  /** Links new chunks to their predecessors, and returns the tail. Call it before cutting any. */
+  Chunk linkBack() {
+    for (Chunk next = linked.next; next != null; next = next.next) {
+      next.previous = linked;
+      linked = next;
+    }
+    return linked;
+  }
+
+  /** Walks from the nearer end, so that finding a recent offset does not depend on the length. */
+  private Chunk following(Chunk from, long offset) {
+    Chunk chunk = linkBack();
+    if (offset > from.base && offset - from.base > chunk.base - offset) {
+      while (chunk.previous != null && offset < chunk.previous.end) {
+        chunk = chunk.previous;
+      }
+      return chunk;
+    }
+    chunk = from;
     Chunk next = chunk.next;
     while (offset >= chunk.end && next != null) {
       chunk = next;

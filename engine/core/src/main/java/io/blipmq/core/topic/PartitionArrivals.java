@@ -37,9 +37,6 @@ public final class PartitionArrivals {
   /** The index has seen the chunks before this one, which only slow readers still hold. */
   private Chunk unindexed;
 
-  /** Where the last seek ended. Subscribers that reconnect together need not walk the chain. */
-  private @Nullable Chunk recent;
-
   /** The range of offsets with messages that exist only in memory. */
   private static final class Unlogged {
     long from;
@@ -86,10 +83,10 @@ public final class PartitionArrivals {
       refresh();
       long visible = partition.visible();
       boolean quiet = subscriber.covers(last, visible - 1);
-      long from = quiet ? visible : Math.min(visible, finished(subscriber));
+      Chunk chunk = quiet ? chain.tail() : lastBegun(subscriber);
+      long from = quiet ? visible : Math.min(visible, finished(subscriber, chunk));
       long at = Math.max(from, floor);
-      Chunk chunk = quiet ? chain.tail() : recent;
-      boolean there = chunk != null && chunk.base <= at && at <= chunk.end;
+      boolean there = chunk.base <= at && at <= chunk.end;
       return new Seek(
           there && at >= history.head().base
               ? new ReadPosition(chunk, at, 0)
@@ -98,11 +95,26 @@ public final class PartitionArrivals {
     });
   }
 
-  private long finished(ArrivalMark subscriber) {
-    Chunk hint = recent;
-    Chunk chunk = hint != null && covers(subscriber, hint, hint.base) ? hint : memory.first();
+  /**
+   * Returns the last chunk whose first message a subscriber has finished, or else the first chunk.
+   * Walks back only over what it has missed. A message without a number proves nothing, because it
+   * may follow unfinished ones.
+   */
+  private Chunk lastBegun(ArrivalMark subscriber) {
+    Chunk chunk = history.linkBack();
+    for (Chunk previous = chunk.previous; previous != null; previous = chunk.previous) {
+      long first = end(chunk) > chunk.base ? chunk.arrival(chunk.base) : 0;
+      if (first != 0 && subscriber.covers(first, chunk.base)) {
+        break;
+      }
+      chunk = previous;
+    }
+    return chunk;
+  }
+
+  private long finished(ArrivalMark subscriber, Chunk from) {
     long finished = index.finished(subscriber);
-    for (; chunk != null; chunk = chunk.next) {
+    for (Chunk chunk = from; chunk != null; chunk = chunk.next) {
       long end = end(chunk);
       if (end > chunk.base) {
         long at = covers(subscriber, chunk, end - 1) ? end : chunk.base;
@@ -111,7 +123,6 @@ public final class PartitionArrivals {
         }
         if (at > chunk.base) {
           finished = Math.max(finished, at);
-          recent = chunk;
         }
         if (at < end) {
           break;
@@ -250,10 +261,6 @@ public final class PartitionArrivals {
     addLandmarks(index, history.head());
     unindexed = history.head();
     memory.unlink();
-    Chunk hint = recent;
-    if (hint != null && hint.isUnlinked()) {
-      recent = null;
-    }
   }
 
   /** Adds the end of each chunk with kept messages, up to a chunk; null for all of them. */

@@ -1,7 +1,6 @@
 package io.blipmq.core.topic;
 
 import java.util.List;
-import java.util.Objects;
 
 /**
  * Accounts for the memory of a partition's messages: how many stay in memory for readers that are
@@ -171,15 +170,14 @@ final class PartitionMemory {
    * for how a reader starts safely.
    */
   void unlink() {
+    history.linkBack();
     long least = history.head().base;
     for (PartitionReader reader : followers) {
       Chunk chunk = reader.chunk();
       least = chunk == null ? least : Math.min(least, chunk.base);
     }
     while (first.base < least) {
-      Chunk following = Objects.requireNonNull(first.next);
-      first.unlink();
-      first = following;
+      first = first.unlink();
     }
   }
 

@@ -13,6 +13,7 @@ import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +69,16 @@ class PartitionArrivalsTest {
       assertThat(seek.position().chunk()).isNotNull();
       assertThat(seek.from()).isEqualTo(offset);
     }
+  }
+
+  @Test
+  void laterChunksWithoutNumbersHideNoMissedMessage() {
+    publish(3);
+    ArrivalMark mark = now();
+    publish(13);
+    partition().recover(16, Collections.nCopies(500, Message.of("unnumbered")), 0);
+
+    assertThat(partition().arrivals().seek(mark).from()).isEqualTo(3);
   }
 
   @Test
