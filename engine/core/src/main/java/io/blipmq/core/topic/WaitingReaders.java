@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * reader waits. A reader is on the stack at most once.
  */
 final class WaitingReaders {
+  /** A reader that has left keeps all cursors of its subscription alive, so only few may stay. */
+  private static final int SWEEP_DIVISOR = 16;
+
   private final AtomicReference<@Nullable PartitionReader> top = new AtomicReference<>();
   private int departures;
 
@@ -26,12 +29,12 @@ final class WaitingReaders {
   /**
    * Notes that a reader has left. Requires the partition's lock.
    *
-   * @return whether to call {@link #wakeAll}, because more readers have left than remain: on a
-   *     quiet topic, nothing else would remove them from the stack
+   * @return whether to call {@link #wakeAll}, because many readers have left: on a quiet topic,
+   *     nothing else would remove them from the stack
    */
   boolean left(PartitionReader reader, int followers) {
     reader.gone = true;
-    departures = departures < followers ? departures + 1 : 0;
+    departures = departures < followers / SWEEP_DIVISOR ? departures + 1 : 0;
     return departures == 0;
   }
 
