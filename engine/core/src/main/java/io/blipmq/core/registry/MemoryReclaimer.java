@@ -393,6 +393,7 @@ public final class MemoryReclaimer implements Reclaimer {
         }
         long bytes = first.partition().evict(first.unread());
         evictedBacklog |= bytes >= 0;
+        first.lag().evicted |= bytes >= 0 && step == Step.BACKLOG;
         count(step, bytes, first.partition(), first.subscription().name());
         if (bytes < 0) {
           slowest.remove();

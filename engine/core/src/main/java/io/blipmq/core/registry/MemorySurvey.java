@@ -50,10 +50,17 @@ final class MemorySurvey {
     long end;
     long bytes;
 
+    /** Whether an eviction has moved its cursors, which is no progress of its own. */
+    boolean evicted;
+
     Lag(int late, Cursor cursor, long end) {
       this.late = late;
       this.cursor = cursor;
       this.end = end;
+    }
+
+    boolean isStillLate() {
+      return evicted || cursor.position() < end;
     }
 
     double slowness() {
@@ -118,7 +125,7 @@ final class MemorySurvey {
 
   private Lag note(Cursor cursor, Unread unread) {
     Lag before = earlier.get(cursor.subscription());
-    int late = before != null && before.cursor.position() < before.end ? before.late + 1 : 0;
+    int late = before != null && before.isStillLate() ? before.late + 1 : 0;
     Lag lag =
         lags.computeIfAbsent(cursor.subscription(), ignored -> new Lag(late, cursor, unread.end()));
     if (before != null && before.cursor == cursor && unread.position() < before.end) {

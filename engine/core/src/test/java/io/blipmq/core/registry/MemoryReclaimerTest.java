@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The order in which memory gives way. */
@@ -149,19 +150,23 @@ class MemoryReclaimerTest {
     assertThat(dropped()).isZero();
   }
 
-  @Test
-  void onlyTheSlowestReaderLosesMessagesAndOnlyItsOldest() {
+  /** With five cameras each backlog exceeds its share, and so gives way from three quarters. */
+  @ParameterizedTest
+  @CsvSource({"5, 55", "10, 70", "20, 70"})
+  void onlyTheSlowestReaderLosesMessagesAndOnlyItsOldest(int cameras, int keptPercent) {
     Reader stalled = engine.setReader("", "camera/#");
     Reader slow = engine.setReader("", "sensor");
     Reader prompt = engine.setReader("", "camera/#");
     for (int round = 0; round < 100; round++) {
       publish("sensor", 2_000, QoS.AT_MOST_ONCE);
-      publishToEach("camera/", 20, 5_000, QoS.AT_MOST_ONCE);
+      for (int i = 0; i < 20 / cameras; i++) {
+        publishToEach("camera/", cameras, 5_000, QoS.AT_MOST_ONCE);
+      }
       assertThat(drain(prompt)).hasSize(20);
     }
     assertThat(drain(slow)).hasSize(100);
     List<Got> left = drain(stalled);
-    assertThat(left.size() * 5_000).isGreaterThan(LIMIT / 100 * 70);
+    assertThat(left.size() * 5_000).isGreaterThan(LIMIT / 100 * keptPercent);
     assertThat(dropped()).isEqualTo(2_000 - left.size());
   }
 
