@@ -99,6 +99,11 @@ final class ResumePoint {
     return repeating || unfinishedCount > inFlight;
   }
 
+  /** Returns whether this connection is still behind what earlier ones have delivered. */
+  boolean awaitsRepeats() {
+    return repeating && partitions.values().stream().anyMatch(one -> one.next < one.repeatsBelow);
+  }
+
   /** Notes the bookmark that follows everything received so far. */
   void mark(String bookmark) {
     if (segments.size() >= MAX_SEGMENTS || (open.isEmpty() && !segments.isEmpty())) {

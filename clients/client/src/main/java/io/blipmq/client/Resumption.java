@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Continues a subscription without a group on the next connection, and reports a gap if it cannot.
  * The program's threads call {@link #acknowledge} and {@link #settle}, and the event loop calls the
- * rest. This object's lock guards the {@link ResumePoint}, and comes before the inbox's lock.
+ * rest. This object's lock guards the {@link ResumePoint}, and comes before the other locks.
  *
  * <p>A broker with bookmarks resumes exactly, and reports gaps itself. With any other broker, the
  * next subscription starts after the last delivery that the program took, if all deliveries came
@@ -57,6 +57,9 @@ final class Resumption {
 
   /** Whether a scan is owed for a gap that the safe bookmark may not know of. */
   private boolean scanOwed;
+
+  /** Whether that scan is from a lost connection, and this one has not promised another yet. */
+  private boolean scanInDoubt;
 
   Resumption(
       String pattern,
@@ -116,6 +119,11 @@ final class Resumption {
     List<Delivery> finished = new ArrayList<>(0);
     if (bookmarks) {
       synchronized (this) {
+        if (scanInDoubt) {
+          // Without a scan, only all changes in their order lead to the current values.
+          scanInDoubt = false;
+          point.forgetFinished();
+        }
         fresh = point.received(deliveries, finished);
         // Under the lock, so that an acknowledgement either precedes a repeat or finds it.
         inbox.buffer(fresh);
@@ -140,12 +148,15 @@ final class Resumption {
       case ServerFrame.Bookmark bookmark -> mark(bookmark.text());
       case ServerFrame.Missed missed -> {
         scanOwed |= options.hasRetained() && lags();
-        inbox.addGap(missed.gap());
+        scanInDoubt = false;
+        // The broker counts from the safe bookmark, so it may mean messages that have arrived.
+        inbox.addGap(awaitsRepeats() ? Gap.possible(missed.gap().reason()) : missed.gap());
       }
       case ServerFrame.Scan scan -> {
         if (scan.done()) {
           scanned();
         } else {
+          scanInDoubt = false;
           retained.syncing();
         }
       }
@@ -165,6 +176,10 @@ final class Resumption {
 
   private synchronized boolean lags() {
     return point.lags();
+  }
+
+  private synchronized boolean awaitsRepeats() {
+    return point.awaitsRepeats();
   }
 
   private void scanned() {
@@ -198,9 +213,7 @@ final class Resumption {
         List<Delivery> discarded = inbox.discardUnsettledTail();
         complete = point.lost(discarded);
         unsee(discarded);
-        if (scanOwed) {
-          point.forgetFinished();
-        }
+        scanInDoubt = scanOwed;
       }
     } else {
       unsee(inbox.discard());
@@ -228,14 +241,14 @@ final class Resumption {
     boolean all = true;
     synchronized (this) {
       for (Delivery delivery : deliveries) {
-        all &= point.finish(delivery);
+        all &= !unacked.isReplaced(delivery) && point.finish(delivery);
       }
     }
     return all;
   }
 
   private synchronized boolean acknowledgeThrough(Delivery last) {
-    return point.finishThrough(last);
+    return !unacked.isReplacedThrough(last) && point.finishThrough(last);
   }
 
   private synchronized void committed(Settlement.Commit commit) {

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Connections.</b> A delivery has a topic, a partition and an offset, but does not identify
  * its connection. Settling a delivery from a lost connection succeeds if the broker has redelivered
- * it by then, and otherwise fails as not in flight.
+ * it by then, and otherwise fails as not in flight. It also fails if the broker has given its
+ * offset to another message.
  */
 final class UnackedDeliveries {
   /** The maximum number of ranges in one frame. */
@@ -40,6 +41,7 @@ final class UnackedDeliveries {
 
   private final int creditStep;
   private final Runnable wake;
+  private final ReusedOffsets reused;
   private final java.util.function.Consumer<Delivery> superseded;
   private @Nullable Long warnedNanos;
   private final Map<Integer, CursorState> byCursor = new HashMap<>();
@@ -75,6 +77,7 @@ final class UnackedDeliveries {
     this.superseded = superseded;
     creditStep = Math.max(1, prefetch / 2);
     this.wake = wake;
+    reused = new ReusedOffsets(prefetch);
   }
 
   /** The requests and the credit to send now. */
@@ -93,6 +96,7 @@ final class UnackedDeliveries {
     if (gone != null) {
       byName.remove(new Name(gone.topic(), gone.partition()), gone);
       lastUsed = null;
+      reused.cursorEnded();
     }
     return gone;
   }
@@ -104,6 +108,7 @@ final class UnackedDeliveries {
 
   /** Marks new QoS 1 deliveries as in flight. Event loop. */
   synchronized void delivered(CursorState cursor, List<Delivery> deliveries) {
+    reused.delivered(deliveries);
     for (Delivery delivery : deliveries) {
       if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
         if (cursor.add(delivery)) {
@@ -232,6 +237,16 @@ final class UnackedDeliveries {
         && cursor.attempt(delivery.offset()) == delivery.attempt();
   }
 
+  /** See {@link ReusedOffsets#isReplaced}. */
+  synchronized boolean isReplaced(Delivery delivery) {
+    return reused.isReplaced(delivery);
+  }
+
+  /** See {@link ReusedOffsets#isReplacedThrough}. */
+  synchronized boolean isReplacedThrough(Delivery last) {
+    return reused.isReplacedThrough(last);
+  }
+
   /** Returns the attempt that is in flight at an offset, if there is one. */
   synchronized Optional<CancelSignals.Attempt> inFlight(int cursor, long offset) {
     return Optional.ofNullable(byCursor.get(cursor))
@@ -322,7 +337,7 @@ final class UnackedDeliveries {
       if (delivery.message().qos() == QoS.AT_MOST_ONCE) {
         continue;
       }
-      CursorState cursor = cursorOf(delivery);
+      CursorState cursor = reused.isReplaced(delivery) ? null : cursorOf(delivery);
       if (cursor != null && cursor.attempt(delivery.offset()) > delivery.attempt()) {
         if (how == Removal.RETRY) {
           // The broker has already counted this attempt as failed, and delivered the next one.
@@ -333,6 +348,7 @@ final class UnackedDeliveries {
       }
       if (cursor != null && cursor.remove(delivery.offset())) {
         ranges.add(cursor.cursor(), delivery.offset());
+        reused.settled(delivery);
         freed++;
         unsettled--;
       } else if (cursor != null && how == Removal.ACCEPT && cursor.wasRevoked(delivery.offset())) {
@@ -362,7 +378,7 @@ final class UnackedDeliveries {
     if (last.message().qos() == QoS.AT_MOST_ONCE) {
       return 0;
     }
-    CursorState cursor = cursorOf(last);
+    CursorState cursor = reused.isReplacedThrough(last) ? null : cursorOf(last);
     boolean there = cursor != null && cursor.offsets().contains(last.offset());
     int count = cursor == null ? 0 : cursor.removeThrough(last.offset());
     if (cursor != null && count > 0) {
@@ -413,6 +429,7 @@ final class UnackedDeliveries {
     synchronized (this) {
       byCursor.clear();
       byName.clear();
+      reused.cursorEnded();
       lastUsed = null;
       freed = 0;
       unsettled = 0;

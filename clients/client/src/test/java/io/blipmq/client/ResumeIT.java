@@ -1,8 +1,10 @@
 package io.blipmq.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ConnectionEvent;
@@ -318,6 +320,117 @@ final class ResumeIT {
     });
     finishThrough(consumer, "new 2");
     assertThat(seen).containsExactly("unsettled", "finished", "gap", "new 0", "new 1", "new 2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "deleted, ack",
+    "deleted, offline",
+    "deleted, through",
+    "deleted, reject",
+    "connected, offline",
+    "crashed, ack",
+    "crashed, offline"
+  })
+  void settlingALostMessageLeavesTheOneThatHasItsOffset(String loss, String how) throws Exception {
+    Consumer consumer = client.subscribe("p/#", told);
+    publish("p/1", "old 0", "old 1", "old 2");
+    Delivery old = take(consumer);
+    take(consumer);
+    Delivery last = take(consumer);
+    await().until(() -> System.currentTimeMillis() > last.message().createdMillis());
+    Action replace =
+        () -> {
+          if (loss.equals("crashed")) {
+            restart(LoopbackBroker::inMemory);
+          } else {
+            direct.topics().delete("p/1");
+          }
+          publish("p/1", "new 0", "new 1");
+        };
+    if (loss.equals("connected")) {
+      replace.run();
+    } else {
+      outage(replace);
+    }
+    awaitArrivalOf(2, consumer);
+    switch (how) {
+      case "ack" -> consumer.ack(old);
+      case "offline" -> outage(() -> consumer.ack(old));
+      case "through" -> assertNotInFlight(consumer, new Settlement.AcceptThrough(last));
+      default -> assertNotInFlight(consumer, new Settlement.Reject(List.of(old)));
+    }
+    seen.clear();
+    finishThrough(consumer, "new 1");
+    assertThat(seen).startsWith("gap").endsWith("new 0", "new 1");
+  }
+
+  @Test
+  void aLateAcknowledgementDoesNotSettleAnotherJobOfAGroup() throws Exception {
+    Consumer consumer = client.subscribe("p/#", SubscribeOptions.group("g").withPrefetch(8));
+    publish("p/1", "old");
+    Delivery old = take(consumer);
+    direct.topics().delete("p/1");
+    publish("p/1", "new");
+    Delivery replacement = take(consumer);
+    assertNotInFlight(consumer, new Settlement.Accept(List.of(old)));
+    consumer.settle(Settlement.Retry.now(List.of(replacement))).join();
+    take(consumer);
+    assertThat(seen).containsExactly("old", "new", "new");
+  }
+
+  private static void assertNotInFlight(Consumer consumer, Settlement settlement) {
+    assertThatThrownBy(consumer.settle(settlement)::join)
+        .hasCauseInstanceOf(BlipException.InvalidRequest.class);
+  }
+
+  private void awaitArrivalOf(int unsettled, Consumer consumer) {
+    await().atMost(LONG).until(() -> connected && inFlight() == unsettled);
+    consumer.positions();
+  }
+
+  @Test
+  void aGapIsOnlyPossibleWhileItMayMeanMessagesThatHaveArrived() throws Exception {
+    Consumer consumer =
+        client.subscribe(
+            "t", told.withGapListener(gap -> seen.add(gap.isCertain() ? "certain" : "possible")));
+    publish("t", "unsettled", "finished");
+    take(consumer);
+    consumer.ack(take(consumer));
+    outage(() -> {
+      direct.admin().purge("t");
+      publish("t", "next");
+    });
+    finishThrough(consumer, "next");
+    assertThat(seen).containsExactly("unsettled", "finished", "possible", "next");
+    seen.clear();
+    consumer.positions();
+    outage(() -> {
+      publish("t", "purged");
+      direct.admin().purge("t");
+      publish("t", "last");
+    });
+    finishThrough(consumer, "last");
+    assertThat(seen).containsExactly("certain", "last");
+  }
+
+  @Test
+  void aCutBeforeAnOwedScanRepeatsNothingThatIsFinished() throws Exception {
+    Consumer consumer = client.subscribe("p/#", told.withRetained().withPrefetch(3));
+    consumer.positions();
+    publish("p/1", "a", "b", "c", "d");
+    Delivery busy = take(consumer);
+    retain("p/flag", "on");
+    direct.admin().purge("p/flag");
+    awaitArrivalOf(3, consumer);
+    outage(() -> {
+      consumer.ack(busy);
+      finishThrough(consumer, "c");
+    });
+    finishThrough(consumer, "on");
+    assertThat(seen)
+        .filteredOn(one -> !one.equals("gap"))
+        .containsExactly("a", "b", "c", "d", "on");
   }
 
   private void retain(String topic, String value) throws InterruptedException {

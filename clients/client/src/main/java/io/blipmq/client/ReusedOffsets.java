@@ -1,0 +1,93 @@
+package io.blipmq.client;
+
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+
+/**
+ * Recognizes a delivery whose offset has since been given to another message, so that settling it
+ * cannot settle the other. Not thread-safe.
+ *
+ * <p>A broker reuses offsets after a topic was deleted, or after a crash or failover lost messages.
+ * Each of those ends a cursor. So only the deliveries below the highest offset at that time are
+ * remembered, by their creation time and a hash of their payload.
+ */
+final class ReusedOffsets {
+  private static final int MAX_REMEMBERED = 65_536;
+
+  private record Place(String topic, int partition, long offset) {
+    Place(Delivery delivery) {
+      this(delivery.topic(), delivery.partition(), delivery.offset());
+    }
+
+    boolean precedes(Place other) {
+      return offset < other.offset && partition == other.partition && topic.equals(other.topic);
+    }
+  }
+
+  private record Fingerprint(long createdMillis, int hash) {
+    Fingerprint(Message message) {
+      this(message.createdMillis(), Arrays.hashCode(message.payload()));
+    }
+  }
+
+  /** The message that was last delivered at each place, oldest first. */
+  private final SequencedMap<Place, Fingerprint> latest = new LinkedHashMap<>();
+
+  private final long capacity;
+
+  /** The offset after the highest QoS 1 delivery of any partition. */
+  private long end;
+
+  private long reusableBelow;
+
+  ReusedOffsets(int prefetch) {
+    capacity = Math.min(MAX_REMEMBERED, 2L * prefetch);
+  }
+
+  void cursorEnded() {
+    reusableBelow = end;
+  }
+
+  void delivered(List<Delivery> deliveries) {
+    for (Delivery delivery : deliveries) {
+      if (delivery.offset() < reusableBelow) {
+        latest.putLast(new Place(delivery), new Fingerprint(delivery.message()));
+        if (latest.size() > capacity) {
+          latest.pollFirstEntry();
+        }
+      } else if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
+        end = Math.max(end, delivery.offset() + 1);
+      }
+    }
+  }
+
+  void settled(Delivery delivery) {
+    if (delivery.offset() < reusableBelow) {
+      latest.remove(new Place(delivery));
+    }
+  }
+
+  /** Returns whether another message has been delivered at this delivery's offset. */
+  boolean isReplaced(Delivery delivery) {
+    Fingerprint known = delivery.offset() < reusableBelow ? latest.get(new Place(delivery)) : null;
+    return known != null && !known.equals(new Fingerprint(delivery.message()));
+  }
+
+  /**
+   * Like {@link #isReplaced}; also true if only lower offsets have come again, as newer messages.
+   */
+  boolean isReplacedThrough(Delivery last) {
+    Place place = new Place(last);
+    if (last.offset() >= reusableBelow || latest.containsKey(place)) {
+      return isReplaced(last);
+    }
+    long created = last.message().createdMillis();
+    return latest.entrySet().stream()
+        .anyMatch(one -> one.getKey().precedes(place) && one.getValue().createdMillis() > created);
+  }
+}
