@@ -53,7 +53,9 @@ final class BusyShop implements AutoCloseable {
     shop.consume("clicks", "reports", 0);
     shop.consume("mail/outbox", "mailer", 41);
     // Takes what it is given, and never settles it.
-    var ignored = shop.broker.topic(ORDERS).subscribe(SubscribeOptions.group("analytics"));
+    Consumer analytics =
+        shop.broker.subscribe(ORDERS, SubscribeOptions.group("analytics").withPrefetch(32));
+    Thread.startVirtualThread(() -> analytics.forEach(delivery -> {}));
     for (String room : ROOMS) {
       try (MqttSocket thermostat = new MqttSocket(daemon.socket())) {
         thermostat.connect("thermostat-" + room);

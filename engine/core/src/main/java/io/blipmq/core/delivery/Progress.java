@@ -10,6 +10,7 @@ import java.time.Duration;
  * @param inFlight messages that its consumers have
  * @param alone how long it has had no consumer; zero if it has one
  * @param stuck how long no consumer has settled a message although one is overdue; otherwise zero
+ * @param unasked how long ago a consumer last joined, or polled with credit
  * @param polled whether its consumers are single requests, which come and go
  */
 // style: one consistent snapshot
@@ -19,6 +20,7 @@ public record Progress(
     long inFlight,
     Duration alone,
     Duration stuck,
+    Duration unasked,
     boolean polled,
     Recent recent) {
 

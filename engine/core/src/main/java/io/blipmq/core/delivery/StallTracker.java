@@ -17,6 +17,7 @@ final class StallTracker {
 
   private final Subscription subscription;
   private long aloneSinceNanos;
+  private long askedNanos;
   private long stuckSinceNanos;
   private boolean stuck;
   private long shownFromNanos;
@@ -35,6 +36,12 @@ final class StallTracker {
   StallTracker(Subscription subscription) {
     this.subscription = subscription;
     this.aloneSinceNanos = subscription.services().nanos();
+    this.askedNanos = aloneSinceNanos;
+  }
+
+  /** Notes that a consumer has joined, or has polled with credit. */
+  void asked() {
+    askedNanos = subscription.services().nanos();
   }
 
   /** Ends a stall, because a consumer has settled a message. */
@@ -104,6 +111,7 @@ final class StallTracker {
         inFlight,
         consumers.isEmpty() ? Duration.ofNanos(now - aloneSinceNanos) : Duration.ZERO,
         abandoned ? Duration.ZERO : stuck(now, lag > inFlight, consumers),
+        Duration.ofNanos(now - askedNanos),
         polled,
         recent(now));
   }

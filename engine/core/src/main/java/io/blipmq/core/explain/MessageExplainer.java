@@ -235,7 +235,7 @@ record MessageExplainer(
             finding(
                 "message-settled",
                 Names.of(subscription) + " is done with it",
-                "It was %s, either before a restart or too long ago to tell which."
+                "It was %s. The broker has no record of which."
                     .formatted(
                         hasAllLetters
                             ? "acknowledged or skipped"
