@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.BrokerTables;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -34,6 +35,9 @@ final class PublishLane {
   private boolean watched;
   private int lastBytes;
 
+  /** No queued frame expires before this time. */
+  private long earliestNanos;
+
   // Event loop only.
   private int inFlight;
   private long lastSequence;
@@ -59,21 +63,22 @@ final class PublishLane {
   }
 
   /**
-   * Appends a message to the open frame, or an atomic batch as a frame of its own.
+   * Appends a message to the open frame if it may share one. An atomic batch never shares a frame.
    *
    * @param room the bytes taken from the {@link SendQuota}, at least the size of the messages
    * @throws BlipException if the messages are refused; none is appended then
    */
   void append(List<Message> messages, PublishFrame.Kind kind, long room, PublishWaiter waiter) {
+    boolean alone = kind.unit() || needsOwnFrame(messages.getFirst(), room);
     boolean wake;
     synchronized (this) {
       if (refusal != null) {
         throw refusal;
       }
       PublishFrame before = open;
-      PublishFrame frame = join(messages, kind, room);
+      PublishFrame frame = join(messages, kind, room, alone);
       frame.waits(waiter, room);
-      if (kind.unit()
+      if (alone
           || frame.size() >= publisher.batchBytes()
           || frame.count() >= PublishFrame.MAX_COUNT) {
         open = null;
@@ -86,22 +91,40 @@ final class PublishLane {
     }
   }
 
-  private PublishFrame join(List<Message> messages, PublishFrame.Kind kind, long room) {
+  /**
+   * Returns whether a broker might refuse a whole frame because of this message. Brokers up to
+   * 1.1.0 do so if it is retained, and all do if its key and headers are too large.
+   */
+  private boolean needsOwnFrame(Message message, long room) {
+    return room > publisher.batchBytes()
+        || message.headers().getOrNull(BrokerTables.RETAIN) != null;
+  }
+
+  private PublishFrame join(
+      List<Message> messages, PublishFrame.Kind kind, long room, boolean alone) {
     long now = publisher.nanoTime();
     PublishFrame frame = open;
-    if (frame != null && frame.accepts(kind, room, now, publisher.limits())) {
+    if (!alone && frame != null && frame.accepts(kind, room, now, publisher.limits())) {
       frame.append(messages.getFirst());
       return frame;
     }
-    PublishFrame begun = begin(messages, kind, room, now);
+    PublishFrame begun = begin(messages, kind, alone ? room : room + likelyBytes(), now);
+    if (frames.isEmpty() || begun.deadlineNanos() - earliestNanos < 0) {
+      earliestNanos = begun.deadlineNanos();
+    }
     open = begun;
     frames.addLast(begun);
     return begun;
   }
 
+  /** Estimates how much the next frame will collect, from the frame before it. */
+  private int likelyBytes() {
+    return Math.min(frames.isEmpty() ? lastBytes : frames.getLast().size(), publisher.batchBytes());
+  }
+
   private PublishFrame begin(
-      List<Message> messages, PublishFrame.Kind kind, long room, long nowNanos) {
-    int expected = (int) Math.min(Integer.MAX_VALUE / 2, kind.unit() ? room : room + lastBytes);
+      List<Message> messages, PublishFrame.Kind kind, long expectedBytes, long nowNanos) {
+    int expected = (int) Math.min(Integer.MAX_VALUE / 2, expectedBytes);
     PublishFrame frame = new PublishFrame(this, kind, nowNanos, expected);
     boolean fits = false;
     try {
@@ -142,7 +165,7 @@ final class PublishLane {
       }
       open = null;
     }
-    lastBytes = Math.min(first.size(), publisher.batchBytes());
+    lastBytes = first.size();
     frames.removeFirst();
     return first;
   }
@@ -150,24 +173,23 @@ final class PublishLane {
   /** Removes and returns the frames whose deadline has passed. Event loop. */
   synchronized List<PublishFrame> takeExpired(long nowNanos) {
     List<PublishFrame> expired = new ArrayList<>();
+    earliestNanos = nowNanos + Long.MAX_VALUE / 2;
     for (Iterator<PublishFrame> all = frames.iterator(); all.hasNext(); ) {
       PublishFrame frame = all.next();
       if (frame.deadlineNanos() - nowNanos <= 0) {
         all.remove();
         expired.add(frame);
         open = frame == open ? null : open;
+      } else if (frame.deadlineNanos() - earliestNanos < 0) {
+        earliestNanos = frame.deadlineNanos();
       }
     }
     return expired;
   }
 
-  /** Returns the earliest deadline of the queued frames, or {@code atMost} if that is earlier. */
+  /** Returns a time before which no queued frame expires, and which is at most {@code atMost}. */
   synchronized long earliestDeadline(long atMost) {
-    long earliest = atMost;
-    for (PublishFrame frame : frames) {
-      earliest = frame.deadlineNanos() - earliest < 0 ? frame.deadlineNanos() : earliest;
-    }
-    return earliest;
+    return !frames.isEmpty() && earliestNanos - atMost < 0 ? earliestNanos : atMost;
   }
 
   /** Refuses further publishes. Queued frames stay. */

@@ -84,6 +84,47 @@ final class PublishIT {
   }
 
   @Test
+  void sendsARetainedMessageInAFrameOfItsOwn() {
+    assertSentAlone(Message.builder("alone").retained().build());
+  }
+
+  @Test
+  void sendsAMessageWithHugeHeadersInAFrameOfItsOwn() {
+    Message.Builder huge = Message.builder("alone");
+    for (int i = 0; i < 7; i++) {
+      huge.header("h" + i, "x".repeat(60_000));
+    }
+    assertSentAlone(huge.build());
+  }
+
+  private static void assertSentAlone(Message alone) {
+    try (ScriptedPeer peer = ScriptedPeer.open()) {
+      var connected = peer.connect();
+      try (BlipMQ client = connected.client()) {
+        Topic topic = client.topic("t");
+        List<Frame.Publish> unconfirmed = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+          var _ = topic.publishAsync(Message.of("first"));
+          unconfirmed.add(connected.peer().expectPublish());
+        }
+        for (Message message :
+            List.of(Message.of("a"), Message.of("b"), alone, alone, Message.of("c"))) {
+          var _ = topic.publishAsync(message);
+        }
+        unconfirmed.forEach(publish -> connected.peer().confirm(publish, 0));
+        List<List<String>> frames = new ArrayList<>();
+        while (frames.isEmpty() || !frames.getLast().contains("c")) {
+          Frame.Publish publish = connected.peer().expectPublish();
+          frames.add(publish.texts());
+          connected.peer().confirm(publish, 0);
+        }
+        assertThat(frames)
+            .containsExactly(List.of("a", "b"), List.of("alone"), List.of("alone"), List.of("c"));
+      }
+    }
+  }
+
+  @Test
   void keepsTheOrderOfOneThreadAcrossQos() {
     try (ScriptedPeer peer = ScriptedPeer.open()) {
       var connected = peer.connect();

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A batch that needs several appends. Each part has messages for one partition, with one QoS and no
- * delay. If some messages may find no room or be duplicates, each message is its own part. Parts
- * are answered on any thread, and the last answer reports the outcome of the batch.
+ * delay. If some messages may find no room, be duplicates or be retained, each message is its own
+ * part. Parts are answered on any thread, and the last answer reports the outcome of the batch.
  */
 final class SplitBatch {
   /**
@@ -92,11 +92,14 @@ final class SplitBatch {
     return message.qos() == next.qos() && !message.isDelayed() && !next.isDelayed();
   }
 
-  /** Whether to publish each message singly, because some may be refused or be duplicates. */
+  /**
+   * Whether to publish each message singly, because some may be refused, duplicates or retained.
+   */
   private static boolean oneByOne(BrokerTopic topic, Publication batch) {
     return batch.deadlineNanos() == 0
         || topic.options().whenFull() != WhenFull.EVICT_OLDEST
-        || DedupId.isInAny(batch.messages());
+        || DedupId.isInAny(batch.messages())
+        || batch.asksToRetain();
   }
 
   /** Whether the messages of a batch may go to several partitions. */

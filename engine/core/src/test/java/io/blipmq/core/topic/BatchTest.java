@@ -284,6 +284,24 @@ class BatchTest {
   }
 
   @Test
+  void aBatchThatIsNotAUnitMayHaveRetainedMessages() {
+    Message[] batch = {
+      Message.of("a"),
+      Message.builder("old").retained().build(),
+      Message.builder("new").retained().build(),
+      Message.of("b")
+    };
+    for (int sent = 0; sent < 2; sent++) {
+      assertThat(publish(1, false, batch))
+          .extracting(BatchListener.Run::refusal)
+          .containsOnlyNulls();
+      assertThat(stored()).containsExactly("a", "old", "new", "b");
+      assertThat(engine.broker.retained().matching("t", "").map(one -> one.getValue().text()))
+          .containsExactly("new");
+    }
+  }
+
+  @Test
   void duplicatesAreLeftOutOfABatchThatIsNotAUnit() {
     Message a = Message.builder("a").dedupId("a").build();
     assertThat(publish(1, false, a, a, Message.of("b")))
