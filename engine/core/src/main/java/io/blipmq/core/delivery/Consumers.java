@@ -56,6 +56,7 @@ final class Consumers {
         subscription.filter.request(parsed, consumers.isEmpty(), subscription.services().nanos());
       }
       consumers.add(consumer);
+      subscription.stalls.asked();
       subscription.backlogs().attached();
       if (consumer.wantsOrder) {
         subscription.dispatcher.order(Dispatcher.Order.STRICT);
@@ -148,6 +149,9 @@ final class Consumers {
 
   /** Delivers the messages that a consumer may take now. The lock is held. */
   int dispatch(Poller poller, DeliverySink sink, int max) {
+    if (poller.consumer.role.hasCredit(1)) {
+      subscription.stalls.asked();
+    }
     int taken = subscription.dispatcher.poll(poller, sink, max);
     if (taken > 0) {
       subscription.services().tally().delivered(taken - deliveredAgain);
