@@ -87,7 +87,7 @@ final class DamagedJournal {
       at.advance(Duration.ofMillis(100));
     }
     for (int i = 0;
-        i < 520 || at.journal().stats().sinceCheckpointBytes() / (SEGMENT / 2) != 5;
+        i < 520 || at.journal().stats().sinceCheckpointBytes() / (SEGMENT / 4) != 10;
         i++) {
       publishJobs(at);
       at.advance(Duration.ofMillis(100));
