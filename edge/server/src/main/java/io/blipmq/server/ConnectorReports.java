@@ -23,7 +23,7 @@ record ConnectorReports(Broker broker, Supplier<List<Owner>> owners)
     implements UnaryOperator<Report> {
   /** The findings in which the engine judges a group by its consumers alone. */
   private static final Set<String> GUESSES =
-      Set.of("group-without-consumers", "group-busy", "group-moving");
+      Set.of("group-without-consumers", "group-busy", "group-not-asking", "group-moving");
 
   private static final String MESSAGE_WAITS = "message-waits";
 

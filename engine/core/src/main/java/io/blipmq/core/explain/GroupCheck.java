@@ -61,9 +61,11 @@ record GroupCheck(EngineView engine) implements Check {
    * client may be offline.
    */
   private static boolean isLeft(Subscription subscription, Progress progress) {
-    return subscription.named()
-        && !subscription.pattern().isEmpty()
-        && progress.alone().compareTo(PATIENCE) >= 0;
+    return isGroup(subscription) && progress.alone().compareTo(PATIENCE) >= 0;
+  }
+
+  private static boolean isGroup(Subscription subscription) {
+    return subscription.named() && !subscription.pattern().isEmpty();
   }
 
   static Finding paused(Subscription subscription, Progress progress) {
@@ -132,7 +134,11 @@ record GroupCheck(EngineView engine) implements Check {
         .with(new Action.ExplainGroup(subscription.pattern(), subscription.name()));
   }
 
+  /** Explains why no consumer has credit. */
   static Finding busy(Subscription subscription, Progress progress) {
+    if (progress.inFlight() == 0) {
+      return notAsking(subscription, progress);
+    }
     return new Finding(
         "group-busy",
         Severity.INFO,
@@ -141,6 +147,20 @@ record GroupCheck(EngineView engine) implements Check {
             .formatted(
                 waiting(progress), Amounts.count(progress.inFlight(), "unacknowledged message")),
         "Add consumers if it does not catch up.");
+  }
+
+  private static Finding notAsking(Subscription subscription, Progress progress) {
+    boolean problem = isGroup(subscription) && progress.unasked().compareTo(PATIENCE) >= 0;
+    return new Finding(
+            "group-not-asking",
+            problem ? Severity.WARNING : Severity.INFO,
+            Names.of(subscription) + " asks for no messages",
+            "%s. Its consumers are connected, but hold none and have asked for none for %s."
+                .formatted(waiting(progress), Amounts.duration(progress.unasked())),
+            "Check that the program receives from its consumer or starts a listener, and that it"
+                + " does not hang.")
+        .about(subscription.pattern(), subscription.name())
+        .with(new Action.ExplainGroup(subscription.pattern(), subscription.name()));
   }
 
   static Finding left(Subscription subscription, Progress progress) {

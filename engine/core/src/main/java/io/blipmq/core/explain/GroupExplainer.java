@@ -196,7 +196,11 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
             ? " acknowledged or returned every message " + (plural ? "they" : "it") + " received"
             : " held the oldest for " + Amounts.duration(consumer.oldest());
     String noCredit =
-        ", and will receive no more until " + (plural ? "they settle" : "it settles") + " some.";
+        consumer.inFlight() == 0
+            ? ", and " + (plural ? "ask" : "asks") + " for no more."
+            : ", and will receive no more until "
+                + (plural ? "they settle" : "it settles")
+                + " some.";
     return holder(
         Names.consumer(consumer.peer()) + (plural ? " hold" : " holds"),
         consumer.inFlight(),

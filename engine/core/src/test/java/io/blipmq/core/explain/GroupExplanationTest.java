@@ -46,6 +46,29 @@ final class GroupExplanationTest {
   }
 
   @Test
+  void aConsumerThatAsksForNothingBecomesAProblem() {
+    engine.reader("orders", SubscribeOptions.group("billing")).close();
+    engine.advance(Duration.ofHours(1));
+    var reader = engine.reader("orders", SubscribeOptions.group("billing").withPrefetch(1));
+    engine.publish("orders", "a");
+    engine.publish("orders", "b");
+    assertThat(engine.broker.explainer().broker().findings()).isEmpty();
+    engine.advance(Duration.ofMinutes(5));
+    reader.ackAll(reader.poll());
+    assertThat(group().getFirst().code()).isEqualTo("group-not-asking");
+    assertThat(engine.broker.explainer().broker().findings()).isEmpty();
+
+    engine.advance(Duration.ofMinutes(2));
+    reader.poll();
+    assertThat(engine.broker.explainer().broker().findings())
+        .extracting(Finding::why)
+        .containsExactly(
+            "1 message is waiting. Its consumers are connected, but hold none and have asked for"
+                + " none for 2 minutes.");
+    assertThat(group().getLast().why()).endsWith("and asks for no more.");
+  }
+
+  @Test
   void aGroupWhoseAttemptsAllFailIsNotMakingProgress() {
     var reader = engine.reader("orders", SubscribeOptions.group("billing").withMaxRetries(20));
     engine.publish("orders", "a");
