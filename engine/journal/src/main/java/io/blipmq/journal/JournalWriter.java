@@ -57,7 +57,11 @@ final class JournalWriter implements Runnable {
   /** The journal is busy after this many writes that each ended soon after the previous one. */
   static final int BUSY_WRITES = 64;
 
+  /** Each pause of this length takes back {@link #BUSY_WRITES} of those writes. */
   private static final long BUSY_GAP_NANOS = 10_000_000;
+
+  /** So a journal that has been busy for a while stays busy through a collector's pause. */
+  private static final int MAX_CLOSE_WRITES = 16 * BUSY_WRITES;
 
   /** Held by the thread that writes. Guards the fields below, unless they are thread-safe. */
   private final ReentrantLock writing = new ReentrantLock();
@@ -267,7 +271,8 @@ final class JournalWriter implements Runnable {
       syncer.closeSealed();
     }
     long now = config.nanos().getAsLong();
-    closeWrites = now - wroteAtNanos > BUSY_GAP_NANOS ? 0 : Math.min(BUSY_WRITES, closeWrites + 1);
+    long gaps = (now - wroteAtNanos) / BUSY_GAP_NANOS;
+    closeWrites = Math.clamp(closeWrites + 1 - gaps * BUSY_WRITES, 0, MAX_CLOSE_WRITES);
     wroteAtNanos = now;
     checkExists(now);
     segments.mark();

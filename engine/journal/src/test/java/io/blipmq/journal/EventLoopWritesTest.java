@@ -153,6 +153,18 @@ final class EventLoopWritesTest {
   }
 
   @Test
+  void aJournalThatHasLongBeenBusyStaysSoThroughAShortPause() {
+    Journal journal = open("none");
+    makeBusy(journal);
+    makeBusy(journal);
+    clock.addAndGet(Duration.ofMillis(11).toNanos());
+    assertThat(written(journal, "a", "b")).containsExactly("b");
+    clock.addAndGet(Duration.ofSeconds(1).toNanos());
+    assertThat(written(journal, "c", "d")).isEmpty();
+    journal.close();
+  }
+
+  @Test
   void leavesRetainedValuesAtQos0ToTheJournalsThread() {
     Journal journal = open("none");
     Message value = Message.builder("on").qos(QoS.AT_MOST_ONCE).build();
