@@ -59,6 +59,15 @@ final class MqttWorkersIT {
   }
 
   @Test
+  void explainNamesAClientThatHoldsMessagesByItsId() {
+    MqttPeer viewer = MqttPeer.five(port, "viewer").subscribe("jobs", "01");
+    boss.publish("jobs", "a");
+    viewer.message(0x32, "jobs", 1, "a").nothing();
+    assertThat(gateway.broker().explainer().memory().findings())
+        .anyMatch(one -> one.title().startsWith("MQTT client viewer holds"));
+  }
+
+  @Test
   void jobsWaitForACleanWorkerInAGroupThatWasCreatedFirst() {
     gateway.broker().subscribe("jobs", SubscribeOptions.group("w"), () -> {}).close();
     MqttPeer.three(port, "w", true).subscribe(JOBS, "01").disconnect();

@@ -135,6 +135,7 @@ final class DeliveryFlow {
       SessionFeed made = new SessionFeed(this, scheduler, null);
       Optional<String> name = session.persistent ? Optional.of(session.clientId) : Optional.empty();
       made.start(Consumers.ofSet(peer, name, made::ready));
+      made.consumer().workerName(session.clientId);
       feed = made;
       set = made;
     }

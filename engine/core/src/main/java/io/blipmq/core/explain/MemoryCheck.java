@@ -33,7 +33,9 @@ record MemoryCheck(EngineView engine) implements Check {
               why,
               REMEDY));
     } else {
-      found.accept(new Finding("memory-short", Severity.WARNING, "Memory is short", why, REMEDY));
+      String title =
+          used > limit ? "Memory is short, and new topics may be refused" : "Memory is short";
+      found.accept(new Finding("memory-short", Severity.WARNING, title, why, REMEDY));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.core.explain;
 
+import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Subscription;
 import java.time.Duration;
 
@@ -32,9 +33,17 @@ final class Names {
     if (subscription.pattern().isEmpty()) {
       return subscription.named()
           ? "MQTT session " + subscription.name()
-          : "MQTT client " + subscription.name();
+          : "MQTT client " + clientId(subscription);
     }
     String kind = subscription.named() ? "Group" : "Subscription";
     return "%s \"%s\" of \"%s\"".formatted(kind, subscription.name(), subscription.pattern());
+  }
+
+  private static String clientId(Subscription subscription) {
+    return subscription.consumers().stream()
+        .map(ConsumerState.Status::worker)
+        .filter(name -> !name.isEmpty())
+        .findFirst()
+        .orElse(subscription.name());
   }
 }

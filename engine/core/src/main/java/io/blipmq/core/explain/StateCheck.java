@@ -17,7 +17,10 @@ record StateCheck(EngineView engine) {
   void run(Consumer<Finding> found) {
     MemoryBudget budget = engine.services().budget();
     if (budget.refusesState()) {
-      String title = "Memory for state is full, and new topics, groups and sessions are refused";
+      String title =
+          budget.hasRoomForSession()
+              ? "Memory for state is nearly full, and new topics or large subscriptions are refused"
+              : "Memory for state is full, and new topics, groups and sessions are refused";
       found.accept(new Finding("state-full", Severity.ERROR, title, why(budget), REMEDY));
     } else if (budget.stateBytes() > budget.stateLimitBytes() / 20 * 19) {
       String title = "Memory for topics, groups and sessions is short";
@@ -43,11 +46,11 @@ record StateCheck(EngineView engine) {
     engine
         .memory()
         .get()
-        .crowdedPrefix()
-        .ifPresent(prefix ->
+        .crowd()
+        .ifPresent(crowd ->
             text.append(
-                " New topics like %s+ are refused first, because there are so many."
-                    .formatted(prefix)));
+                " There are %s like %s+, so new ones are refused first."
+                    .formatted(Amounts.count(crowd.topics(), "topic"), crowd.prefix())));
     long much = budget.stateBytes() / 10;
     if (budget.retainedBytes() > much) {
       text.append(" Retained messages use %s.".formatted(Amounts.bytes(budget.retainedBytes())));

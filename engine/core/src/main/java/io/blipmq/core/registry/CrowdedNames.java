@@ -1,13 +1,17 @@
 package io.blipmq.core.registry;
 
+import io.blipmq.core.registry.MemoryStats.Crowd;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.TopicEntry;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes the new topics that are more of what has grown, such as one topic for every request or
- * for every passing phone. Guarded by the registry lock, except for {@link #last}.
+ * for every passing phone. Guarded by the registry lock, except for {@link #largest}.
  *
  * <p>A name branches off from the existing names at one of its levels. It is <i>crowded</i> if a
  * thousand others branch off there.
@@ -19,16 +23,36 @@ final class CrowdedNames {
   private static final long BELIEVED_NANOS = 1_000_000_000;
 
   private final Registry registry;
-  private volatile @Nullable String last;
+  private @Nullable String last;
   private long countedNanos;
 
   CrowdedNames(Registry registry) {
     this.registry = registry;
   }
 
-  /** Returns the prefix that was last found to be crowded. It is empty or ends with a slash. */
-  Optional<String> last() {
-    return Optional.ofNullable(last);
+  /** Visits all names, and returns the crowd with the most branches. Any thread. */
+  Optional<Crowd> largest() {
+    // Names are sorted, so only the prefixes of the current name can gain branches.
+    Map<String, Integer> branches = new HashMap<>();
+    String largest = null;
+    int most = MIN_SIBLINGS - 1;
+    String previous = "";
+    for (Iterator<TopicEntry> all = registry.topics().entries("", "").iterator(); all.hasNext(); ) {
+      String name = all.next().name();
+      String prefix = parent(name);
+      while (!previous.startsWith(prefix)) {
+        prefix = parent(prefix.substring(0, prefix.length() - 1));
+      }
+      branches.keySet().removeIf(one -> !name.startsWith(one));
+      int count = 1 + branches.merge(prefix, 1, Integer::sum);
+      if (count > most && !name.startsWith("$")) {
+        most = count;
+        largest = prefix;
+      }
+      previous = name;
+    }
+    return Optional.ofNullable(largest)
+        .map(prefix -> new Crowd(prefix, registry.topics().entries(prefix, "").count()));
   }
 
   /** Refuses a crowded name once the state has reached its reserve. */
@@ -50,9 +74,16 @@ final class CrowdedNames {
       countedNanos = now;
     }
     throw budget.refuseState(
-        ("no memory for topic %s: there are more than %d like it, and topics, subscriptions and"
-             + " sessions use %d of the %d bytes allowed; delete some, or raise memory_limit_bytes")
-            .formatted(name, MIN_SIBLINGS, budget.stateBytes(), budget.stateLimitBytes()));
+        ("no memory for topic %s: there are more than %d like it; topics, subscriptions and"
+                + " sessions use %d of the %d bytes allowed, and the broker %d of %d;"
+                + " delete some, or raise memory_limit_bytes")
+            .formatted(
+                name,
+                MIN_SIBLINGS,
+                budget.stateBytes(),
+                budget.stateLimitBytes(),
+                budget.usedBytes(),
+                budget.limitBytes()));
   }
 
   private static String parent(String name) {

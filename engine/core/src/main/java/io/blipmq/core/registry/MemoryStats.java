@@ -16,14 +16,17 @@ import java.util.Optional;
 /**
  * Who holds the memory, what has given way since the start, and what was refused.
  *
- * @param crowdedPrefix the prefix under which new topics were last refused, because it has so many
+ * @param crowd the topics that have grown most; empty unless memory for state is short
  */
 public record MemoryStats(
     Map<Holder, Long> heldBytes,
     Map<Step, Long> reclaimedBytes,
     long refusedMessages,
     long refusedState,
-    Optional<String> crowdedPrefix) {
+    Optional<Crowd> crowd) {
+
+  /** The topics under a prefix at which very many names branch off. */
+  public record Crowd(String prefix, long topics) {}
 
   /** The kinds of holders, from the first to give way to those that never do. */
   public enum Holder {
@@ -79,7 +82,7 @@ public record MemoryStats(
         reclaimed,
         budget.messageRefusals(),
         budget.finalStateRefusals(),
-        registry.crowdedNames().last());
+        budget.isStateShort() ? registry.crowdedNames().largest() : Optional.empty());
   }
 
   public long heldBytes(Holder holder) {

@@ -64,6 +64,7 @@ public final class MemoryBudget {
   private final AtomicLong outcomes = new AtomicLong();
   private final AtomicLong used = new AtomicLong();
   private final AtomicLong state = new AtomicLong();
+  private final MessageReserve reserve = new MessageReserve(this);
   private final AtomicLong borrowed = new AtomicLong();
   private final AtomicLong stateRefusals = new AtomicLong();
   private final AtomicLong messageRefusals = new AtomicLong();
@@ -141,20 +142,14 @@ public final class MemoryBudget {
     return configuredLimit / RESERVE_DIVISOR;
   }
 
-  /**
-   * Charges a message to the reserve above the limit, or counts its refusal. Partitions that hold a
-   * few messages share half of the reserve, and the rest is for those that hold none.
-   *
-   * @param heldBytes the memory of the partition's messages that cannot give way
-   */
-  boolean tryTakeReserve(long bytes, long heldBytes, long nowNanos) {
-    long reserve = reserveBytes();
-    long room = heldBytes == 0 ? reserve : heldBytes < reserve / 4 ? reserve / 2 : 0;
-    if (tryTakeUpTo(bytes, ceilingBytes() + room)) {
-      return true;
-    }
-    messageRefused(nowNanos);
-    return false;
+  MessageReserve reserve() {
+    return reserve;
+  }
+
+  /** Releases the memory of a partition's messages, which refills the reserve. */
+  void releaseMessages(long bytes) {
+    release(bytes);
+    reserve.refill(bytes);
   }
 
   /** Counts a publication that was refused for lack of memory. */
@@ -284,11 +279,13 @@ public final class MemoryBudget {
    */
   public void checkContent(long bytes, String what) {
     checkState(bytes, what, 0, reserveBytes() / 4 - borrowed.get());
+    check(bytes, what, limit + limit / 8 - reserveBytes());
   }
 
-  /** Whether the state has reached its reserve, which is not for more of what has grown. */
+  /** Whether only reserves are left for state, which are not for more of what has grown. */
   public boolean isStateInReserve() {
-    return fixedStateBytes() > stateLimitBytes() - reserveBytes();
+    return fixedStateBytes() > stateLimitBytes() - reserveBytes()
+        || used.get() > ceilingBytes() + 2 * reserveBytes();
   }
 
   /** Counts a refusal of state, and returns its exception. */
@@ -478,6 +475,11 @@ public final class MemoryBudget {
   /** Whether so little memory for state is left that a topic with a few readers may not fit. */
   public boolean isStateFull() {
     return stateLimitBytes() - state.get() < reserveBytes() / 4 + minFreeStateBytes();
+  }
+
+  /** Whether the state has room for a session with a few subscriptions. */
+  public boolean hasRoomForSession() {
+    return fixedStateBytes() + MIN_FREE_BYTES <= Math.max(stateLimitBytes(), recoveredLimit());
   }
 
   private long minFreeStateBytes() {

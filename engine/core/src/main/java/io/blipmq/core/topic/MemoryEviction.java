@@ -224,13 +224,13 @@ public final class MemoryEviction {
 
   /**
    * Charges a publication to the reserve, unless this partition is one of those that have filled
-   * the memory. Counts a refusal otherwise.
+   * the memory.
    */
   boolean tryTakeReserve(long bytes) {
     long held =
         partition.locked(
             () -> idle() == Idle.HISTORY ? memory.bytes() - idleBytes() : memory.bytes());
-    return partition.services().budget().tryTakeReserve(bytes, held, partition.services().nanos());
+    return partition.services().budget().reserve().tryTake(bytes, held);
   }
 
   /** Drops expired messages, and the pages of passive readers; returns the bytes freed here. */

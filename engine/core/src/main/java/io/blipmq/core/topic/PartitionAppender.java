@@ -90,9 +90,8 @@ final class PartitionAppender {
     PublishListener listener = reportingStamps(publisher);
     long cost = publication.memoryBytes();
     boolean results = topic.noteResults(publication);
-    if (!services.takeMemory(cost)
-        && !(results && services.budget().tryTakeMargin(cost))
-        && !partition.memoryEviction().tryTakeReserve(cost)) {
+    if (!takeMemory(cost, results)) {
+      services.budget().messageRefused(services.nanos());
       listener.refused(
           ErrorCode.QUEUE_FULL,
           "the broker's memory limit of "
@@ -108,6 +107,15 @@ final class PartitionAppender {
       lock.unlock();
     }
     finish(outcome, publication, listener, cost);
+  }
+
+  private boolean takeMemory(long cost, boolean results) {
+    MemoryBudget budget = services.budget();
+    // While the reserve lasts, another search through all topics is not worth its time.
+    return (budget.reserve().isInUse() && partition.memoryEviction().tryTakeReserve(cost))
+        || services.takeMemory(cost)
+        || (results && budget.tryTakeMargin(cost))
+        || partition.memoryEviction().tryTakeReserve(cost);
   }
 
   /** Appends a publication unless it must wait or is refused at once; returns whether it did. */
@@ -128,7 +136,7 @@ final class PartitionAppender {
       lock.unlock();
     }
     if (outcome == NOT_TRIED) {
-      services.budget().release(cost);
+      services.budget().releaseMessages(cost);
       return false;
     }
     finish(outcome, publication, listener, cost);
@@ -292,7 +300,7 @@ final class PartitionAppender {
       // Check again: a reader may have made room just before this publisher was queued.
       roomMade();
     } else {
-      services.budget().release(cost);
+      services.budget().releaseMessages(cost);
       if (outcome == DELETED && partition.isClosed()) {
         topic.forward(publication, listener);
       } else {
@@ -559,7 +567,7 @@ final class PartitionAppender {
         partition.arrivals().refused();
         chain.empty(history.head(), append.first, append.publication);
         if (pending.isEmpty() && !partition.isDeleted()) {
-          services.budget().release(chain.takeBack(partition.told()));
+          services.budget().releaseMessages(chain.takeBack(partition.told()));
         }
       } else {
         partition.arrivals().logged(append.arrival);
@@ -649,7 +657,7 @@ final class PartitionAppender {
       lock.unlock();
     }
     if (removed) {
-      services.budget().release(one.cost);
+      services.budget().releaseMessages(one.cost);
       one.listener.refused(
           ErrorCode.QUEUE_FULL,
           "topic "

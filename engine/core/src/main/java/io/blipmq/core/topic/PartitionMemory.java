@@ -159,7 +159,7 @@ final class PartitionMemory {
       }
     }
     if (floor > released) {
-      services.budget().release(floor - released);
+      services.budget().releaseMessages(floor - released);
       released = floor;
     }
   }
@@ -191,7 +191,7 @@ final class PartitionMemory {
   }
 
   void releaseAll() {
-    services.budget().release(bytes() + timesBytes);
+    services.budget().releaseMessages(bytes() + timesBytes);
     timesBytes = 0;
     released = chain.bytes();
   }

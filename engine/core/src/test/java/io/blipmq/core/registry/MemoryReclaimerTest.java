@@ -1,6 +1,7 @@
 package io.blipmq.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
@@ -31,7 +32,13 @@ class MemoryReclaimerTest {
   private static final int LIMIT = 4 << 20;
   private static final BrokerConfig CONFIG = BrokerConfig.defaults(LIMIT);
 
-  private Engine engine = Engine.on(CONFIG, new MemoryLog());
+  private final MemoryLog log = new MemoryLog();
+  private Engine engine = Engine.on(CONFIG, log);
+
+  private void restart() {
+    engine.settle();
+    engine = Engine.on(CONFIG, log.crash(0));
+  }
 
   private void open(boolean journaled) {
     engine = journaled ? engine : Engine.inMemory(CONFIG);
@@ -266,7 +273,7 @@ class MemoryReclaimerTest {
         .satisfies(one -> assertThat(one.why()).contains("home/scanner/+"));
     assertThat(engine.broker.memoryStats().refusedState()).isOne();
 
-    engine = engine.restart();
+    restart();
     addDevice("fan");
     assertThat(engine.broker.stats().topics()).isEqualTo(topics + 10);
     assertThat(history("home/scanner/0/rssi")).hasSize(1);
@@ -354,5 +361,118 @@ class MemoryReclaimerTest {
           .isEqualTo(ErrorCode.QUEUE_FULL);
       assertThat(drain(prompt)).hasSize(1);
     }
+  }
+
+  @Test
+  void explainSaysWhatIsRefusedAndNamesTheCrowdAfterARestart() {
+    addDevice("lamp");
+    int topics = scan(100_000);
+    assertThat(findings())
+        .extracting(Finding::title)
+        .contains(
+            "Memory for state is nearly full, and new topics or large subscriptions are refused");
+
+    restart();
+    assertThat(findings())
+        .filteredOn(one -> one.code().equals("state-short"))
+        .singleElement()
+        .satisfies(one ->
+            assertThat(one.why())
+                .contains("There are %,d topics like home/scanner/+".formatted(topics)));
+
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 10_000; i++) {
+                engine.setReader("device-" + i);
+              }
+            })
+        .isInstanceOf(BlipException.QueueFull.class);
+    assertThat(findings())
+        .extracting(Finding::title)
+        .contains("Memory for state is full, and new topics, groups and sessions are refused");
+  }
+
+  @Test
+  void explainNamesAClientWithoutASessionByItsId() {
+    Reader viewer = engine.setReader("", "camera/#");
+    viewer.consumer.workerName("viewer");
+    publish("camera/door", 20_000, QoS.AT_LEAST_ONCE);
+    viewer.poll();
+    assertThat(engine.broker.explainer().memory().findings())
+        .extracting(Finding::title)
+        .anyMatch(title -> title.startsWith("MQTT client viewer holds"));
+  }
+
+  private void retainInEach(int topics) {
+    for (int i = 0; i < topics; i++) {
+      engine.publish("house/" + i, Message.builder(new byte[200]).retained().build()).confirmed();
+    }
+  }
+
+  /** Replaces retained values, many times as much as the reserve holds. */
+  private void assertUpdatesPass(Reader prompt) {
+    for (int round = 0; round < 20; round++) {
+      retainInEach(50);
+      assertThat(drain(prompt)).hasSize(50);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStalledViewerAndNewTopicsLeaveRoomForDevices(boolean crowded) {
+    retainInEach(50);
+    Reader prompt = engine.setReader("", "house/#");
+    drain(prompt);
+    Reader viewer = engine.setReader("", "camera/#");
+    for (int i = 0; i < 140; i++) {
+      publish("camera/door", 20_000, QoS.AT_LEAST_ONCE);
+      viewer.poll();
+    }
+    assertThatThrownBy(
+            () -> {
+              for (int i = 0; i < 100_000; i++) {
+                String name = crowded ? "reply/" + i : "reply/" + i / 100 + "/" + i;
+                publish(name + "x".repeat(100), 1, QoS.AT_LEAST_ONCE);
+                engine.time.advance(Duration.ofMillis(1));
+              }
+            })
+        .isInstanceOf(BlipException.QueueFull.class);
+    assertThat(used()).isBetween((long) LIMIT, LIMIT / 100L * (crowded ? 105 : 112));
+    assertThat(findings())
+        .extracting(Finding::title)
+        .contains("Memory is short, and new topics may be refused");
+
+    assertUpdatesPass(prompt);
+    engine.broker.table("sessions").put("lamp", Message.of(new byte[300]), Table.NOBODY);
+    engine.setReader("lamp", "house/#");
+  }
+
+  @Test
+  void readersThatExceedTheLimitDoNotTakeTheReserve() {
+    retainInEach(300);
+    Reader prompt = engine.setReader("", "house/#");
+    drain(prompt);
+    Message later =
+        Message.builder(new byte[1_000]).qos(QoS.AT_MOST_ONCE).delay(Duration.ofDays(1)).build();
+    while (engine.publish("later", later).refusal == null) {
+      assertThat(used()).isLessThan(LIMIT);
+    }
+    for (int i = 0; used() < LIMIT + LIMIT / 16; i++) {
+      engine.setReader("", "other/" + i + "/" + "x".repeat(200));
+    }
+
+    assertUpdatesPass(prompt);
+  }
+
+  @Test
+  void theReserveStaysSmallWhenNobodyReads() {
+    open(false);
+    engine.reader("orders/#", SubscribeOptions.group("absent")).close();
+    publishToEach("orders/", 100, 0, QoS.AT_LEAST_ONCE);
+    for (int i = 0; i < 5_000; i++) {
+      engine.publish("orders/" + i % 100, Message.of(new byte[i < 100 ? 1 : 1_000]));
+      engine.publish("orders/0", Message.of(new byte[10_000]));
+    }
+    assertThat(used()).isBetween((long) LIMIT, LIMIT + LIMIT / 64L);
   }
 }
