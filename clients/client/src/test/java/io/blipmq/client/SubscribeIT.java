@@ -161,7 +161,8 @@ final class SubscribeIT {
   @Test
   void discardsWhatWasNotTakenWhenTheConnectionIsLost() throws InterruptedException {
     Consumer consumer = subscribe("t", group(10));
-    peer.deliver(7, 0, "a", "b", "c");
+    Message[] stored = {Message.of("a"), Message.of("b"), Message.of("c")};
+    peer.deliver(7, 0, stored);
     Delivery a = next(consumer);
     var outstanding = consumer.settle(new Settlement.Accept(List.of(a)));
     peer.expect(ClientFrame.Ack.class);
@@ -172,7 +173,7 @@ final class SubscribeIT {
     assertThat(again.options().group()).contains("g");
     assertThat(again.options().start()).isEmpty();
     assertThat(again.creditMessages()).isEqualTo(10);
-    peer.deliver(9, 0, "a", "b", "c");
+    peer.deliver(9, 0, stored);
     assertThat(next(consumer).offset()).isZero();
     assertThat(next(consumer).offset()).isEqualTo(1);
     consumer.ack(a);
