@@ -79,7 +79,11 @@ class Broker(BrokerProcess):
         return Path(f"/proc/{self.process.pid}/exe").resolve()
 
     def live_heap_bytes(self) -> int:
-        command = [self.java().with_name("jcmd"), str(self.process.pid), "GC.class_histogram"]
+        jcmd = self.java().with_name("jcmd")
+        if not jcmd.exists():
+            # An archive's runtime has no tools.
+            jcmd = Path(os.environ["JAVA_HOME"], "bin", "jcmd")
+        command = [jcmd, str(self.process.pid), "GC.class_histogram"]
         return int(subprocess.check_output(command).split()[-1])
 
     def metric(self, name: str) -> int:
