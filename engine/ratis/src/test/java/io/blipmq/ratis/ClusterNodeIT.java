@@ -141,7 +141,9 @@ class ClusterNodeIT {
     await().until(() -> other.isCaughtUp(leader));
     other.zeroFrom(5_000);
     other.readJournal();
-    await().until(() -> other.node().stats().copiedBytes() > 0 && other.isCaughtUp(leader));
+    await().until(() -> other.node().stats().copiedBytes() > 0);
+    // Bytes are counted before the copy is in place.
+    await().until(() -> other.hasJournal() && other.isCaughtUp(leader));
     other.close();
     other.zeroFrom(0);
     other.start();
