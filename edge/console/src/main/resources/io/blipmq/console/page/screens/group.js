@@ -41,6 +41,8 @@ export default function group(app, pattern, name) {
   const heading = `${pattern} · ${name}`;
   /** @type {any} */
   let now;
+  /** Whether the first figures have come, which say if the group is for jobs. */
+  let heard = false;
   let missing = false;
   let deleting = false;
   /** @type {Promise<unknown>} */
@@ -93,6 +95,7 @@ export default function group(app, pattern, name) {
     watch: () => ({ topic, limit: 1_000 }),
     /** @param {any} figures */
     live({ topic: figures, subscriptions }) {
+      heard = true;
       if (subscriptions) {
         now = subscriptions.find((/** @type {any} */ each) => each.group === name && each.pattern === pattern);
         missing = !now && subscriptions.length === figures.subscriptions;
@@ -132,7 +135,7 @@ export default function group(app, pattern, name) {
           ].map(([title, value]) => html`<div class="card figure"><dt>${title}</dt><dd>${value}</dd></div>`)}
         </dl>` : ''}
       ${findings(app, merged((reasons?.findings ?? []).filter((/** @type {{ code: string }} */ each) => !SHOWN_ELSEWHERE.includes(each.code))), explain)}
-      ${jobs.view()}
+      ${heard ? jobs.view() : ''}
       ${jobs.workersView()}
       <div class="grid">${Object.entries({ Lag: backlog, ...attempts.charts }).map(([title, chart]) => html`<section class="card" aria-label=${title}>
         <div class="title"><h2>${title}</h2><span class="space"></span>${chart.legend()}</div>
