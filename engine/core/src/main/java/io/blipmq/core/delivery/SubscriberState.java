@@ -118,7 +118,7 @@ public final class SubscriberState {
     });
   }
 
-  /** Whoever names an offset of one partition has usually read up to it. */
+  /** Reports a gap if a subscriber of one partition starts at an offset that has been removed. */
   private void noteGone(long offset) {
     if (subscription.cursors().size() == 1) {
       Cursor cursor = subscription.cursors().getFirst();
