@@ -5,6 +5,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.internal.CancelSignals;
+import io.blipmq.api.internal.ReusedOffsets;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import java.util.ArrayList;
@@ -108,8 +109,8 @@ final class UnackedDeliveries {
 
   /** Marks new QoS 1 deliveries as in flight. Event loop. */
   synchronized void delivered(CursorState cursor, List<Delivery> deliveries) {
-    reused.delivered(deliveries);
     for (Delivery delivery : deliveries) {
+      reused.delivered(delivery);
       if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
         if (cursor.add(delivery)) {
           unsettled++;

@@ -8,6 +8,7 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.ReusedOffsets;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.port.RecordedListener;
 import java.time.Duration;
@@ -97,6 +98,9 @@ public final class ConsumerState implements AutoCloseable {
 
   /** For each cursor, a lower bound for the positions that this consumer held last. */
   private @Nullable Map<Cursor, Long> firstDeferred;
+
+  /** Null until the first call of {@link #handedOut}. Guarded by the subscription's lock. */
+  private @Nullable ReusedOffsets reused;
 
   /** Creates a consumer without credit. */
   ConsumerState(Subscription subscription, SubscribeOptions options, Runnable ready) {
@@ -203,8 +207,10 @@ public final class ConsumerState implements AutoCloseable {
 
   /** Returns whether this consumer has this attempt of a message in flight. */
   public boolean isInFlight(Delivery delivery) {
-    return isInFlight(
-        delivery.topic(), delivery.partition(), delivery.offset(), delivery.attempt());
+    return subscription.lock.call(() ->
+        !isReplaced(delivery)
+            && isInFlight(
+                delivery.topic(), delivery.partition(), delivery.offset(), delivery.attempt()));
   }
 
   /** Like {@link #isInFlight(Delivery)}, without the message. */
@@ -334,6 +340,21 @@ public final class ConsumerState implements AutoCloseable {
     });
   }
 
+  /**
+   * Notes a QoS 1 delivery of the Java API, which names its topic instead of a cursor. Settling it
+   * then cannot settle a message of a later topic of that name. Called by the sink.
+   */
+  public void handedOut(Delivery delivery, int prefetch) {
+    if (reused == null) {
+      reused = new ReusedOffsets(prefetch);
+    }
+    reused.delivered(delivery);
+  }
+
+  private boolean isReplaced(Delivery delivery) {
+    return reused != null && reused.isReplaced(delivery);
+  }
+
   /** Answers deliveries of the Java API; returns how many were not in flight. */
   public int settle(List<Delivery> deliveries, Disposition how) {
     return subscription.lock.call(() -> {
@@ -346,6 +367,9 @@ public final class ConsumerState implements AutoCloseable {
       for (Delivery delivery : deliveries) {
         if (delivery.isRetained() && state != null && state.wantsRetained) {
           done++;
+          continue;
+        }
+        if (isReplaced(delivery)) {
           continue;
         }
         boolean same = cursor != null && cursor.reads(delivery.topic(), delivery.partition());
@@ -376,8 +400,10 @@ public final class ConsumerState implements AutoCloseable {
       case Settlement.Reject reject -> settle(reject.deliveries(), new Disposition.Reject(reason));
       case Settlement.AcceptThrough(Delivery last) ->
           subscription.lock.call(() -> {
-            Cursor cursor = subscription.cursor(last.topic(), last.partition());
-            dispose(cursor, 0, last.offset(), Disposition.ACCEPT_THROUGH);
+            if (reused == null || !reused.isReplacedThrough(last)) {
+              Cursor cursor = subscription.cursor(last.topic(), last.partition());
+              dispose(cursor, 0, last.offset(), Disposition.ACCEPT_THROUGH);
+            }
             return 0;
           });
       case Settlement.Commit commit ->
@@ -576,6 +602,9 @@ public final class ConsumerState implements AutoCloseable {
     owed.remove(cursor);
     if (firstDeferred != null) {
       firstDeferred.remove(cursor);
+    }
+    if (reused != null) {
+      reused.cursorEnded();
     }
     connection.cursorGone(cursor);
   }

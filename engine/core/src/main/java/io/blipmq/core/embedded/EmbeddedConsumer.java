@@ -438,9 +438,13 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
     wanted--;
     notices.saw(cursor.topic(), message, false);
     cancelSignals.delivered(cursor.topic(), cursor.partitionIndex(), offset, attempt);
-    taken.add(new Delivery(cursor.topic(), cursor.partitionIndex(), offset, attempt, message));
+    Delivery delivery =
+        new Delivery(cursor.topic(), cursor.partitionIndex(), offset, attempt, message);
+    taken.add(delivery);
     if (settled) {
       atMostOnceTaken++;
+    } else {
+      consumer.handedOut(delivery, options.prefetch());
     }
     return true;
   }

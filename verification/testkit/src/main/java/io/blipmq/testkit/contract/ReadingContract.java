@@ -278,6 +278,26 @@ public abstract class ReadingContract extends BrokerContract {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLateAcknowledgementForADeletedTopicDoesNotSettleItsSuccessor(boolean cumulative)
+      throws InterruptedException {
+    try (Consumer one = blip.subscribe("t/#", "g")) {
+      blip.publish("t/a", "old");
+      Delivery old = next(one);
+      blip.topics().delete("t/a");
+      blip.publish("t/a", "new");
+      assertThat(next(one).offset()).isEqualTo(old.offset());
+      Settlement late =
+          cumulative ? new Settlement.AcceptThrough(old) : new Settlement.Accept(List.of(old));
+      one.settle(late).exceptionally(_ -> null).join();
+    }
+    try (Consumer other = blip.subscribe("t/#", "g")) {
+      blip.publish("t/a", "later");
+      assertThat(next(other).text()).isEqualTo("new");
+    }
+  }
+
   // ---- groups
 
   @ParameterizedTest

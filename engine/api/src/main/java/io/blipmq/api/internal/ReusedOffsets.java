@@ -1,11 +1,10 @@
-package io.blipmq.client;
+package io.blipmq.api.internal;
 
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.SequencedMap;
 
 /**
@@ -16,7 +15,7 @@ import java.util.SequencedMap;
  * Each of those ends a cursor. So only the deliveries below the highest offset at that time are
  * remembered, by their creation time and a hash of their payload.
  */
-final class ReusedOffsets {
+public final class ReusedOffsets {
   private static final int MAX_REMEMBERED = 65_536;
 
   private record Place(String topic, int partition, long offset) {
@@ -45,35 +44,36 @@ final class ReusedOffsets {
 
   private long reusableBelow;
 
-  ReusedOffsets(int prefetch) {
+  public ReusedOffsets(int prefetch) {
     capacity = Math.min(MAX_REMEMBERED, 2L * prefetch);
   }
 
-  void cursorEnded() {
+  /** Notes that the offsets delivered so far may be given to other messages. */
+  public void cursorEnded() {
     reusableBelow = end;
   }
 
-  void delivered(List<Delivery> deliveries) {
-    for (Delivery delivery : deliveries) {
-      if (delivery.offset() < reusableBelow) {
-        latest.putLast(new Place(delivery), new Fingerprint(delivery.message()));
-        if (latest.size() > capacity) {
-          latest.pollFirstEntry();
-        }
-      } else if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
-        end = Math.max(end, delivery.offset() + 1);
+  /** Notes a delivery before the consumer gets it. */
+  public void delivered(Delivery delivery) {
+    if (delivery.offset() < reusableBelow) {
+      latest.putLast(new Place(delivery), new Fingerprint(delivery.message()));
+      if (latest.size() > capacity) {
+        latest.pollFirstEntry();
       }
+    } else if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
+      end = Math.max(end, delivery.offset() + 1);
     }
   }
 
-  void settled(Delivery delivery) {
+  /** Forgets a delivery that has been settled. */
+  public void settled(Delivery delivery) {
     if (delivery.offset() < reusableBelow) {
       latest.remove(new Place(delivery));
     }
   }
 
   /** Returns whether another message has been delivered at this delivery's offset. */
-  boolean isReplaced(Delivery delivery) {
+  public boolean isReplaced(Delivery delivery) {
     Fingerprint known = delivery.offset() < reusableBelow ? latest.get(new Place(delivery)) : null;
     return known != null && !known.equals(new Fingerprint(delivery.message()));
   }
@@ -81,7 +81,7 @@ final class ReusedOffsets {
   /**
    * Like {@link #isReplaced}; also true if only lower offsets have come again, as newer messages.
    */
-  boolean isReplacedThrough(Delivery last) {
+  public boolean isReplacedThrough(Delivery last) {
     Place place = new Place(last);
     if (last.offset() >= reusableBelow || latest.containsKey(place)) {
       return isReplaced(last);
