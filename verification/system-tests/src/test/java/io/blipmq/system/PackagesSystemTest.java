@@ -331,8 +331,8 @@ final class PackagesSystemTest {
     Path launcher =
         Files.writeString(
             folder.resolve("launcher"),
-            "#!/bin/sh\nexec '%s' -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -jar '%s' \"$@\"\n"
-                .formatted(java, Daemon.jar()));
+            "#!/bin/sh\nexec '%s' -Xmx256m -XX:+UseSerialGC '%s' -jar '%s' \"$@\"\n"
+                .formatted(java, String.join("' '", QuickStart.daemonFlags()), Daemon.jar()));
     assertThat(launcher.toFile().setExecutable(true)).isTrue();
     ProcessBuilder builder =
         new ProcessBuilder(command)
