@@ -30,6 +30,10 @@
       <artifactId>blipmq-wire</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-bench</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>

@@ -1,22 +1,28 @@
 #!/usr/bin/env bash
-# Compares the speed of BlipMQ on loopback with NATS, Valkey and mosquitto, each
-# loaded by `blipmq bench` in a process of its own: every workload, all brokers in turns, each
-# started afresh. Installs the others from Debian's packages and Maven Central where they are
-# missing; clients.sh installs Valkey. Prints a Markdown table at the end: medians, the slowest and the fastest round, and how
-# many times as fast ours is, from the ratios of the rounds; for IDLE_CONNECTIONS the bytes of each
-# connection. If other processes used more than 0.2 cores, measure again.
+# Compares the speed of BlipMQ on loopback with NATS, Valkey, mosquitto and nginx with Nchan. On each
+# workload, the brokers take turns for several rounds. They stay up between workloads, and so stay warm.
+# Installs the others from Debian's packages and Maven Central where they are missing; clients.sh
+# installs Valkey. Prints Markdown tables of the medians, and of the ratios to the best peer. The exit
+# code is 1 if a broker lost, duplicated or reordered a message. If other processes used more than 0.2
+# cores, measure again.
 #
-#   verification/scripts/bench-network.sh quick             to see that it works: a few minutes
-#   verification/scripts/bench-network.sh [rounds [seconds [workloads]]]
+#   verification/scripts/bench-network.sh [rounds [seconds [workloads [contenders]]]]
+#   verification/scripts/bench-network.sh quick [workloads [contenders]]      to see that it works
 #
-#   The default is 5 rounds of 5 seconds and all workloads, which takes about an hour. Workload.java in
-#   verification/benchmarks/src/main/java/io/blipmq/benchmarks/network lists the workloads. QOS1_1_TO_1 and
-#   QOS1_4_TO_4 run for at least 10 seconds, and a second table shows the subscribers' lag in them. A broker
-#   in a JVM warms up for 10 seconds, any other for 2.
-#   For example: bench-network.sh 5 3 QOS0_1_TO_1,QOS1_4_TO_4
-#   Needs a quiet machine. FOLDER=… for another disk than
-#   /tmp's, where journals and append-only files are. OTHER_MQTT=127.0.0.1:1883 adds an MQTT broker
-#   that you have started yourself, and HIVEMQ=1 installs and adds HiveMQ CE.
+#   The default is 3 rounds of 1.2 seconds and the workloads throughput,fan-out: about eight minutes.
+#   The other groups are latency and fsync. Workload.java and Contender.java in
+#   verification/benchmarks/src/main/java/io/blipmq/benchmarks/network list the single names.
+#   For example: bench-network.sh 5 3 QOS0_1_TO_100,IDLE_CONNECTIONS BLIPMQ_MQTT,NATS
+#
+#   RESULTS=FILE          where to write the medians as tab-separated values, for network_chart.py;
+#                         by default verification/benchmarks/target/network.tsv
+#   FRESH=1               starts a broker for each run, and reports its peak memory
+#   FOLDER=…              another disk than /tmp's, for journals and append-only files
+#   HIVEMQ=1              installs and adds HiveMQ CE
+#   OTHER_MQTT=127.0.0.1:1883             adds an MQTT broker that you have started
+#   OTHER_MQTT_WEBSOCKET=127.0.0.1:8080   its WebSocket listener
+#   OTHER_MQTT_NAME=…     its name in the results
+#   OTHER_MQTT_PID=…      its process, if that is not the one that listens on the port
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 
@@ -30,6 +36,9 @@ for program in nats-server mosquitto; do
     missing+=("$program")
   fi
 done
+if [[ ! -e /usr/lib/nginx/modules/ngx_nchan_module.so ]]; then
+  missing+=(nginx libnginx-mod-nchan)
+fi
 if ((${#missing[@]} > 0)); then
   echo "installing ${missing[*]}" >&2
   # Their services are not wanted: each run starts a broker of its own. What cannot be installed is
@@ -52,7 +61,10 @@ ulimit -n "$(ulimit -Hn)"
 
 if [[ ${1:-} == quick ]]; then
   shift
-  set -- 1 1 "$@"
+  set -- 1 0.5 "$@"
+  export QUICK=1
 fi
-program benchmarks io.blipmq.benchmarks.network.NetworkFigures "$root" \
-  "${FOLDER:-${TMPDIR:-/tmp}}" "${1:-5}" "${2:-5}" "${3:-}"
+PROGRAM_JAVA_OPTS=${PROGRAM_JAVA_OPTS:--Xmx1g -XX:+UseSerialGC -da}
+program benchmarks io.blipmq.benchmarks.network.NetworkFigures "$root" "${FOLDER:-${TMPDIR:-/tmp}}" \
+  "${RESULTS:-$root/verification/benchmarks/target/network.tsv}" \
+  "${1:-3}" "${2:-1.2}" "${3:-throughput,fan-out}" "${4:-}"

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,22 +16,28 @@ import org.jspecify.annotations.Nullable;
  * non-blocking once it is {@link #register registered}. Used only by the generator's thread.
  */
 class LoadConnection implements AutoCloseable {
+  private static final int FIRST_BUFFER_BYTES = 8 << 10;
+
   private final Dialect dialect;
+  private final int bufferBytes;
   private final SocketChannel socket;
   private ByteBuffer in;
   private ByteBuffer out = ByteBuffer.allocateDirect(1 << 10);
   private int answers;
   private @Nullable SelectionKey key;
+  private @Nullable HttpDecoder http;
   private long readNanos;
 
   /**
    * Connects to the broker.
    *
-   * @param bufferBytes the initial size of the read buffer
+   * @param bufferBytes the size up to which the read buffer grows while reads fill it; a larger
+   *     packet makes it grow further
    */
   LoadConnection(Dialect dialect, int bufferBytes) throws IOException {
     this.dialect = dialect;
-    this.in = ByteBuffer.allocateDirect(bufferBytes);
+    this.bufferBytes = bufferBytes;
+    this.in = ByteBuffer.allocateDirect(Math.min(bufferBytes, FIRST_BUFFER_BYTES));
     InetSocketAddress address = dialect.address();
     socket = SocketChannel.open();
     try {
@@ -51,6 +58,22 @@ class LoadConnection implements AutoCloseable {
     out(request.length).put(request);
     flush();
     while (answers < wanted) {
+      receive();
+    }
+  }
+
+  /**
+   * Sends an HTTP request, which may be empty. All further input counts as HTTP responses, of which
+   * the dialect sees only streamed content.
+   */
+  final void beginHttp(String request) throws IOException {
+    http = new HttpDecoder();
+    ask(TextDialect.bytes(request), 0);
+  }
+
+  /** Waits for the head of a stream or a WebSocket. */
+  final void awaitStream() throws IOException {
+    while (!Objects.requireNonNull(http).streaming()) {
       receive();
     }
   }
@@ -76,16 +99,21 @@ class LoadConnection implements AutoCloseable {
 
   /** Reads and parses the available bytes, and sends any responses. */
   void receive() throws IOException {
-    if (!in.hasRemaining()) {
-      in = ByteBuffer.allocateDirect(2 * in.capacity()).put(in.flip());
-    }
+    int start = in.position();
     if (socket.read(in) < 0) {
       throw new EOFException("the broker closed the connection");
     }
     readNanos = System.nanoTime();
+    boolean filled = !in.hasRemaining();
+    if (http != null) {
+      http.decode(in, start);
+    }
     in.flip();
     dialect.parse(in, this);
     in.compact();
+    if (!in.hasRemaining() || (filled && in.capacity() < bufferBytes)) {
+      in = ByteBuffer.allocateDirect(2 * in.capacity()).put(in.flip());
+    }
     flush();
   }
 

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** MQTT 3.1.1, with clean sessions. */
-final class MqttDialect extends Dialect {
+sealed class MqttDialect extends Dialect permits WebSocketDialect {
   private static final int CONNECT = 0x10;
   private static final int CONNACK = 2;
   private static final int PUBLISH = 3;
@@ -21,7 +21,7 @@ final class MqttDialect extends Dialect {
     super(plan, 1883);
   }
 
-  private static byte[] packet(int head, ByteBuffer body) {
+  private byte[] packet(int head, ByteBuffer body) {
     ByteBuffer packet = ByteBuffer.allocate(5 + body.flip().remaining()).put((byte) head);
     int left = body.remaining();
     while (left > 0x7F) {
@@ -29,7 +29,12 @@ final class MqttDialect extends Dialect {
       left >>>= 7;
     }
     packet.put((byte) left).put(body);
-    return Arrays.copyOf(packet.array(), packet.position());
+    return frame(Arrays.copyOf(packet.array(), packet.position()));
+  }
+
+  /** Returns a packet as its transport carries it. */
+  byte[] frame(byte[] packet) {
+    return packet;
   }
 
   private static ByteBuffer text(ByteBuffer to, String text) {

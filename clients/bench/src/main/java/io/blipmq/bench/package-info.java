@@ -6,12 +6,16 @@
  *   Plan ──▶ Bench ──▶ LoadPublisher  ──┐
  *              │  └──▶ LoadSubscriber ──┴─▶ LoadConnection ──▶ Dialect
  *              ▼                                                  ▲
- *            Result ──▶ LatencyChart      NativeDialect, MqttDialect, NatsDialect, RedisDialect
+ *            Result ──▶ LatencyChart      NativeDialect, MqttDialect, NatsDialect, RedisDialect,
+ *                                         WebSocketDialect, EventStreamDialect
  * </pre>
  *
- * One thread does all the work, and allocates nothing per message: packets are written once, before
- * the load begins, and received ones are parsed in place. So the generator costs less than the
- * broker that it measures, which runs on the same processors.
+ * The last two dialects read through an {@link HttpDecoder}. Only a {@link Setup} selects them, so
+ * they serve the project's own benchmarks and are no part of the command line.
+ *
+ * <p>One thread does all the work, and allocates nothing per message: packets are written once,
+ * before the load begins, and received ones are parsed in place. So the generator costs less than
+ * the broker that it measures, which runs on the same processors.
  *
  * <p>It speaks each broker's protocol itself: with their client libraries it would measure the
  * libraries, and Netty's codecs allocate an object for each packet. A generator in C is only

@@ -1,5 +1,6 @@
 package io.blipmq.benchmarks.network;
 
+import io.blipmq.bench.Setup.Transport;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ClientFrameEncoder;
 import io.netty.buffer.ByteBuf;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** A broker to measure. Each peer runs with the settings that suit the workload best. */
 enum Contender {
@@ -21,9 +23,12 @@ enum Contender {
   REDIS("Valkey", "redis", "valkey-server"),
   MOSQUITTO("mosquitto", "mqtt", "mosquitto"),
   HIVEMQ("HiveMQ CE", "mqtt", "hivemq"),
+  NCHAN("Nchan", "http", "nginx"),
 
   /** An MQTT broker that already runs on this machine, at the address in {@code OTHER_MQTT}. */
-  OTHER("other MQTT broker", "mqtt", "");
+  OTHER(System.getenv().getOrDefault("OTHER_MQTT_NAME", "other MQTT broker"), "mqtt", "");
+
+  private static final String NCHAN_MODULE = "/usr/lib/nginx/modules/ngx_nchan_module.so";
 
   /** Where bench-network.sh puts the jars of HiveMQ. */
   private static final String HIVEMQ_JARS = "verification/benchmarks/target/hivemq";
@@ -38,8 +43,8 @@ enum Contender {
     this.program = program;
   }
 
-  /** The folders, port and fsync policy of one run. */
-  record Place(Path folder, Path repository, int port, String fsync) {}
+  /** The folders, port, fsync policy and transport of one broker. */
+  record Place(Path folder, Path repository, int port, String fsync, Transport transport) {}
 
   /** Whether this is BlipMQ. */
   boolean ours() {
@@ -85,20 +90,16 @@ enum Contender {
               "20000",
               "--client-output-buffer-limit",
               "pubsub 0 0 0");
-      case MOSQUITTO -> {
-        Path config = place.folder.resolve("mosquitto.conf");
-        Files.writeString(
-            config,
-            """
-            listener %s 127.0.0.1
-            allow_anonymous true
-            max_queued_messages 0
-            max_inflight_messages 0
-            set_tcp_nodelay true
-            """
-                .formatted(port));
-        yield List.of(find(), "-c", config.toString());
-      }
+      case MOSQUITTO -> List.of(find(), "-c", mosquittoConfig(place).toString());
+      case NCHAN ->
+          List.of(
+              find(),
+              "-p",
+              place.folder.toString(),
+              "-e",
+              "stderr",
+              "-c",
+              nchanConfig(place).toString());
       case HIVEMQ ->
           List.of(
               java(),
@@ -110,6 +111,60 @@ enum Contender {
               place.folder.toString());
       case OTHER -> throw new IllegalStateException("it runs already");
     };
+  }
+
+  /** Mosquitto does not start with only a WebSocket listener, so it also gets a Unix socket. */
+  private static Path mosquittoConfig(Place place) throws IOException {
+    String webSocket =
+        """
+        socket_domain ipv4
+        protocol websockets
+        listener 0 mosquitto.socket
+        user %s
+        """
+            .formatted(System.getProperty("user.name"));
+    return Files.writeString(
+        place.folder.resolve("mosquitto.conf"),
+        """
+        allow_anonymous true
+        max_queued_messages 0
+        max_inflight_messages 0
+        set_tcp_nodelay true
+        listener %d 127.0.0.1
+        %s
+        """
+            .formatted(place.port, place.transport == Transport.WEBSOCKET ? webSocket : ""));
+  }
+
+  /**
+   * Nchan answers on BlipMQ's paths, so both get the same requests. It runs as one process, keeps
+   * more messages than a publisher's window in memory, and logs no requests.
+   */
+  private static Path nchanConfig(Place place) throws IOException {
+    return Files.writeString(
+        place.folder.resolve("nginx.conf"),
+        """
+        load_module %s;
+        daemon off;
+        master_process off;
+        pid nginx.pid;
+        events { worker_connections 4096; }
+        http {
+          access_log off;
+          keepalive_requests 1000000000;
+          server {
+            listen 127.0.0.1:%d;
+            nchan_channel_id bench;
+            nchan_message_buffer_length 1000;
+            location /ws { nchan_publisher websocket; }
+            location /api/v1/topics/ {
+              nchan_pubsub http eventsource;
+              nchan_subscriber_first_message newest;
+            }
+          }
+        }
+        """
+            .formatted(NCHAN_MODULE, place.port));
   }
 
   /** Returns the broker's environment variables. */
@@ -139,17 +194,38 @@ enum Contender {
       case BLIPMQ, BLIPMQ_MQTT -> true;
       case HIVEMQ -> Files.isDirectory(repository.resolve(HIVEMQ_JARS));
       case OTHER -> System.getenv("OTHER_MQTT") != null;
+      case NCHAN -> !find().equals(program) && Files.exists(Path.of(NCHAN_MODULE));
       case NATS, JETSTREAM, REDIS, MOSQUITTO -> !find().equals(program);
     };
   }
 
-  /** Returns the port of {@link #OTHER}. */
-  static int otherPort() throws IOException {
-    String address = String.valueOf(System.getenv("OTHER_MQTT"));
+  /** Returns the environment variable that holds an address of {@link #OTHER}. */
+  static String otherVariable(Transport transport) {
+    return transport == Transport.WEBSOCKET ? "OTHER_MQTT_WEBSOCKET" : "OTHER_MQTT";
+  }
+
+  /** Returns a port of {@link #OTHER}. */
+  static int otherPort(Transport transport) throws IOException {
+    String variable = otherVariable(transport);
+    String address = String.valueOf(System.getenv(variable));
     if (!address.matches("(localhost|127\\.0\\.0\\.1):\\d{1,5}")) {
-      throw new IOException("OTHER_MQTT is " + address + "; expected 127.0.0.1:PORT");
+      throw new IOException(variable + " is " + address + "; expected 127.0.0.1:PORT");
     }
     return Integer.parseInt(address.substring(address.indexOf(':') + 1));
+  }
+
+  /** Returns the process of {@link #OTHER}, if {@code OTHER_MQTT_PID} names it. */
+  static Optional<ProcessHandle> otherProcess() throws IOException {
+    String id = System.getenv("OTHER_MQTT_PID");
+    if (id == null) {
+      return Optional.empty();
+    }
+    Optional<ProcessHandle> process =
+        id.matches("\\d{1,9}") ? ProcessHandle.of(Long.parseLong(id)) : Optional.empty();
+    if (process.isEmpty()) {
+      throw new IOException("OTHER_MQTT_PID is " + id + "; expected the id of a running process");
+    }
+    return process;
   }
 
   static String java() {
@@ -178,6 +254,7 @@ enum Contender {
       }
       case NATS, JETSTREAM -> ascii("CONNECT {\"verbose\":false}\r\nPING\r\n");
       case REDIS -> ascii("PING\r\n");
+      case NCHAN -> ascii("HEAD / HTTP/1.1\r\nHost: localhost\r\n\r\n");
       case BLIPMQ_MQTT, MOSQUITTO, HIVEMQ, OTHER ->
           // CONNECT, MQTT 3.1.1, clean session, no keep-alive, no client id
           HexFormat.of().parseHex("100c00044d51545404020000" + "0000");

@@ -1,5 +1,6 @@
 package io.blipmq.benchmarks.network;
 
+import io.blipmq.bench.Setup.Transport;
 import io.blipmq.benchmarks.Spread;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ final class FootprintFigures {
       for (Contender contender : Contender.values()) {
         if (contender != Contender.BLIPMQ_MQTT
             && contender != Contender.OTHER
+            && contender != Contender.NCHAN
             && contender.isThere(repository)) {
           Figure figure = measure(contender, repository, folder);
           List<Figure> its = figures.computeIfAbsent(contender, _ -> new ArrayList<>());
@@ -58,7 +60,8 @@ final class FootprintFigures {
   private static Figure measure(Contender contender, Path repository, Path folder)
       throws IOException {
     long start = System.nanoTime();
-    try (Running broker = Running.start(contender, repository, folder, "interval_ms:20")) {
+    try (Running broker =
+        Running.start(contender, repository, folder, "interval_ms:20", Transport.TCP)) {
       IdleConnections.greet(contender, broker).close();
       long served = System.nanoTime();
       LockSupport.parkNanos(REST.toNanos());

@@ -1,254 +1,227 @@
 package io.blipmq.benchmarks.network;
 
+import io.blipmq.api.BlipException;
+import io.blipmq.bench.Bench;
+import io.blipmq.bench.Result;
+import io.blipmq.bench.Setup.Transport;
 import io.blipmq.benchmarks.Names;
 import io.blipmq.benchmarks.Spread;
 import io.blipmq.benchmarks.network.BusyConnections.Load;
+import io.blipmq.benchmarks.network.Figure.Latency;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Set;
 import org.HdrHistogram.Histogram;
 
 /**
- * Runs every broker on every workload in turns and prints the results: {@code <repository> <folder>
- * <rounds> <seconds> [workload,…]}. A run that loses, duplicates or reorders a message is reported
- * and left out of the tables.
+ * Runs the brokers in turns on each workload, prints the results and writes them to a file: {@code
+ * <repository> <folder> <results> <rounds> <seconds> <workload,…> <contender,…>}.
+ *
+ * <p>A broker that loses, duplicates or reorders a message is left out of that workload's results.
+ * The other runs continue, and the exit code is 1.
  */
 final class NetworkFigures {
-  private static final int IDLE_CONNECTIONS = 10_000;
-  private static final int BUSY_CONNECTIONS = 1_000;
-  private static final Duration MIN_LAG_RUN = Duration.ofSeconds(10);
-
-  /** The compilers share the cores with the broker and the load generator. */
+  /**
+   * For each protocol of a JVM. The compilers share the cores with the broker and the generator.
+   */
   private static final Duration JVM_WARM_UP = Duration.ofSeconds(10);
 
+  /** For each further workload with that protocol. */
+  private static final Duration JVM_REWARM = Duration.ofSeconds(2);
+
   /** The load generator runs in a JVM, so it needs a warm-up even if the broker does not. */
-  private static final Duration GENERATOR_WARM_UP = Duration.ofSeconds(2);
+  private static final Duration GENERATOR_WARM_UP = Duration.ofSeconds(1);
 
-  /** A run of this length only shows that the benchmark works, and is never extended. */
-  private static final Duration TRIAL = Duration.ofSeconds(1);
+  /** Each run has new connections, whose buffers grow during this time. */
+  private static final Duration LEAD_IN = Duration.ofMillis(200);
 
-  private final Path repository;
-  private final Path folder;
-  private final Duration requested;
-  private final Map<Workload, Map<Contender, List<Figure>>> figures = new EnumMap<>(Workload.class);
+  /** Whether every run gets a broker of its own, whose peak memory is then known. */
+  private static final boolean FRESH = System.getenv("FRESH") != null;
 
-  /**
-   * The result of one run. Unknown values are NaN.
-   *
-   * @param value messages a second, or bytes for each idle connection
-   * @param broker the broker's processor time for each message, in microseconds
-   * @param others the number of cores that other programs used
-   * @param peak the broker's peak resident memory, in bytes
-   */
-  private record Figure(double value, Latency latency, double broker, double others, double peak) {
-    Figure(double value, Latency latency) {
-      this(value, latency, Double.NaN, Double.NaN, Double.NaN);
-    }
+  /** Whether to skip the warm-ups, to see only that the benchmark works. */
+  private static final boolean QUICK = System.getenv("QUICK") != null;
 
-    Figure withPeak(long bytes) {
-      return new Figure(value, latency, broker, others, bytes == 0 ? Double.NaN : (double) bytes);
-    }
-  }
+  private final Brokers brokers;
+  private final int rounds;
+  private final Duration measured;
+  private final Set<Protocol> warm = new HashSet<>();
+  private final Tables tables = new Tables();
+  private final List<String> failures = new ArrayList<>();
+  private boolean busyConnectionsAreWarm;
 
-  /** Times in microseconds, from a publish to its delivery, or to its confirmation with fsync. */
-  private record Latency(double p50, double p99, double max) {
-    static final Latency UNKNOWN = new Latency(Double.NaN, Double.NaN, Double.NaN);
-  }
+  /** The code of a broker and of the generator that is warmed up together. */
+  private record Protocol(Contender contender, Transport transport, String fsync) {}
 
-  private NetworkFigures(Path repository, Path folder, Duration requested) {
-    this.repository = repository;
-    this.folder = folder;
-    this.requested = requested;
+  private NetworkFigures(Brokers brokers, int rounds, Duration measured) {
+    this.brokers = brokers;
+    this.rounds = rounds;
+    this.measured = measured;
   }
 
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    int rounds = Integer.parseInt(arguments[2]);
-    NetworkFigures figures =
-        new NetworkFigures(
-            Path.of(arguments[0]),
-            Path.of(arguments[1]),
-            Duration.ofSeconds(Long.parseLong(arguments[3])));
-    List<Workload> workloads =
-        Names.select(arguments.length > 4 ? arguments[4] : "", Workload.values(), it -> it.alias);
-    for (Contender contender : Contender.values()) {
-      if (!contender.isThere(figures.repository)) {
+    Path repository = Path.of(arguments[0]);
+    Path results = Path.of(arguments[2]);
+    int rounds = Integer.parseInt(arguments[3]);
+    Duration measured = Duration.ofMillis(Math.round(1_000 * Double.parseDouble(arguments[4])));
+    List<Workload> workloads = Workload.select(arguments[5]);
+    List<Contender> contenders = installed(arguments[6], repository);
+    // An interrupted benchmark would leave its brokers running.
+    Runtime.getRuntime()
+        .addShutdownHook(
+            new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroy)));
+    long startNanos = System.nanoTime();
+    NetworkFigures figures;
+    try (Brokers brokers = new Brokers(repository, Path.of(arguments[1]))) {
+      figures = new NetworkFigures(brokers, rounds, measured);
+      for (Workload workload : workloads) {
+        figures.compare(workload, contenders);
+        Files.writeString(results, figures.tables.tabSeparated());
+      }
+    }
+    System.out.print(figures.tables.medians() + figures.tables.lag() + figures.tables.ratios());
+    long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
+    System.out.printf("%nThe run took %d seconds. The results are in %s%n", seconds, results);
+    figures.failures.forEach(System.err::println);
+    System.exit(figures.failures.isEmpty() ? 0 : 1);
+  }
+
+  private static List<Contender> installed(String names, Path repository) {
+    List<Contender> installed = new ArrayList<>();
+    for (Contender contender : Names.select(names, Contender.values(), one -> one.title)) {
+      if (contender.isThere(repository)) {
+        installed.add(contender);
+      } else {
         System.out.println(contender.title + " is not installed, and left out");
       }
     }
-    for (int round = 1; round <= rounds; round++) {
-      for (Workload workload : workloads) {
-        if (workload == Workload.LATENCY_AFTER_START && round == 1) {
-          figures.warmUpGenerator();
-        }
-        for (Contender contender : workload.contenders()) {
-          if (contender.isThere(figures.repository)) {
-            figures.run(workload, contender, "round " + round + " of " + rounds);
+    return installed;
+  }
+
+  private void compare(Workload workload, List<Contender> chosen) throws InterruptedException {
+    Map<Contender, List<Figure>> figures = new EnumMap<>(Contender.class);
+    for (Contender contender : workload.contenders()) {
+      if (chosen.contains(contender)
+          && (contender != Contender.OTHER
+              || System.getenv(Contender.otherVariable(workload.transport)) != null)) {
+        figures.put(contender, new ArrayList<>());
+      }
+    }
+    // Round 0 warms the shared brokers up.
+    for (int round = isFresh(workload) || QUICK ? 1 : 0; round <= rounds; round++) {
+      for (Contender contender : List.copyOf(figures.keySet())) {
+        String run = "%s, %s, round %d".formatted(workload, contender.title, round);
+        try {
+          if (round == 0) {
+            warmUp(workload, contender);
+          } else {
+            Figure figure = measure(workload, contender);
+            figures.computeIfAbsent(contender, _ -> new ArrayList<>()).add(figure);
+            print(run, figure);
           }
+        } catch (IOException | BlipException e) {
+          figures.remove(contender);
+          failures.add("FAILED: " + run + ": " + e.getMessage());
+          System.err.println(failures.getLast());
         }
       }
     }
-    figures.print();
-    figures.printLag();
+    figures.forEach((contender, its) -> tables.add(workload, contender, its));
   }
 
-  /** Warms up this JVM, so that a run without a warm-up measures only the broker's start. */
-  private void warmUpGenerator() throws IOException {
-    try (Running broker = Running.start(Contender.BLIPMQ_MQTT, repository, folder, "")) {
-      var _ = busy(Contender.BLIPMQ_MQTT, broker, new Load(1, 20_000, Duration.ZERO, requested));
+  private static void print(String run, Figure figure) {
+    System.out.printf(
+        "%s: %,.0f; p50 %s us; broker %s us; generator %s us; others %s%n",
+        run,
+        figure.value(),
+        Spread.text(figure.latency().p50()),
+        Spread.text(figure.cost().brokerMicros()),
+        Spread.text(figure.cost().loadMicros()),
+        Spread.text(figure.cost().otherCores()));
+  }
+
+  private static boolean isFresh(Workload workload) {
+    return FRESH || workload.needsFreshBroker();
+  }
+
+  private void warmUp(Workload workload, Contender contender)
+      throws IOException, InterruptedException {
+    boolean first = warm.add(new Protocol(contender, workload.transport, workload.fsync()));
+    if (first || contender.runsInJvm()) {
+      Duration time = first ? firstWarmUp(contender) : JVM_REWARM;
+      var _ = load(workload, contender, brokers.shared(contender, workload), Duration.ZERO, time);
     }
   }
 
-  private void run(Workload workload, Contender contender, String round)
+  private static Duration firstWarmUp(Contender contender) {
+    return QUICK ? LEAD_IN : contender.runsInJvm() ? JVM_WARM_UP : GENERATOR_WARM_UP;
+  }
+
+  private Figure measure(Workload workload, Contender contender)
       throws IOException, InterruptedException {
-    String outcome;
-    try (Running broker = Running.start(contender, repository, folder, workload.fsync)) {
+    if (!isFresh(workload)) {
+      return load(workload, contender, brokers.shared(contender, workload), LEAD_IN, measured);
+    }
+    if (workload == Workload.LATENCY_AFTER_START) {
+      warmUpBusyConnections();
+    }
+    try (Running broker = brokers.fresh(contender, workload)) {
+      int connections = workload.shape.subscribers();
       Figure figure =
           switch (workload) {
             case IDLE_CONNECTIONS ->
                 new Figure(
-                    IdleConnections.bytesEach(contender, broker, IDLE_CONNECTIONS),
-                    Latency.UNKNOWN);
+                    IdleConnections.bytesEach(contender, broker, connections), Latency.UNKNOWN);
             case LATENCY_AFTER_START ->
-                busy(contender, broker, new Load(1, 5_000, Duration.ZERO, requested));
+                busy(
+                    contender,
+                    broker,
+                    new Load(connections, workload.rate, Duration.ZERO, measured));
             case BUSY_CONNECTIONS ->
                 busy(
                     contender,
                     broker,
-                    new Load(BUSY_CONNECTIONS, 10_000, warmUp(contender), requested));
-            default -> load(workload, contender, broker);
+                    new Load(connections, workload.rate, firstWarmUp(contender), measured));
+            default -> load(workload, contender, broker, firstWarmUp(contender), measured);
           };
-      figures
-          .computeIfAbsent(workload, _ -> new EnumMap<>(Contender.class))
-          .computeIfAbsent(contender, _ -> new ArrayList<>())
-          .add(figure.withPeak(broker.peakBytes()));
-      outcome =
-          String.format("%,.0f; %.2f us; others %.2f", figure.value, figure.broker, figure.others);
-    } catch (IOException e) {
-      outcome = "does not count: " + e.getMessage();
+      return figure.withPeak(broker.peakBytes());
     }
-    System.out.printf("%s: %s, %s: %s%n", round, workload, contender.title, outcome);
   }
 
-  private Figure load(Workload workload, Contender contender, Running broker)
+  /** Warms up this JVM, so that a run without a warm-up measures only the broker's start. */
+  private void warmUpBusyConnections() throws IOException {
+    if (!busyConnectionsAreWarm) {
+      try (Running broker = brokers.fresh(Contender.BLIPMQ_MQTT, Workload.BUSY_CONNECTIONS)) {
+        var _ =
+            busy(Contender.BLIPMQ_MQTT, broker, new Load(1, 20_000, GENERATOR_WARM_UP, measured));
+      }
+      busyConnectionsAreWarm = true;
+    }
+  }
+
+  private static Figure load(
+      Workload workload, Contender contender, Running broker, Duration warmUp, Duration time)
       throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>();
-    command.addAll(List.of(repository.resolve("blipmq").toString(), "bench", "--json"));
-    command.addAll(List.of("--target", contender.scheme + "://127.0.0.1:" + broker.port));
-    command.addAll(List.of("--duration", measured(workload).toSeconds() + "s"));
-    command.addAll(List.of("--warmup", warmUp(contender).toSeconds() + "s"));
-    command.addAll(workload.arguments());
-    Path errors = broker.folder.resolve("bench.err");
-    Process bench = new ProcessBuilder(command).redirectError(errors.toFile()).start();
-    String json = new String(bench.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    int exit = bench.waitFor();
-    if (exit != 0) {
-      throw new IOException(json + Files.readString(errors));
+    // Frees the previous run's buffers, so that no collection disturbs this run.
+    System.gc();
+    URI target = URI.create(contender.scheme + "://127.0.0.1:" + broker.port);
+    Result result =
+        Bench.run(workload.plan(target, warmUp, time), workload.setup(broker.process()), _ -> {});
+    if (contender.ours()) {
+      broker.deleteTopics();
     }
-    String latencies = workload.fsync.equals("always") ? "confirm_us" : "latency_us";
-    String part = json.substring(json.indexOf(latencies));
-    return new Figure(
-        number(json, "rate"),
-        new Latency(number(part, "p50"), number(part, "p99"), number(part, "max")),
-        number(json, "broker_cpu_us"),
-        number(json, "other_cores"),
-        Double.NaN);
-  }
-
-  private Duration warmUp(Contender contender) {
-    if (requested.equals(TRIAL)) {
-      return TRIAL;
-    }
-    return contender.runsInJvm() ? JVM_WARM_UP : GENERATOR_WARM_UP;
-  }
-
-  private Duration measured(Workload workload) {
-    boolean extend = workload.canLag() && !requested.equals(TRIAL);
-    return extend && requested.compareTo(MIN_LAG_RUN) < 0 ? MIN_LAG_RUN : requested;
+    return Figure.of(result);
   }
 
   private static Figure busy(Contender contender, Running broker, Load load) throws IOException {
     Histogram nanos = BusyConnections.latencies(contender, broker, load);
-    return new Figure(
-        (double) nanos.getTotalCount() / load.measured().toSeconds(),
-        new Latency(
-            nanos.getValueAtPercentile(50) / 1e3,
-            nanos.getValueAtPercentile(99) / 1e3,
-            nanos.getMaxValue() / 1e3));
-  }
-
-  private static double number(String json, String name) {
-    Matcher matcher = Pattern.compile('"' + name + "\":([0-9.]+)").matcher(json);
-    return matcher.find() ? Double.parseDouble(matcher.group(1)) : Double.NaN;
-  }
-
-  private void print() {
-    System.out.println();
-    System.out.println(
-        "| workload | broker | messages/s, or bytes each | from | to | ours / its | from | to"
-            + " | p50 us | p99 us | max us | broker's us a message | peak MiB | others, cores |");
-    System.out.println("|---".repeat(14) + "|");
-    figures.forEach((workload, brokers) ->
-        brokers.forEach((broker, its) ->
-            System.out.printf(
-                "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s |%n",
-                workload,
-                broker.title,
-                Spread.of(values(its)),
-                Spread.ofRatios(
-                    values(brokers.getOrDefault(Contender.BLIPMQ, List.of())), values(its)),
-                median(its, figure -> figure.latency.p50),
-                median(its, figure -> figure.latency.p99),
-                median(its, figure -> figure.latency.max),
-                median(its, Figure::broker),
-                median(its, figure -> figure.peak / (1 << 20)),
-                median(its, Figure::others))));
-  }
-
-  /** Shows the worst round, because a median would hide subscribers that only sometimes lag. */
-  private void printLag() {
-    List<Workload> workloads = figures.keySet().stream().filter(Workload::canLag).toList();
-    if (workloads.isEmpty()) {
-      return;
-    }
-    System.out.println();
-    System.out.println(
-        "The subscribers' lag: milliseconds from publish to delivery, in the worst round");
-    System.out.println();
-    System.out.println("| workload | broker | p50 | p99 | max |");
-    System.out.println("|---".repeat(5) + "|");
-    for (Workload workload : workloads) {
-      figures
-          .getOrDefault(workload, Map.of())
-          .forEach((broker, its) ->
-              System.out.printf(
-                  "| %s | %s | %s | %s | %s |%n",
-                  workload,
-                  broker.title,
-                  worstMillis(its, Latency::p50),
-                  worstMillis(its, Latency::p99),
-                  worstMillis(its, Latency::max)));
-    }
-  }
-
-  private static String worstMillis(List<Figure> figures, Function<Latency, Double> micros) {
-    return Spread.text(
-        Spread.of(figures.stream().map(Figure::latency).map(micros).toList()).most() / 1e3);
-  }
-
-  private static List<Double> values(List<Figure> figures) {
-    return figures.stream().map(Figure::value).toList();
-  }
-
-  private static String median(List<Figure> figures, Function<Figure, Double> what) {
-    return Spread.text(Spread.of(figures.stream().map(what).toList()).median());
+    return new Figure(nanos.getTotalCount() * 1e3 / load.measured().toMillis(), Latency.of(nanos));
   }
 }

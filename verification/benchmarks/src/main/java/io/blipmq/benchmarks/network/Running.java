@@ -1,23 +1,34 @@
 package io.blipmq.benchmarks.network;
 
+import io.blipmq.bench.Setup.Transport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A broker's process, from when it listens until it is closed. */
 final class Running implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final Pattern TOPIC = Pattern.compile("\"(bench-[^\"]+)\"");
 
   /** Null for a broker that was started externally. */
   private final @Nullable Process process;
@@ -34,17 +45,19 @@ final class Running implements AutoCloseable {
   }
 
   /** Starts a broker on a free port, with a new folder under {@code parent}. */
-  static Running start(Contender contender, Path repository, Path parent, String fsync)
+  static Running start(
+      Contender contender, Path repository, Path parent, String fsync, Transport transport)
       throws IOException {
-    Path folder = Files.createTempDirectory(parent, "broker");
     if (contender == Contender.OTHER) {
-      return new Running(null, Contender.otherPort(), folder);
+      int port = Contender.otherPort(transport);
+      return new Running(null, port, Files.createTempDirectory(parent, "broker"));
     }
+    Path folder = Files.createTempDirectory(parent, "broker");
     int port;
     try (ServerSocket any = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = any.getLocalPort();
     }
-    Contender.Place place = new Contender.Place(folder, repository, port, fsync);
+    Contender.Place place = new Contender.Place(folder, repository, port, fsync, transport);
     ProcessBuilder builder =
         new ProcessBuilder(contender.command(place))
             .directory(folder.toFile())
@@ -79,6 +92,37 @@ final class Running implements AutoCloseable {
       }
       LockSupport.parkNanos(LOOK_NANOS);
     }
+  }
+
+  /** Returns the broker's process; empty if it was started externally and is not known. */
+  Optional<ProcessHandle> process() throws IOException {
+    return process == null ? Contender.otherProcess() : Optional.of(process.toHandle());
+  }
+
+  /**
+   * Deletes the topics that a load has left on BlipMQ, so that later runs do not carry their
+   * history.
+   */
+  void deleteTopics() throws IOException, InterruptedException {
+    String topics = "http://127.0.0.1:" + port + "/api/v1/topics";
+    try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      Matcher names = TOPIC.matcher(request(client, "GET", topics));
+      while (names.find()) {
+        var _ = request(client, "DELETE", topics + "/" + names.group(1).replace("/", "%2F"));
+      }
+    }
+  }
+
+  private static String request(HttpClient client, String method, String uri)
+      throws IOException, InterruptedException {
+    HttpResponse<String> response =
+        client.send(
+            HttpRequest.newBuilder(URI.create(uri)).method(method, BodyPublishers.noBody()).build(),
+            BodyHandlers.ofString());
+    if (response.statusCode() / 100 != 2) {
+      throw new IOException(method + " " + uri + " failed: " + response.body());
+    }
+    return response.body();
   }
 
   /** Returns the broker's resident memory in bytes; 0 if the system does not report it. */

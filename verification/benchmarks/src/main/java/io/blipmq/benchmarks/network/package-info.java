@@ -1,11 +1,12 @@
 /**
- * Compares brokers over the loopback interface, in turns in one run. Each workload starts each
- * broker afresh, loads it with {@code blipmq bench} in a process of its own, and stops it.
+ * Compares brokers over the loopback interface, in turns in one run. Each broker is a process of
+ * its own. The load generator of {@code blipmq bench} runs in this process, so it warms up once.
  *
  * <pre>
- *   NetworkFigures ──▶ Workload      the load
- *        │         ──▶ Contender ──▶ Running   a broker's process
- *        └─────────▶ IdleConnections           the memory that they take
+ *   NetworkFigures ──▶ Workload                           the load
+ *        │         ──▶ Brokers ──▶ Contender ──▶ Running  a broker's process
+ *        │         ──▶ IdleConnections, BusyConnections   loads with many connections
+ *        └───────────▶ Figure ──▶ Tables                  the results
  * </pre>
  */
 @NullMarked
