@@ -6,10 +6,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
-import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
-import io.netty.util.concurrent.PromiseCombiner;
 
 /**
  * Maps each text message to one line of the sub-protocol, even if its JSON contains line feeds, and
@@ -61,20 +59,12 @@ final class LineBridge extends Bridge {
   void frames(ChannelHandlerContext ctx, ByteBuf bytes, ChannelPromise promise) {
     ByteBuf rest = begun.isReadable() ? joined(ctx, bytes) : bytes;
     begun = Unpooled.EMPTY_BUFFER;
-    PromiseCombiner all = new PromiseCombiner(ctx.executor());
-    boolean told = !promise.isVoid();
+    FrameWriter out = FrameWriter.text(ctx, rest);
     int end = rest.indexOf(rest.readerIndex(), rest.writerIndex(), LF);
     while (end >= 0) {
-      ByteBuf line = rest.readRetainedSlice(end - rest.readerIndex());
-      rest.skipBytes(1);
-      if (line.isReadable() && line.getByte(line.writerIndex() - 1) == CR) {
-        line.writerIndex(line.writerIndex() - 1);
-      }
-      if (told) {
-        all.add(ctx.write(new TextWebSocketFrame(line)));
-      } else {
-        var ignored = ctx.write(new TextWebSocketFrame(line), ctx.voidPromise());
-      }
+      int length = end - rest.readerIndex();
+      out.frame(length > 0 && rest.getByte(end - 1) == CR ? length - 1 : length);
+      rest.readerIndex(end + 1);
       end = rest.indexOf(rest.readerIndex(), rest.writerIndex(), LF);
     }
     if (rest.isReadable()) {
@@ -82,9 +72,7 @@ final class LineBridge extends Bridge {
     } else {
       rest.release();
     }
-    if (told) {
-      all.finish(promise);
-    }
+    out.finish(promise);
   }
 
   private ByteBuf joined(ChannelHandlerContext ctx, ByteBuf bytes) {

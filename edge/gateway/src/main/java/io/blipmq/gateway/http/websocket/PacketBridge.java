@@ -4,7 +4,6 @@ import io.blipmq.gateway.connection.GatewayStats;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
@@ -31,13 +30,12 @@ final class PacketBridge extends Bridge {
   /** Writes each packet as a frame. The bytes must be complete packets. */
   @Override
   void frames(ChannelHandlerContext ctx, ByteBuf bytes, ChannelPromise promise) {
-    int length = firstLength(bytes);
-    while (length < bytes.readableBytes()) {
-      ByteBuf packet = bytes.readRetainedSlice(length);
-      var ignored = ctx.write(new BinaryWebSocketFrame(packet), ctx.voidPromise());
-      length = firstLength(bytes);
+    FrameWriter out = FrameWriter.binary(ctx, bytes);
+    while (bytes.isReadable()) {
+      out.frame(firstLength(bytes));
     }
-    var ignored = ctx.write(new BinaryWebSocketFrame(bytes), promise);
+    bytes.release();
+    out.finish(promise);
   }
 
   /** Returns the total size of the first packet, including its fixed header. */

@@ -13,6 +13,8 @@ import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Upgrade;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.FullHttpRequest;
@@ -20,6 +22,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.websocketx.Utf8FrameValidator;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
@@ -173,6 +176,18 @@ public final class WebSockets implements Upgrade {
         .addAfter(ctx.name(), null, bridge)
         .addAfter(ctx.name(), null, new Utf8FrameValidator());
     var ignored = handshaker.handshake(ctx.channel(), full);
+    disableHttpEncoder(ctx.pipeline());
     ctx.pipeline().remove(ctx.handler());
+  }
+
+  /**
+   * Netty removes the HTTP encoder by its name, once the socket has taken the handshake's answer.
+   * Until then, the encoder would refuse the bytes of a {@link FrameWriter}.
+   */
+  private static void disableHttpEncoder(ChannelPipeline pipeline) {
+    ChannelHandlerContext encoder = pipeline.context(HttpResponseEncoder.class);
+    if (encoder != null) {
+      pipeline.replace(encoder.handler(), encoder.name(), new ChannelOutboundHandlerAdapter());
+    }
   }
 }

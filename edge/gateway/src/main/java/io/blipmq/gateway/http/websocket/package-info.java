@@ -4,10 +4,12 @@
  *
  * <pre>
  *   socket ──▶ frame decoder ──▶ Bridge ── bytes ──▶ handler of the sub-protocol
- *          ◀── frame encoder ◀──        ◀── bytes ──
+ *          ◀──  FrameWriter  ◀──        ◀── bytes ──
  *               PacketBridge: binary frames are a stream of bytes, each packet back is one (mqtt)
  *               LineBridge:   a text message is a line (blipmq.jsonlines)
  * </pre>
+ *
+ * <p>Netty's frame encoder writes only the control frames.
  */
 @NullMarked
 package io.blipmq.gateway.http.websocket;

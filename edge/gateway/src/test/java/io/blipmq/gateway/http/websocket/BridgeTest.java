@@ -18,10 +18,12 @@ import io.netty.handler.codec.http.websocketx.ContinuationWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
 import io.netty.util.ReferenceCountUtil;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -45,14 +47,19 @@ final class BridgeTest {
   }
 
   private static List<String> written(EmbeddedChannel channel) {
+    EmbeddedChannel peer = new EmbeddedChannel(new WebSocket13FrameDecoder(false, false, 1 << 20));
+    while (channel.outboundMessages().peek() instanceof ByteBuf) {
+      peer.writeInbound(channel.<ByteBuf>readOutbound());
+    }
     List<String> texts = new ArrayList<>();
-    @Nullable WebSocketFrame next = channel.readOutbound();
+    @Nullable WebSocketFrame next = peer.readInbound();
     while (next != null) {
+      assertThat(next.isFinalFragment()).isTrue();
       texts.add(
           (next instanceof TextWebSocketFrame ? "text:" : "binary:")
               + next.content().toString(StandardCharsets.UTF_8));
       next.release();
-      next = channel.readOutbound();
+      next = peer.readInbound();
     }
     return texts;
   }
@@ -107,6 +114,35 @@ final class BridgeTest {
             "binary:" + large.toString(StandardCharsets.UTF_8),
             "binary:0\0");
     channel.finishAndReleaseAll();
+  }
+
+  @Test
+  void smallFramesReachTheSocketInOneBuffer() {
+    EmbeddedChannel channel = new EmbeddedChannel(new PacketBridge(new GatewayStats()));
+    String packet = "0d" + "x".repeat('d');
+    channel.writeOutbound(bytes(packet.repeat(500)));
+    assertThat(channel.outboundMessages()).hasSize(1);
+    assertThat(written(channel)).isEqualTo(Collections.nCopies(500, "binary:" + packet));
+    channel.finishAndReleaseAll();
+  }
+
+  @Test
+  void framesOfAllSizesKeepTheirOrder() {
+    List<String> lines = new ArrayList<>();
+    for (int size : new int[] {0, 1, 125, 126, 127, 16_384, 16_385, 3, 65_535, 65_536, 200_000}) {
+      lines.add("x".repeat(size));
+    }
+    // The headers of these need more room than was estimated, and the rest several buffers.
+    lines.addAll(Collections.nCopies(1_000, "y"));
+    lines.addAll(Collections.nCopies(30, "z".repeat(10_000)));
+    for (List<String> order : List.of(lines, lines.reversed())) {
+      EmbeddedChannel channel = new EmbeddedChannel(new LineBridge(new GatewayStats()));
+      ByteBuf all = bytes(String.join("\n", order) + "\n");
+      assertThat(channel.writeAndFlush(all).isSuccess()).isTrue();
+      assertThat(written(channel)).isEqualTo(order.stream().map(line -> "text:" + line).toList());
+      assertThat(all.refCnt()).isZero();
+      channel.finishAndReleaseAll();
+    }
   }
 
   @Test
@@ -165,9 +201,7 @@ final class BridgeTest {
   void whenTheProtocolEndsItTheLastWordsComeFirstAndTheAnswerIsAwaited() {
     EmbeddedChannel channel = new EmbeddedChannel(new LineBridge(new GatewayStats()), new Ending());
     channel.writeInbound(new TextWebSocketFrame("x"));
-    TextWebSocketFrame last = channel.readOutbound();
-    assertThat(last.text()).isEqualTo("last");
-    last.release();
+    assertThat(written(channel)).containsExactly("text:last");
     assertThat(closeCode(channel)).isEqualTo(1000);
     assertThat(channel.isOpen()).isTrue();
     channel.writeInbound(new CloseWebSocketFrame(1000, ""));
