@@ -104,6 +104,25 @@ final class HttpEventsIT {
   }
 
   @Test
+  void streamsOfOneTopicKeepTheirOwnIdsAndFilters() {
+    http.post(T + "/messages", "before").expect(200);
+    try (RawHttp offsets = follow("");
+        RawHttp bookmarks = follow("Blipmq-Bookmarks: true\r\n");
+        RawHttp filtered = followRetained("", "&filter=key%3D%3D'k'")) {
+      offsets.until("\n\n");
+      bookmarks.until("\n\n");
+      http.post(T + "/messages", "plain").expect(200);
+      http.post(T + "/messages", "keyed", "Blipmq-Key", "k").expect(200);
+      assertThat(offsets.until("\n\n")).startsWith("id: 1\ndata: {").contains("plain");
+      assertThat(bookmarks.until("\n\n")).startsWith("id: b").contains("plain");
+      String keyed = filtered.until("\n\n");
+      assertThat(keyed).startsWith("data: {").contains("keyed");
+      assertThat(offsets.until("\n\n")).isEqualTo("id: 2\n" + keyed);
+      assertThat(bookmarks.until("\n\n")).startsWith("id: b").endsWith("\n" + keyed);
+    }
+  }
+
+  @Test
   void aBrowserIsToldToReconnectSoon() {
     try (RawHttp events = follow("User-Agent: Mozilla/5.0\r\n")) {
       assertThat(events.until("\n\n")).isEqualTo("retry: 500\n\n");

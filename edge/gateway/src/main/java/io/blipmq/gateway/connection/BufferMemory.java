@@ -83,6 +83,18 @@ public final class BufferMemory {
     return new Written(channel);
   }
 
+  public long limitBytes() {
+    return limit;
+  }
+
+  /**
+   * Counts memory that connections share; a negative size frees it. It must be a small part of the
+   * limit, because closing one connection does not free it.
+   */
+  public synchronized void countShared(long bytes) {
+    used += bytes;
+  }
+
   /** Whether connections should hold less than usual. */
   boolean isShort() {
     return used > limit / 2;

@@ -14,6 +14,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -227,6 +228,13 @@ public final class Exchange {
   public void send(ByteBuf part) {
     if (isOpen()) {
       connection.send(part);
+    }
+  }
+
+  /** Sends arrays as one part of a streamed response. They are copied, so they may be shared. */
+  public void send(List<byte[]> pieces) {
+    if (isOpen()) {
+      connection.send(pieces);
     }
   }
 

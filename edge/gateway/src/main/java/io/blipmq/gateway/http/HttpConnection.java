@@ -16,6 +16,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -291,6 +292,10 @@ final class HttpConnection extends Connection {
 
   void send(ByteBuf part) {
     transmission().send(part);
+  }
+
+  void send(List<byte[]> pieces) {
+    transmission().send(pieces);
   }
 
   boolean isWritable() {

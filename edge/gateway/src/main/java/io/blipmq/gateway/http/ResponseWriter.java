@@ -22,6 +22,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import java.util.List;
 import java.util.Map;
 
 /** Writes the responses of one connection. Used on its event loop. */
@@ -148,8 +149,23 @@ final class ResponseWriter {
 
   /** Writes a part of a streamed response. */
   void send(ByteBuf part) {
+    sendExact(exact(part));
+  }
+
+  /** Writes arrays as one part of a streamed response. */
+  void send(List<byte[]> pieces) {
+    int bytes = 0;
+    for (byte[] piece : pieces) {
+      bytes += piece.length;
+    }
+    ByteBuf part = ctx.alloc().ioBuffer(bytes);
+    pieces.forEach(part::writeBytes);
+    sendExact(part);
+  }
+
+  private void sendExact(ByteBuf part) {
     countSent(part.readableBytes());
-    var ignored = write(new DefaultHttpContent(exact(part)));
+    var ignored = write(new DefaultHttpContent(part));
     if (!ctx.channel().isWritable()) {
       timer.sending(httpContext.config().requestTimeout().toMillis());
     }

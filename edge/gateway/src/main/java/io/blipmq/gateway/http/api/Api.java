@@ -48,7 +48,7 @@ public final class Api {
    */
   public static Routes routes(HttpConfig config, MqttAdministration mqtt, List<Route> more) {
     Receipts receipts = new Receipts(config.maxConsumers());
-    Messages messages = new Messages(config, receipts);
+    Messages messages = new Messages(config, receipts, new EventCache());
     LiveFigures live = new LiveFigures();
     SessionRequests sessions = new SessionRequests(mqtt);
     byte[] description = description();

@@ -3,28 +3,32 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.wire.JsonWriter;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
- * Collects server-sent events. An id is a line of its own, and belongs to the event that is written
- * next. One thread.
+ * Collects server-sent events as pieces, which it shares with other streams where it can. An id is
+ * a line of its own, and belongs to the event that is written next. One thread.
  */
 final class EventBuffer {
-  private static final byte[] ID = ascii("id: ");
   private static final byte[] DATA = ascii("data: ");
   private static final byte[] LINE_END = ascii("\n");
   private static final byte[] EVENT_END = ascii("\n\n");
   private static final byte[] HEARTBEAT = ascii(":\n\n");
   private static final byte[] RETRY = ascii("retry: 500\n\n");
 
+  private final EventCache cache;
   private final boolean payloads;
 
   /** Replaced whenever it is taken, because this memory is not counted. */
-  private JsonWriter events = new JsonWriter();
+  private List<byte[]> pieces = new ArrayList<>();
 
-  EventBuffer(boolean payloads) {
+  private int size;
+
+  EventBuffer(EventCache cache, boolean payloads) {
+    this.cache = cache;
     this.payloads = payloads;
   }
 
@@ -33,70 +37,91 @@ final class EventBuffer {
   }
 
   int size() {
-    return events.size();
+    return size;
   }
 
-  /** Returns the events, and empties this buffer. */
-  ByteBuf take() {
-    JsonWriter taken = events;
-    events = new JsonWriter();
-    return Unpooled.wrappedBuffer(taken.view());
+  /** Returns the events, and empties this buffer. The caller must not change the arrays. */
+  List<byte[]> take() {
+    List<byte[]> taken = pieces;
+    pieces = new ArrayList<>();
+    size = 0;
+    return taken;
+  }
+
+  private void add(byte[] piece) {
+    pieces.add(piece);
+    size += piece.length;
   }
 
   void id(long offset) {
-    events.raw(ID).value(offset).raw(LINE_END);
+    add(ascii("id: " + offset + "\n"));
   }
 
   /** Writes an id; an empty one makes the peer forget its last id. */
   void id(String text) {
-    events.raw(ID).raw(ascii(text)).raw(LINE_END);
+    add(ascii("id: " + text + "\n"));
   }
 
   /** Ends an event without data. A browser notes its id, and does not show it to the page. */
   void nothing() {
-    events.raw(LINE_END);
+    add(LINE_END);
   }
 
   void message(MessageJson.Place place, Message message) {
-    MessageJson.write(events.raw(DATA), place, null, message, payloads);
-    events.raw(EVENT_END);
+    add(cache.event(place, message, payloads));
+  }
+
+  /** Returns a message's event without its id. */
+  static byte[] encode(MessageJson.Place place, Message message, boolean payloads) {
+    JsonWriter event = new JsonWriter().raw(DATA);
+    MessageJson.write(event, place, null, message, payloads);
+    return end(event);
   }
 
   void retained(MessageJson.Place place, Message message) {
-    MessageJson.writeRetained(events.raw(DATA), place, message, payloads);
-    events.raw(EVENT_END);
+    JsonWriter event = new JsonWriter().raw(DATA);
+    MessageJson.writeRetained(event, place, message, payloads);
+    add(end(event));
   }
 
   void gap(Gap gap) {
-    named("gap").name("certain").value(gap.isCertain()).name("reason").value(gap.reason());
-    events.endObject().raw(EVENT_END);
+    JsonWriter event = named("gap").name("certain").value(gap.isCertain());
+    add(end(event.name("reason").value(gap.reason()).endObject()));
   }
 
   void gapWithoutData() {
-    events.raw(ascii("event: gap")).raw(EVENT_END);
+    add(ascii("event: gap\n\n"));
   }
 
   /** Writes an event that has only a name. */
   void notice(String name) {
-    named(name).endObject().raw(EVENT_END);
+    add(end(named(name).endObject()));
   }
 
   /**
    * Begins a named event. The space after "data:" is optional and left out, because the packages of
    * release 1.0.0 take every line that has it for a message.
    */
-  private JsonWriter named(String name) {
-    return events.raw(ascii("event: " + name + "\ndata:")).beginObject();
+  private static JsonWriter named(String name) {
+    return new JsonWriter().raw(ascii("event: " + name + "\ndata:")).beginObject();
+  }
+
+  private static byte[] end(JsonWriter event) {
+    ByteBuffer written = event.view();
+    byte[] whole = new byte[written.remaining() + EVENT_END.length];
+    written.get(whole, 0, written.remaining());
+    System.arraycopy(EVENT_END, 0, whole, event.size(), EVENT_END.length);
+    return whole;
   }
 
   void heartbeat() {
-    events.raw(HEARTBEAT);
+    add(HEARTBEAT);
   }
 
   /**
    * Tells a browser to reconnect soon. Its default of 3 seconds is much longer than an election.
    */
   void retry() {
-    events.raw(RETRY);
+    add(RETRY);
   }
 }

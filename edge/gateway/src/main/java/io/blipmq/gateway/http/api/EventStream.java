@@ -50,23 +50,26 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   private final Broker broker;
   private final EventRequest request;
   private final long heartbeatMillis;
+  private final EventCache cache;
   private final EventBuffer part;
   private @Nullable Subscriber subscriber;
   private Ids ids = Ids.NONE;
   private boolean sending;
   private @Nullable Future<?> timer;
 
-  private EventStream(Exchange exchange, EventRequest request, long heartbeatMillis) {
+  private EventStream(
+      Exchange exchange, EventRequest request, EventCache cache, long heartbeatMillis) {
     this.exchange = exchange;
     this.broker = exchange.services().broker();
     this.request = request;
     this.heartbeatMillis = heartbeatMillis;
-    this.part = new EventBuffer(exchange.access().principal().payloads());
+    this.cache = cache;
+    this.part = new EventBuffer(cache, exchange.access().principal().payloads());
   }
 
-  static void begin(Exchange exchange, EventRequest request, Duration heartbeat) {
+  static void begin(Exchange exchange, EventRequest request, EventCache cache, Duration heartbeat) {
     exchange.services().refuseIfGoingDown();
-    new EventStream(exchange, request, heartbeat.toMillis()).run();
+    new EventStream(exchange, request, cache, heartbeat.toMillis()).run();
   }
 
   private void run() {
@@ -77,6 +80,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
                 request.resumingOptions(),
                 request.bookmark(),
                 () -> exchange.post(this));
+    cache.join(exchange.services().buffers());
     exchange.hold(this);
     exchange.connection().countSubscriptions(() -> exchange.over() ? 0 : request.topics().size());
     // A topic that does not exist yet has no partitions, and is expected to get one.
@@ -298,6 +302,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     if (timer != null) {
       timer.cancel(false);
     }
+    cache.leave(exchange.services().buffers());
     broker.unsubscribe(subscriber().consumer());
   }
 }

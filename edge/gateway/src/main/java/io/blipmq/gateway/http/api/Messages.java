@@ -14,7 +14,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
  * Reads and receives a topic's messages. Reading changes nothing, so it is a GET, which any web
  * page can trigger with an image tag. Receiving advances a group, so it is a POST.
  */
-record Messages(HttpConfig config, Receipts receipts) {
+record Messages(HttpConfig config, Receipts receipts, EventCache cache) {
   /**
    * Reads messages without a group: a page of stored ones, or new ones as one response or as an
    * event stream, depending on what the client accepts.
@@ -38,7 +38,8 @@ record Messages(HttpConfig config, Receipts receipts) {
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
       answerHead(exchange, events ? EventStream.TYPE : Response.JSON);
     } else if (events) {
-      EventStream.begin(exchange, EventRequest.forTopic(exchange.request()), config.heartbeat());
+      EventStream.begin(
+          exchange, EventRequest.forTopic(exchange.request()), cache, config.heartbeat());
     } else {
       FetchEndpoint.begin(exchange, receipts, config.maxWait());
     }
@@ -53,7 +54,7 @@ record Messages(HttpConfig config, Receipts receipts) {
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
       answerHead(exchange, EventStream.TYPE);
     } else {
-      EventStream.begin(exchange, request, config.heartbeat());
+      EventStream.begin(exchange, request, cache, config.heartbeat());
     }
   }
 

@@ -10,6 +10,7 @@
  *   SettleEndpoint   POST …/ack, …/nack, …/extend settle those leases by their receipts
  *   JobEndpoint, LookupEndpoint ──▶ LongPoll   wait for jobs and keys
  *   EventStream GET  …/messages         server-sent events, as long as the peer stays
+ *     └─ EventBuffer ──▶ EventCache     encodes a message once for all streams
  *   TopicRequests, SubscriptionRequests, ScheduleRequests
  *   BackupRequests ──▶ FileStream       a copy of the journal, file by file
  * </pre>

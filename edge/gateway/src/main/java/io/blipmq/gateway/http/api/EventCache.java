@@ -1,0 +1,134 @@
+package io.blipmq.gateway.http.api;
+
+import io.blipmq.api.Message;
+import io.blipmq.gateway.connection.BufferMemory;
+import java.lang.ref.WeakReference;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps recently encoded messages, so that one encoding serves all event streams. Any thread.
+ *
+ * <p>A stream gets only the bytes that it would have encoded itself: an entry matches if it is for
+ * the same message object, the same place, and the same permission to see payloads. The engine has
+ * applied the stream's topics and filter before that. Ids differ between streams, and are not kept.
+ *
+ * <p>The cache exists while a stream is open, and counts in {@link BufferMemory} with its whole
+ * capacity. When it is full, it begins again empty. It does not keep a message alive.
+ */
+final class EventCache {
+  private static final int MAX_BYTES = 4 << 20;
+
+  /** The cache takes at most this fraction of the memory for buffers. */
+  private static final int LIMIT_DIVISOR = 64;
+
+  /** One entry takes at most this fraction of the cache. */
+  private static final int ENTRY_DIVISOR = 4;
+
+  private static final int ENTRY_OVERHEAD_BYTES = 128;
+  private static final int BYTES_PER_SLOT = 256;
+  private static final int SLOT_BYTES = 8;
+
+  /** Null while no stream is open. Replaced under the lock. */
+  private volatile @Nullable Table table;
+
+  /** Guarded by this. */
+  private int streams;
+
+  private static final class Table {
+    final long capacityBytes;
+    final AtomicReferenceArray<@Nullable Entry> slots;
+
+    /** Includes the entries that others have replaced. */
+    final AtomicLong usedBytes;
+
+    Table(long capacityBytes) {
+      this.capacityBytes = capacityBytes;
+      int count = Integer.highestOneBit((int) Math.max(1, capacityBytes / BYTES_PER_SLOT));
+      this.slots = new AtomicReferenceArray<>(count);
+      this.usedBytes = new AtomicLong((long) count * SLOT_BYTES);
+    }
+
+    /** Gives consecutive messages of a partition different slots. */
+    int slot(MessageJson.Place place, boolean payloads) {
+      int source = (place.topic().hashCode() * 31 + place.partition()) * 2 + (payloads ? 1 : 0);
+      int spread = (source * 2 + place.qos().level()) * 0x9E3779B9;
+      return ((spread >>> 16) + (int) place.offset()) & (slots.length() - 1);
+    }
+  }
+
+  private static final class Entry extends WeakReference<Message> {
+    final MessageJson.Place place;
+    final boolean payloads;
+    final byte[] event;
+
+    Entry(MessageJson.Place place, Message message, boolean payloads, byte[] event) {
+      super(message);
+      this.place = place;
+      this.payloads = payloads;
+      this.event = event;
+    }
+  }
+
+  /** Counts a stream, until {@link #leave}. All streams must pass the same memory. */
+  synchronized void join(BufferMemory memory) {
+    if (streams++ == 0) {
+      memory.countShared(capacityBytes(memory));
+      table = new Table(capacityBytes(memory));
+    }
+  }
+
+  synchronized void leave(BufferMemory memory) {
+    if (--streams == 0) {
+      table = null;
+      memory.countShared(-capacityBytes(memory));
+    }
+  }
+
+  private static long capacityBytes(BufferMemory memory) {
+    return Math.min(MAX_BYTES, memory.limitBytes() / LIMIT_DIVISOR);
+  }
+
+  /** Returns a message's event without its id. The caller must not change the array. */
+  byte[] event(MessageJson.Place place, Message message, boolean payloads) {
+    Table current = table;
+    if (current == null) {
+      return EventBuffer.encode(place, message, payloads);
+    }
+    int slot = current.slot(place, payloads);
+    Entry known = current.slots.get(slot);
+    if (known != null
+        && known.refersTo(message)
+        && known.payloads == payloads
+        && known.place.equals(place)) {
+      return known.event;
+    }
+    byte[] event = EventBuffer.encode(place, message, payloads);
+    // The entry may outlast the topic, and then holds its name.
+    long bytes = ENTRY_OVERHEAD_BYTES + 2L * place.topic().length() + event.length;
+    if (bytes <= current.capacityBytes / ENTRY_DIVISOR) {
+      Table withRoom = reserve(current, bytes);
+      if (withRoom != null) {
+        withRoom.slots.lazySet(slot, new Entry(place, message, payloads, event));
+      }
+    }
+    return event;
+  }
+
+  /** Returns the table that has counted the bytes; null if the last stream has ended. */
+  private @Nullable Table reserve(Table first, long bytes) {
+    Table current = first;
+    while (current != null && current.usedBytes.addAndGet(bytes) > current.capacityBytes) {
+      current = replace(current);
+    }
+    return current;
+  }
+
+  private synchronized @Nullable Table replace(Table full) {
+    if (table == full) {
+      table = new Table(full.capacityBytes);
+    }
+    return table;
+  }
+}
