@@ -14,6 +14,15 @@ import org.jspecify.annotations.Nullable;
  * this class: it looks for them before chunks are cut off, and before it answers.
  */
 public final class PartitionArrivals {
+  /**
+   * The distances from the partition's end that get a landmark inside a chunk. Most subscribers
+   * have missed only a few messages, and each one that they skip may cost a read of the log.
+   */
+  private static final int[] RECENT_DISTANCES = {64, 16, 4, 1};
+
+  /** Such a landmark is worth its memory only after this many kept messages. */
+  private static final int MIN_SKIPPED = 16;
+
   private final Partition partition;
   private final ChunkChain chain;
   private final History history;
@@ -263,14 +272,24 @@ public final class PartitionArrivals {
     memory.unlink();
   }
 
-  /** Adds the end of each chunk with kept messages, up to a chunk; null for all of them. */
+  /** Adds the landmarks of each chunk with kept messages, up to a chunk; null for all of them. */
   private void addLandmarks(ArrivalIndex landmarks, @Nullable Chunk until) {
     Chunk chunk = unindexed;
     for (; chunk != null && chunk != until; chunk = chunk.next) {
-      long number = end(chunk) > floor ? lastIn(chunk, chunk.end) : 0;
-      if (number > 0) {
-        landmarks.add(end(chunk), number);
+      for (int distance : RECENT_DISTANCES) {
+        long offset = chain.next() - distance;
+        if (offset > chunk.base && offset < end(chunk) && offset - floor >= MIN_SKIPPED) {
+          addLandmark(landmarks, chunk, offset);
+        }
       }
+      addLandmark(landmarks, chunk, end(chunk));
+    }
+  }
+
+  private void addLandmark(ArrivalIndex landmarks, Chunk chunk, long offset) {
+    long number = offset > floor ? lastIn(chunk, offset) : 0;
+    if (number > 0) {
+      landmarks.add(offset, number);
     }
   }
 

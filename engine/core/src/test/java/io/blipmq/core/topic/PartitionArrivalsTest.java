@@ -114,6 +114,25 @@ class PartitionArrivalsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(ints = {80, 200, 1_000})
+  void skipsLittleOfTheLogForAFewMissedMessages(int count) {
+    List<ArrivalMark> marks = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      marks.add(now());
+      publish(1);
+    }
+    for (int restarts = 0; restarts < 2; restarts++) {
+      restartFromCheckpoint();
+
+      for (int missed = 1; missed <= 16; missed++) {
+        int offset = count - missed;
+        assertThat(partition().arrivals().seek(marks.get(offset)).position().offset())
+            .isBetween(missed == 1 ? offset : offset - 3L * missed, (long) offset);
+      }
+    }
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void knowsToTheMessageWhatRetentionHasRemoved(int mode) {
     engine = mode == 0 ? Engine.inMemory() : engine;
