@@ -27,6 +27,9 @@ final class Backpressure {
   private final List<PartitionReader> readers;
   private boolean limited;
 
+  /** The number of readers that are not passive. */
+  private int activeReaders;
+
   /** Offsets below this one can be assigned without checking the readers that block publishers. */
   private long roomBelow;
 
@@ -157,10 +160,15 @@ final class Backpressure {
     limited |= topicHoldsBack();
   }
 
-  /** Remembers the position of the last reader before it leaves. */
-  void leaves(PartitionReader reader) {
-    if (readers.stream().anyMatch(other -> !other.equals(reader) && !other.isPassive())
-        || !readers.contains(reader)) {
+  /** Notes that a reader has been added. */
+  void joined(PartitionReader reader) {
+    activeReaders += reader.isPassive() ? 0 : 1;
+  }
+
+  /** Notes that a reader has been removed, and remembers the position of the last one. */
+  void left(PartitionReader reader) {
+    activeReaders -= reader.isPassive() ? 0 : 1;
+    if (activeReaders > 0) {
       return;
     }
     if (reader.isPassive()) {

@@ -301,6 +301,7 @@ public final class Partition {
   public void follow(PartitionReader reader, boolean limits) {
     runLocked(() -> {
       readers.add(reader);
+      backpressure.joined(reader);
       followed = true;
       eviction.followed(reader);
       backpressure.changed(limits);
@@ -322,9 +323,10 @@ public final class Partition {
     boolean sweep;
     lock.lock();
     try {
-      backpressure.leaves(reader);
       eviction.marks().add(reader);
-      readers.remove(reader);
+      if (readers.remove(reader)) {
+        backpressure.left(reader);
+      }
       if (orderedReaders != null && !orderedReaders.remove(reader)) {
         orderedReaders = null;
       }
