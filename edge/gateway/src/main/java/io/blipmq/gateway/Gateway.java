@@ -56,7 +56,13 @@ import org.jspecify.annotations.Nullable;
 /** The listeners and their connections. Any thread. */
 public final class Gateway implements AutoCloseable {
   private static final Logger LOG = Logger.of(Gateway.class);
-  private static final int BACKLOG = 1_024;
+
+  /**
+   * The kernel lowers this to its own limit. A client that does not fit in the backlog tries again
+   * only after a second or more.
+   */
+  private static final int BACKLOG = 65_535;
+
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final Duration LAST_WRITES = Duration.ofSeconds(2);
   private static final Duration READING_PATIENCE = Duration.ofSeconds(10);

@@ -9,6 +9,7 @@ import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.Future;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a connection's tasks on its current event loop. {@link EventLoops} can move a connection, so
@@ -23,7 +24,12 @@ public final class ChannelExecutor implements Executor {
   private static final AttributeKey<ChannelExecutor> KEY =
       AttributeKey.valueOf(ChannelExecutor.class, "");
 
+  private static final long INPUT_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private final Channel channel;
+
+  /** The registration with the current event loop; null before the first one. */
+  FairIoHandler.@Nullable Socket socket;
 
   // Used on the event loop, to measure the activity of each connection.
   boolean moving;
@@ -68,6 +74,15 @@ public final class ChannelExecutor implements Executor {
   /** Returns the time of the clock that {@link #schedule} follows. */
   public long nanoTime() {
     return channel.eventLoop().ticker().nanoTime();
+  }
+
+  /**
+   * Returns the time until a deadline for the peer. It does not pass while the peer's input waits
+   * for its turn, because that delay is not the peer's fault. Call it on the event loop.
+   */
+  public long nanosUntil(long deadlineNanos) {
+    long left = deadlineNanos - nanoTime();
+    return left <= 0 && socket != null && socket.isWaiting() ? INPUT_WAIT_NANOS : left;
   }
 
   /** Whether the caller is on the event loop of the connection. */

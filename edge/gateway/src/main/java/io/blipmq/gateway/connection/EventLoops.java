@@ -8,6 +8,7 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Ticker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -59,7 +60,10 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     private int leaving;
 
     private Loop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers) {
-      super(group, executor, handlers);
+      super(
+          group,
+          executor,
+          own -> new FairIoHandler(handlers.newHandler(own), Ticker.systemTicker()));
     }
 
     private EventLoops group() {

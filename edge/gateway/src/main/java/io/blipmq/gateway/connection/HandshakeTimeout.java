@@ -29,7 +29,11 @@ public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    timer = ctx.executor().schedule(() -> passed(ctx), limit.toMillis(), TimeUnit.MILLISECONDS);
+    waitFor(ctx, TimeUnit.MILLISECONDS.toNanos(limit.toMillis()));
+  }
+
+  private void waitFor(ChannelHandlerContext ctx, long nanos) {
+    timer = ctx.executor().schedule(() -> passed(ctx), nanos, TimeUnit.NANOSECONDS);
   }
 
   @Override
@@ -41,6 +45,12 @@ public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
   }
 
   private void passed(ChannelHandlerContext ctx) {
+    ChannelExecutor executor = ChannelExecutor.of(ctx.channel());
+    long left = executor.nanosUntil(executor.nanoTime());
+    if (left > 0) {
+      waitFor(ctx, left);
+      return;
+    }
     StreamConnection stream = ctx.pipeline().get(StreamConnection.class);
     if (!ctx.isRemoved() && (stream == null || !stream.abandonPasswordCheck())) {
       stats.countProtocolError();

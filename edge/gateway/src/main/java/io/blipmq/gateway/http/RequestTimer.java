@@ -93,7 +93,7 @@ final class RequestTimer {
     if (!on || !channel.isActive()) {
       return;
     }
-    long left = deadlineNanos - executor.nanoTime();
+    long left = executor.nanosUntil(deadlineNanos);
     if (left <= 0 && sending && unsent() < unsentBytes) {
       unsentBytes = unsent();
       deadlineNanos = executor.nanoTime() + limitNanos;

@@ -33,7 +33,7 @@ final class KeepAlive {
   }
 
   private void look() {
-    long left = lastHeardNanos + limitNanos - executor.nanoTime();
+    long left = executor.nanosUntil(lastHeardNanos + limitNanos);
     if (left <= 0) {
       silent.run();
     } else {

@@ -1,0 +1,270 @@
+package io.blipmq.gateway.connection;
+
+import io.netty.channel.Channel;
+import io.netty.channel.IoEvent;
+import io.netty.channel.IoHandle;
+import io.netty.channel.IoHandler;
+import io.netty.channel.IoHandlerContext;
+import io.netty.channel.IoRegistration;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.EpollIoEvent;
+import io.netty.channel.epoll.EpollIoHandle;
+import io.netty.channel.epoll.EpollIoOps;
+import io.netty.channel.nio.NioIoHandle;
+import io.netty.channel.unix.FileDescriptor;
+import io.netty.util.concurrent.Ticker;
+import java.nio.channels.SelectableChannel;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the turns of an event loop short while thousands of clients connect, subscribe or leave at
+ * once. Netty alone serves every ready socket before it runs a task or polls again. Used on the
+ * event loop, except for {@link #wakeup}.
+ *
+ * <p>A connection that was recently active is always served. The others are in two lanes, and each
+ * lane gets a slice of every turn: one for listeners and for connections that are new or ending,
+ * and one for established connections that were quiet. An event that does not fit is ignored. Its
+ * bytes stay in the kernel, and the next poll reports it again, because both transports are
+ * level-triggered.
+ *
+ * <p>A lane works in rounds: a socket that becomes ready while others wait is served after all of
+ * them. So no socket starves, and a listener accepts no faster than handshakes are completed.
+ */
+final class FairIoHandler implements IoHandler {
+  static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
+
+  /**
+   * The slice grows by this fraction of a round's age, so that a round ends even if the turns are
+   * long, or if polling the waiting sockets is expensive.
+   */
+  private static final int GROWTH_DIVISOR = 128;
+
+  /** A connection is new until it has had this many events, or has reached {@link #NEW_NANOS}. */
+  static final int NEW_EVENTS = 16;
+
+  static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(5);
+  static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final IoHandler transport;
+  private final Ticker clock;
+  private final Lane changing = new Lane();
+  private final Lane quiet = new Lane();
+
+  private long turn;
+
+  /** Whether this turn has had an event, and when its first one was. */
+  private boolean begun;
+
+  private long nowNanos;
+
+  FairIoHandler(IoHandler transport, Ticker clock) {
+    this.transport = transport;
+    this.clock = clock;
+  }
+
+  @Override
+  public int run(IoHandlerContext context) {
+    turn++;
+    begun = false;
+    int events = transport.run(context);
+    changing.endTurn();
+    quiet.endTurn();
+    return events;
+  }
+
+  @Override
+  public IoRegistration register(IoHandle handle) throws Exception {
+    // Netty has no other public way from a handle to its channel.
+    Channel channel = ((Channel.Unsafe) handle).voidPromise().channel();
+    Socket socket =
+        handle instanceof NioIoHandle
+            ? new JdkSocket(channel, handle)
+            : new EpollSocket(channel, handle);
+    ChannelExecutor.of(channel).socket = socket;
+    return transport.register(socket);
+  }
+
+  @Override
+  public void initialize() {
+    transport.initialize();
+  }
+
+  @Override
+  public void prepareToDestroy() {
+    transport.prepareToDestroy();
+  }
+
+  @Override
+  public void destroy() {
+    transport.destroy();
+  }
+
+  @Override
+  public void wakeup() {
+    transport.wakeup();
+  }
+
+  @Override
+  public boolean isCompatible(Class<? extends IoHandle> type) {
+    return transport.isCompatible(type);
+  }
+
+  private final class Lane {
+    private long round;
+    private long roundBeganNanos;
+    private long spentNanos;
+
+    /** Whether the round began in an earlier turn. */
+    private boolean behind;
+
+    /** Whether this turn has left a socket of the round waiting. */
+    private boolean unfinished;
+
+    long nextRound() {
+      return behind ? round + 1 : round;
+    }
+
+    boolean admits(long socketRound) {
+      if (socketRound > round) {
+        return false;
+      }
+      roundBeganNanos = behind ? roundBeganNanos : nowNanos;
+      unfinished = spentNanos >= SLICE_NANOS + (nowNanos - roundBeganNanos) / GROWTH_DIVISOR;
+      return !unfinished;
+    }
+
+    void endTurn() {
+      behind = unfinished;
+      round += unfinished ? 0 : 1;
+      unfinished = false;
+      spentNanos = 0;
+    }
+  }
+
+  /** A channel's registration with this event loop. */
+  // The interface's close may throw any exception.
+  @SuppressWarnings("try")
+  abstract class Socket implements IoHandle {
+    final IoHandle handle;
+    private final boolean listens;
+    private long openedNanos = clock.nanoTime();
+    private long servedNanos = openedNanos;
+
+    /** The number of events served, up to {@link #NEW_EVENTS}. */
+    private int events;
+
+    /** The lane in which an event waits, its round there, and the last turn that reported it. */
+    private @Nullable Lane lane;
+
+    private long round;
+    private long reportedTurn;
+
+    Socket(Channel channel, IoHandle handle) {
+      this.handle = handle;
+      this.listens = channel instanceof ServerChannel;
+      Socket beforeMove = ChannelExecutor.of(channel).socket;
+      if (beforeMove != null) {
+        openedNanos = beforeMove.openedNanos;
+        servedNanos = beforeMove.servedNanos;
+        events = beforeMove.events;
+      }
+    }
+
+    /** Returns whether the last turn has left an event of this socket waiting. */
+    final boolean isWaiting() {
+      return lane != null && reportedTurn == turn;
+    }
+
+    abstract boolean isHangUp(IoEvent event);
+
+    @Override
+    public final void handle(IoRegistration registration, IoEvent event) {
+      if (!begun) {
+        begun = true;
+        nowNanos = clock.nanoTime();
+      }
+      Lane own = lane == null ? join(event) : lane;
+      if (own == null) {
+        serve(registration, event);
+      } else if (own.admits(round)) {
+        lane = null;
+        long beganNanos = clock.nanoTime();
+        serve(registration, event);
+        own.spentNanos += clock.nanoTime() - beganNanos;
+      } else {
+        reportedTurn = turn;
+      }
+    }
+
+    /** Enters the lane for an event, and returns it; null if the event need not wait. */
+    private @Nullable Lane join(IoEvent event) {
+      boolean isNew = events < NEW_EVENTS && nowNanos - openedNanos < NEW_NANOS;
+      if (listens || isNew || isHangUp(event)) {
+        lane = changing;
+      } else if (nowNanos - servedNanos >= QUIET_NANOS) {
+        lane = quiet;
+      } else {
+        return null;
+      }
+      round = lane.nextRound();
+      return lane;
+    }
+
+    private void serve(IoRegistration registration, IoEvent event) {
+      servedNanos = nowNanos;
+      events = Math.min(events + 1, NEW_EVENTS);
+      handle.handle(registration, event);
+    }
+
+    @Override
+    public final void registered() {
+      handle.registered();
+    }
+
+    @Override
+    public final void unregistered() {
+      handle.unregistered();
+    }
+
+    @Override
+    public final void close() throws Exception {
+      handle.close();
+    }
+  }
+
+  @SuppressWarnings("try")
+  private final class EpollSocket extends Socket implements EpollIoHandle {
+    EpollSocket(Channel channel, IoHandle handle) {
+      super(channel, handle);
+    }
+
+    @Override
+    boolean isHangUp(IoEvent event) {
+      return ((EpollIoEvent) event).ops().contains(EpollIoOps.EPOLLRDHUP);
+    }
+
+    @Override
+    public FileDescriptor fd() {
+      return ((EpollIoHandle) handle).fd();
+    }
+  }
+
+  @SuppressWarnings("try")
+  private final class JdkSocket extends Socket implements NioIoHandle {
+    JdkSocket(Channel channel, IoHandle handle) {
+      super(channel, handle);
+    }
+
+    /** The JDK's selector cannot tell the end of the input from other input. */
+    @Override
+    boolean isHangUp(IoEvent event) {
+      return false;
+    }
+
+    @Override
+    public SelectableChannel selectableChannel() {
+      return ((NioIoHandle) handle).selectableChannel();
+    }
+  }
+}

@@ -1,0 +1,315 @@
+package io.blipmq.gateway.connection;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.ManualIoEventLoop;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.MockTicker;
+import io.netty.util.concurrent.Ticker;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Real sockets on a loop that the test turns by hand. Each read uses up a lane's slice. */
+final class FairIoHandlerTest {
+  private static final int CROWD = 20;
+
+  private final MockTicker clock = Ticker.newMockTicker();
+  private final List<Client> clients = new ArrayList<>();
+  private final List<Channel> accepted = new ArrayList<>();
+  private final List<Channel> served = new ArrayList<>();
+  private ManualIoEventLoop loop;
+  private InetSocketAddress address;
+
+  private record Client(Socket socket, Channel channel) {
+    void send() throws IOException {
+      socket.getOutputStream().write(1);
+    }
+  }
+
+  static Stream<String> transports() {
+    return Epoll.isAvailable() ? Stream.of("epoll", "jdk") : Stream.of("jdk");
+  }
+
+  private void listen(String transport) {
+    boolean epoll = transport.equals("epoll");
+    IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+    loop =
+        new ManualIoEventLoop(
+            null,
+            Thread.currentThread(),
+            own -> new FairIoHandler(handlers.newHandler(own), clock),
+            clock);
+    ChannelFuture bound =
+        new ServerBootstrap()
+            .group(loop)
+            .channel(epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
+            .childHandler(
+                new ChannelInitializer<>() {
+                  @Override
+                  protected void initChannel(Channel channel) {
+                    accepted.add(channel);
+                    channel.pipeline().addLast(new SlowReader());
+                  }
+                })
+            .bind(InetAddress.getLoopbackAddress(), 0);
+    turnUntil(bound::isDone);
+    address = (InetSocketAddress) bound.channel().localAddress();
+  }
+
+  private final class SlowReader extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+      ((ByteBuf) bytes).release();
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+      served.add(ctx.channel());
+      clock.advance(2 * FairIoHandler.SLICE_NANOS, NANOSECONDS);
+    }
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    for (Client client : clients) {
+      client.socket().close();
+    }
+    var _ = loop.shutdownGracefully(0, 0, NANOSECONDS);
+    turnUntil(loop::isTerminated);
+  }
+
+  private void turnUntil(BooleanSupplier done) {
+    while (!done.getAsBoolean()) {
+      assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
+      loop.runNow();
+    }
+  }
+
+  /** Runs one turn, and returns the connections that it served. */
+  private List<Channel> turn() {
+    served.clear();
+    loop.runNow();
+    return List.copyOf(served);
+  }
+
+  private Client connect() throws IOException {
+    int before = accepted.size();
+    var socket = new Socket(address.getAddress(), address.getPort());
+    socket.setTcpNoDelay(true);
+    turnUntil(() -> accepted.size() > before);
+    clients.add(new Client(socket, accepted.getLast()));
+    return clients.getLast();
+  }
+
+  private List<Client> crowd() throws IOException {
+    List<Client> crowd = new ArrayList<>();
+    while (crowd.size() < CROWD) {
+      crowd.add(connect());
+    }
+    return crowd;
+  }
+
+  private Client busyClient() throws IOException {
+    Client client = connect();
+    for (int i = 0; i < FairIoHandler.NEW_EVENTS; i++) {
+      served.clear();
+      client.send();
+      turnUntil(() -> !served.isEmpty());
+    }
+    return client;
+  }
+
+  private static void send(List<Client> all) throws IOException {
+    for (Client client : all) {
+      client.send();
+    }
+  }
+
+  private static List<Channel> channels(List<Client> all) {
+    return all.stream().map(Client::channel).toList();
+  }
+
+  private void assertServedInEveryTurn(Client busy, List<Client> crowd) throws IOException {
+    List<Channel> all = new ArrayList<>();
+    for (int i = 0; i < CROWD; i++) {
+      busy.send();
+      assertThat(turn()).hasSize(2).contains(busy.channel());
+      all.addAll(served);
+    }
+    assertThat(all).containsAll(channels(crowd));
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void newConnectionsDoNotHoldUpABusyOne(String transport) throws IOException {
+    listen(transport);
+    Client busy = busyClient();
+    List<Client> crowd = crowd();
+
+    send(crowd);
+
+    assertServedInEveryTurn(busy, crowd);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void quietConnectionsThatWakeUpDoNotHoldUpABusyOne(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = crowd();
+    clock.advance(FairIoHandler.NEW_NANOS, NANOSECONDS);
+    Client busy = busyClient();
+
+    send(crowd);
+
+    assertServedInEveryTurn(busy, crowd);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void newConnectionsDoNotHoldUpAQuietOne(String transport) throws IOException {
+    listen(transport);
+    Client quiet = connect();
+    clock.advance(FairIoHandler.NEW_NANOS, NANOSECONDS);
+    send(crowd());
+    turn();
+
+    quiet.send();
+
+    assertThat(turn()).hasSize(2).contains(quiet.channel());
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void closingConnectionsDoNotHoldUpAnother(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = crowd();
+    // Only epoll can tell a close from other input, which protects quiet connections too.
+    Client quiet = connect();
+    clock.advance(FairIoHandler.NEW_NANOS, NANOSECONDS);
+    Client other = transport.equals("epoll") ? quiet : busyClient();
+    for (Client client : crowd) {
+      client.socket().close();
+    }
+    turn();
+
+    other.send();
+
+    assertThat(turn()).contains(other.channel());
+    assertThat(channels(crowd)).filteredOn(Channel::isOpen).hasSize(CROWD - 2);
+    turnUntil(() -> channels(crowd).stream().noneMatch(Channel::isOpen));
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void laterInputAndLaterClientsWaitForThoseThatAreWaiting(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = crowd();
+    send(crowd);
+    List<Channel> order = new ArrayList<>(turn());
+
+    try (var _ = new Socket(address.getAddress(), address.getPort())) {
+      while (order.size() < CROWD) {
+        send(crowd);
+        order.addAll(turn());
+      }
+
+      assertThat(order).containsExactlyInAnyOrderElementsOf(channels(crowd));
+      assertThat(accepted).hasSize(CROWD);
+      turnUntil(() -> accepted.size() > CROWD);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aLongRoundGetsLongerSlices(String transport) throws IOException {
+    listen(transport);
+    send(crowd());
+    assertThat(turn()).hasSize(1);
+
+    clock.advance(Duration.ofSeconds(3).toNanos(), NANOSECONDS);
+
+    assertThat(turn()).hasSize(4);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aConnectionIsNotNewAfterAMove(String transport) throws IOException {
+    listen(transport);
+    Client busy = busyClient();
+    turnUntil(busy.channel().deregister()::isDone);
+    turn();
+    turnUntil(busy.channel().eventLoop().register(busy.channel())::isDone);
+    List<Client> crowd = crowd();
+
+    send(crowd);
+
+    assertServedInEveryTurn(busy, crowd);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aHandshakeDoesNotTimeOutWhileItWaitsForItsTurn(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = crowd();
+    Client silent = connect();
+    for (Channel channel : accepted) {
+      channel
+          .pipeline()
+          .addFirst(
+              new HandshakeTimeout(Duration.ofMillis(1), new GatewayStats()),
+              new ChannelInboundHandlerAdapter() {
+                @Override
+                public void channelReadComplete(ChannelHandlerContext ctx) {
+                  HandshakeTimeout.met(ctx);
+                  ctx.fireChannelReadComplete();
+                }
+              });
+    }
+
+    send(crowd);
+    turnUntil(() -> !silent.channel().isOpen());
+
+    assertThat(served).hasSizeLessThan(CROWD);
+    assertThat(channels(crowd)).allMatch(Channel::isOpen);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aDeadlinePassesIfTheWaitingInputIsNotReadAnymore(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = crowd();
+    send(crowd);
+    List<Channel> waiting = new ArrayList<>(channels(crowd));
+    waiting.removeAll(turn());
+    ChannelExecutor executor = ChannelExecutor.of(waiting.getLast());
+    assertThat(executor.nanosUntil(0)).isPositive();
+
+    waiting.getLast().config().setAutoRead(false);
+    turn();
+
+    assertThat(executor.nanosUntil(0)).isNegative();
+  }
+}
