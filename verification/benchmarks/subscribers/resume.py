@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Measures what it costs to resume event streams. Requires a built checkout, and takes about two minutes.
+"""Measures what it costs to resume event streams. Requires a built checkout, and takes about a minute.
 
 1. The time from connecting until five missed messages have arrived, with few and with many stored.
-2. A publisher's confirmation times while many streams reconnect at once.
+2. A publisher's confirmation times while many streams open, reconnect or close at once.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from broker_process import HOST, BrokerProcess, check
 
 TOPICS = 100
 MISSED = 5
-PHASE_SECONDS = 5
+PHASE_SECONDS = 2
 
 
 class Api:
@@ -127,31 +127,38 @@ def publish_steadily(port: int, streams: int, pipe: Connection) -> None:
             millis = []
 
 
+class Publisher:
+    """Publishes to the users' topics from a process of its own, until the stack closes."""
+
+    def __init__(self, stack: ExitStack, port: int, users: int) -> None:
+        self._pipe, other_end = multiprocessing.Pipe()
+        process = multiprocessing.Process(target=publish_steadily, args=(port, users, other_end))
+        process.start()
+        stack.callback(process.kill)
+
+    def report(self, title: str = "") -> None:
+        """Prints the confirmation times since the previous call, or discards them if there is no title."""
+        self._pipe.send(None)
+        check(self._pipe.poll(120), "the publisher has stopped")
+        millis = sorted(self._pipe.recv())
+        median, p99, longest = (millis[int((len(millis) - 1) * share)] for share in (0.5, 0.99, 1))
+        if title:
+            print(f"{title}: {len(millis):,} publishes, median {median:.1f}, p99 {p99:.1f}, max {longest:.1f} ms")
+
+
 def measure_crowd(folder: Path, count: int) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with ExitStack() as stack:
         broker = BrokerProcess(stack, folder / "crowd")
         broker.start()
-        pipe, other_end = multiprocessing.Pipe()
-        publisher = multiprocessing.Process(target=publish_steadily, args=(broker.port, count, other_end))
-        publisher.start()
-        stack.callback(publisher.kill)
-
-        def confirmations(title: str = "") -> None:
-            pipe.send(None)
-            check(pipe.poll(120), "the publisher has stopped")
-            millis = sorted(pipe.recv())
-            median, p99, longest = (millis[int((len(millis) - 1) * share)] for share in (0.5, 0.99, 1))
-            if title:
-                print(f"{title}: {len(millis):,} publishes, median {median:.1f}, p99 {p99:.1f}, max {longest:.1f} ms")
-
-        api = Api(broker.port)
+        publisher, api = Publisher(stack, broker.port, count), Api(broker.port)
         tokens = [api.post("tokens", json.dumps({"topics": [f"users/{user}/#", "news"]})) for user in range(count)]
         queries = [f"access_token={json.loads(answer)['token']}" for answer in tokens]
+        publisher.report()
         streams = follow(broker.port, queries, b"event: bookmark")
-        confirmations()
+        publisher.report(f"{count:,} streams open")
         time.sleep(PHASE_SECONDS)
-        confirmations(f"{count:,} streams are open")
+        publisher.report("they stay open")
         for storm in range(3):
             for peer, _ in streams:
                 peer.close()
@@ -159,21 +166,29 @@ def measure_crowd(folder: Path, count: int) -> None:
             began = time.perf_counter()
             resuming = [f"{query}&after={streams[index][1]}" for index, query in enumerate(queries)]
             streams = follow(broker.port, resuming, f'"news {storm}"'.encode())
-            confirmations(f"all resume in {time.perf_counter() - began:.1f} s")
+            publisher.report(f"all resume in {time.perf_counter() - began:.1f} s")
             time.sleep(PHASE_SECONDS)
-            confirmations()
+            publisher.report()
+        for peer, _ in streams:
+            peer.close()
+        time.sleep(PHASE_SECONDS)
+        publisher.report("all close")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     for name, default in {"few": 10_000, "many": 1_000_000, "rounds": 500, "streams": 5_000}.items():
         parser.add_argument(f"--{name}", type=int, default=default)
+    parser.add_argument("--part", type=int, choices=(1, 2), help="run only this part")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
-        print(f"resuming {TOPICS} topics after {MISSED} missed messages, median of {arguments.rounds}:")
-        few, many = (measure_resume(Path(folder), each, arguments.rounds) for each in (arguments.few, arguments.many))
-        print(f"ratio: {many[0] / few[0]:.2f}; after a restart {many[1] / few[1]:.2f}", flush=True)
-        measure_crowd(Path(folder), arguments.streams)
+        if arguments.part != 2:
+            print(f"resuming {TOPICS} topics after {MISSED} missed messages, median of {arguments.rounds}:")
+            sizes = arguments.few, arguments.many
+            few, many = (measure_resume(Path(folder), each, arguments.rounds) for each in sizes)
+            print(f"ratio: {many[0] / few[0]:.2f}; after a restart {many[1] / few[1]:.2f}", flush=True)
+        if arguments.part != 1:
+            measure_crowd(Path(folder), arguments.streams)
 
 
 if __name__ == "__main__":
