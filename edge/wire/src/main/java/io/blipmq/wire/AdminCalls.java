@@ -86,8 +86,7 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
       case "topic.purge" -> rows(admin.purge(topic(in), in.numbers("up_to")));
       case "topic.preview_purge" -> rows(admin.previewPurge(topic(in), in.numbers("up_to")));
       case "topic.browse" -> rows(admin.browse(topic(in), browseOptions(in)));
-      case "retained.list" ->
-          page(admin.retained(pattern(in), in.text("after").orElse(""), max(in)), AdminTags::row);
+      case "retained.list" -> page(retainedPage(admin, in), AdminTags::row);
       case "group.settings" ->
           List.of(Tags.of(admin.groupSettings(pattern(in), group(in)).toMap()));
       case "group.alter" ->
@@ -231,6 +230,21 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
   public List<Map.Entry<String, Message>> retained(String pattern, String after, int max) {
     Tags page = Tags.NONE.with(PATTERN, pattern).with("after", after).with("max", max);
     return call("retained.list", page).stream().map(AdminTags::retained).toList();
+  }
+
+  @Override
+  public List<Map.Entry<String, Message>> retainedBefore(
+      String group, String pattern, String after, int max) {
+    Tags page = ofGroup(pattern, group).with("after", after).with("max", max);
+    return call("retained.list", page).stream().map(AdminTags::retained).toList();
+  }
+
+  private static List<Map.Entry<String, Message>> retainedPage(
+      RetainedSource<Message> source, Tags in) {
+    String after = in.text("after").orElse("");
+    return in.text(GROUP).isPresent()
+        ? source.retainedBefore(group(in), pattern(in), after, max(in))
+        : source.retained(pattern(in), after, max(in));
   }
 
   @Override

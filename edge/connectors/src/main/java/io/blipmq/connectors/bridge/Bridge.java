@@ -230,9 +230,9 @@ public final class Bridge implements AutoCloseable {
       return forwarder(localSink, received);
     }
 
-    RetainedCopy outwardCopy(Sink remote) {
+    RetainedCopy outwardCopy(Sink remote, UnaryOperator<Incoming> prepare) {
       Forwarder out = forwarder(remote, sent);
-      return new RetainedCopy(state, drops, one -> out.forward(repair.track(one)), ended);
+      return new RetainedCopy(state, drops, one -> out.forward(prepare.apply(one)), ended);
     }
 
     void close() {
@@ -284,6 +284,7 @@ public final class Bridge implements AutoCloseable {
     remoteGroups.fetchRetained(
         remote,
         new RetainedCopy(state, drops, link.inward()::forward, link.ended),
+        repair::isAhead,
         this::established);
     for (String pattern : inbound.subscribed()) {
       consume(remote, pattern, link.inward(), UnaryOperator.identity(), link);
@@ -300,11 +301,13 @@ public final class Bridge implements AutoCloseable {
    * end up with the local value.
    */
   private void sendRetained(Sink remote, Link link) {
-    RetainedCopy copy = link.outwardCopy(remote);
+    // Not tracked: the digests have these values already, and must keep them through a cut.
+    RetainedCopy copy = link.outwardCopy(remote, UnaryOperator.identity());
     for (String pattern : options.out()) {
       copy.all(
           SENT_NOTE + pattern,
           after -> state.retained(pattern, after, RetainedCopy.PAGE),
+          (topic, value) -> repair.copies(topic, value, inbound.matches(topic)),
           this::established);
     }
   }
@@ -345,7 +348,7 @@ public final class Bridge implements AutoCloseable {
       for (String pattern : options.out()) {
         consume(local, pattern, link.forwarder(remote, sent), this::outgoing, link);
       }
-      RetainedCopy copy = link.outwardCopy(remote);
+      RetainedCopy copy = link.outwardCopy(remote, repair::track);
       repair.connected((topic, value) -> {
         var ignored = copy.one(topic, value);
       });
@@ -411,7 +414,9 @@ public final class Bridge implements AutoCloseable {
               drops.add(incoming.topic(), reason);
               incoming.refused().accept(reason);
             });
-    if (inbound.matches(incoming.topic())) {
+    if (incoming.isRetained() && repair.supersedes(incoming.topic())) {
+      incoming.settled().run();
+    } else if (inbound.matches(incoming.topic())) {
       in.forward(reported);
     } else {
       received.refused().increment();

@@ -3,9 +3,9 @@ package io.blipmq.connectors.bridge;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
-import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.MessageAges;
+import io.blipmq.api.internal.RetainedSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +24,8 @@ final class BridgeState {
 
   private final @Nullable BrokerTables<Message> tables;
   private final @Nullable MessageAges ages;
+  private final @Nullable RetainedSource<Message> source;
+  private final String group;
   private final String prefix;
   private final Map<String, String> notes = new ConcurrentHashMap<>();
 
@@ -32,6 +34,11 @@ final class BridgeState {
   BridgeState(BlipMQ local, BridgeOptions options) {
     this.tables = local instanceof BrokerTables<?> own ? (BrokerTables<Message>) own : null;
     this.ages = tables != null && local.admin() instanceof MessageAges own ? own : null;
+    this.source =
+        tables != null && local.admin() instanceof RetainedSource<?> own
+            ? (RetainedSource<Message>) own
+            : null;
+    this.group = options.group();
     this.prefix = options.name() + " " + options.remote() + " ";
   }
 
@@ -97,12 +104,12 @@ final class BridgeState {
     return tables == null ? Collections.emptyNavigableMap() : tables.entries(BrokerTables.RETAINED);
   }
 
-  /** Returns up to {@code max} matching retained messages whose topics sort after {@code after}. */
+  /** Returns a page of {@link RetainedSource#retainedBefore} for the bridge's group. */
   List<Map.Entry<String, Message>> retained(String pattern, String after, int max) {
-    return retained().tailMap(after, false).entrySet().stream()
-        .filter(entry -> TopicName.matches(pattern, entry.getKey()))
-        .limit(max)
-        .map(entry -> Map.entry(entry.getKey(), withTrueAge(entry.getValue())))
-        .toList();
+    return source == null
+        ? List.of()
+        : source.retainedBefore(group, pattern, after, max).stream()
+            .map(entry -> Map.entry(entry.getKey(), withTrueAge(entry.getValue())))
+            .toList();
   }
 }

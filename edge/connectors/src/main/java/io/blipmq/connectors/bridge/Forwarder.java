@@ -63,7 +63,7 @@ final class Forwarder {
   void forward(Incoming incoming) {
     Message message = incoming.message();
     String passed = message.headers().getOrNull(PASSED);
-    if (passed != null && List.of(passed.split(" ", -1)).contains(bridge)) {
+    if (hasCrossed(message, bridge)) {
       incoming.settled().run();
       return;
     }
@@ -87,6 +87,11 @@ final class Forwarder {
       return;
     }
     sink.send(new Incoming(incoming.topic(), marked, incoming.id(), held::settle, held::refuse));
+  }
+
+  static boolean hasCrossed(Message message, String bridge) {
+    String passed = message.headers().getOrNull(PASSED);
+    return passed != null && List.of(passed.split(" ", -1)).contains(bridge);
   }
 
   /** Returns whether a QoS 0 message may go; otherwise refuses it. */

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * Prepares the groups of the {@code in} patterns on a remote BlipMQ, and fetches the retained
@@ -101,12 +102,18 @@ final class RemoteGroups {
 
   /**
    * Fetches the retained messages that predate the bridge, once. The groups are created before the
-   * copy and consumed after it, so no change is missed and the newest value arrives last.
+   * copy and consumed after it, so no change is missed. The copy leaves a topic to its group if a
+   * retained message waits there, so that no value arrives ahead of older messages.
    */
-  void fetchRetained(BlipMQ remote, RetainedCopy copy, Runnable longCopy) {
+  void fetchRetained(
+      BlipMQ remote, RetainedCopy copy, Predicate<String> localWins, Runnable longCopy) {
     if (state.isKept()) {
       for (String pattern : patterns) {
-        copy.all(FETCHED_NOTE + pattern, after -> page(remote, pattern, after), longCopy);
+        copy.all(
+            FETCHED_NOTE + pattern,
+            after -> page(remote, pattern, after),
+            (topic, value) -> value.size() > 0 && !localWins.test(topic),
+            longCopy);
       }
     }
   }
@@ -115,7 +122,8 @@ final class RemoteGroups {
   private List<Map.Entry<String, Message>> page(BlipMQ remote, String pattern, String after) {
     try {
       return remote.admin() instanceof RetainedSource<?> source
-          ? ((RetainedSource<Message>) source).retained(pattern, after, RetainedCopy.PAGE)
+          ? ((RetainedSource<Message>) source)
+              .retainedBefore(group.group().orElseThrow(), pattern, after, RetainedCopy.PAGE)
           : List.of();
     } catch (BlipException.InvalidRequest e) {
       // An older broker does not know the operation.

@@ -5,6 +5,7 @@ import io.blipmq.api.QoS;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -27,13 +28,20 @@ record RetainedCopy(
   /**
    * Copies retained messages page by page, and records the last copied topic in a note.
    *
+   * @param wanted selects the topics and values to copy
    * @param longCopy runs after each full page
    */
   void all(
-      String note, Function<String, List<Map.Entry<String, Message>>> pages, Runnable longCopy) {
+      String note,
+      Function<String, List<Map.Entry<String, Message>>> pages,
+      BiPredicate<String, Message> wanted,
+      Runnable longCopy) {
     for (String after = state.get(note); !after.equals(ALL_SENT); after = state.get(note)) {
       List<Map.Entry<String, Message>> page = pages.apply(after);
-      var answers = page.stream().map(each -> one(each.getKey(), each.getValue()));
+      var answers =
+          page.stream()
+              .filter(each -> wanted.test(each.getKey(), each.getValue()))
+              .map(each -> one(each.getKey(), each.getValue()));
       var all = CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
       CompletableFuture.anyOf(all, ended).join();
       if (ended.isDone()) {

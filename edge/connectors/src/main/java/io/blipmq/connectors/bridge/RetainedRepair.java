@@ -11,10 +11,12 @@ import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.connectors.group.Waits;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +57,9 @@ final class RetainedRepair {
 
   /** The newest retained message of each topic that is in the bridge's hands. */
   private final Map<String, Incoming> underWay = new HashMap<>();
+
+  /** The incoming topics whose local value the first copy has left out, until it has crossed. */
+  private final Set<String> leftOut = new HashSet<>();
 
   private final SequencedMap<String, Difference> differences = new LinkedHashMap<>();
   private @Nullable BiConsumer<String, Message> remote;
@@ -135,6 +140,39 @@ final class RetainedRepair {
     return options.out().stream().anyMatch(pattern -> TopicName.matches(pattern, topic));
   }
 
+  /**
+   * Returns whether the first copy sends a value, which is empty if the backlog has a retained
+   * message. A value that has changed since the first start must not pass the backlog either: the
+   * group delivers it, or else the repair does.
+   *
+   * @param incoming whether the bridge also receives the topic
+   */
+  synchronized boolean copies(String topic, Message value, boolean incoming) {
+    boolean unchanged = value.size() > 0 && digests.get(topic) == RetainedDigests.of(value);
+    Message now = state.retained().get(topic);
+    if (!unchanged && incoming && now != null && !Forwarder.hasCrossed(now, options.name())) {
+      leftOut.add(topic);
+    }
+    return unchanged;
+  }
+
+  /** Returns whether a topic has a local change that will replace the remote broker's value. */
+  synchronized boolean isAhead(String topic) {
+    return leftOut.contains(topic) || (isOutgoing(topic) && !isConfirmed(topic));
+  }
+
+  /**
+   * Returns whether to ignore a retained message from an MQTT broker. That is so once for a topic
+   * that the copy has left out: the subscription brings the value that the local one will replace.
+   */
+  synchronized boolean supersedes(String topic) {
+    return leftOut.remove(topic);
+  }
+
+  private boolean isConfirmed(String topic) {
+    return digests.get(topic) == RetainedDigests.of(state.retained().get(topic));
+  }
+
   /** Returns an outgoing message that also records its outcome here. */
   Incoming track(Incoming one) {
     if (!one.isRetained() || !begins(one)) {
@@ -174,6 +212,9 @@ final class RetainedRepair {
     underWay.remove(one.topic());
     if (answered) {
       digests.put(one.topic(), RetainedDigests.of(one.message()));
+      if (leftOut.contains(one.topic()) && isConfirmed(one.topic())) {
+        leftOut.remove(one.topic());
+      }
     } else {
       difference(one.topic()).mayBeLost = true;
     }
@@ -288,6 +329,7 @@ final class RetainedRepair {
       send.accept(topic, CLEARED);
     } else {
       digests.put(topic, RetainedDigests.NONE);
+      leftOut.remove(topic);
     }
     return true;
   }

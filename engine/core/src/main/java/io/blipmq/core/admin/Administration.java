@@ -270,6 +270,21 @@ public final class Administration
     return registry.tables().retained().matching(pattern, after).limit(pageSize(max)).toList();
   }
 
+  @Override
+  public List<Map.Entry<String, Message>> retainedBefore(
+      String group, String pattern, String after, int max) {
+    List<Map.Entry<String, Message>> page = retained(pattern, after, max);
+    Subscription reader = registry.subscriptions().named(pattern, group).orElse(null);
+    if (reader == null) {
+      return page;
+    }
+    LogThread.checkMayWait();
+    RetainedBacklog backlog = new RetainedBacklog(registry, reader.positions());
+    return page.stream()
+        .map(one -> Map.entry(one.getKey(), backlog.valueBefore(one.getKey())))
+        .toList();
+  }
+
   /** Returns the operations on retained messages, sessions, connections and keys. */
   public ClientAdministration clients() {
     return new ClientAdministration(registry, caller);
