@@ -8,7 +8,7 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.Tags;
 import java.util.Optional;
 
-/** Sends HELLO, AUTH if the broker requires it, and any claim. Event loop only. */
+/** Sends HELLO, AUTH if the broker requires it, and the claim. Event loop only. */
 final class ClientHandshake {
   private ClientHandshake() {}
 
@@ -52,9 +52,9 @@ final class ClientHandshake {
         ConnectionClaims.OPERATION, Tags.NONE.with(ConnectionClaims.TOKEN, token));
   }
 
-  /** Continues once the broker has answered the claim, or at once if the token is empty. */
+  /** Continues once the broker has answered the claim, or at once if it is too old for one. */
   static void claim(Connection connection, String token, Runnable then) {
-    if (token.isEmpty()) {
+    if (!connection.isTagged()) {
       then.run();
       return;
     }

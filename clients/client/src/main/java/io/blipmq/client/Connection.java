@@ -17,6 +17,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -160,6 +161,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
       whyClosed = why;
     }
     var ignored = channel.close();
+  }
+
+  /** Like {@link #close}, but the kernel drops its unsent bytes instead of sending them late. */
+  void reset(String why) {
+    if (channel.isActive()) {
+      channel.config().setOption(ChannelOption.SO_LINGER, 0);
+    }
+    close(why);
   }
 
   /** Closes the connection after all pending writes. */

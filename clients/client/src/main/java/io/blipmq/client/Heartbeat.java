@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects dead connections. It sends a PING after a period of silence, sooner if the client has
- * sent data since, and closes the connection if no response arrives. Event loop only.
+ * sent data since, and resets the connection if no response arrives. Event loop only.
  *
  * <p>There is one timer. Only the first frame after an idle period reschedules it; when it fires,
  * it computes how long the broker has been silent. A PING may wait behind a slow {@link Upload},
@@ -114,7 +114,7 @@ final class Heartbeat {
     long nanos = advanced ? graceNanos : allowanceUsed ? 0 : upload.allowanceNanos();
     if (nanos == 0) {
       upload.timedOut();
-      connection.close("received nothing from the broker for " + quietNanos / 1_000_000 + " ms");
+      connection.reset("received nothing from the broker for " + quietNanos / 1_000_000 + " ms");
       return;
     }
     extended = true;

@@ -17,7 +17,7 @@ import java.util.List;
 /**
  * A PUBLISH frame. While it is open, publishers encode messages into it under the lock of their
  * {@link PublishLane}. The event loop then takes it under the same lock, numbers it, sends it, and
- * keeps it unchanged for resending until it is confirmed.
+ * keeps it for resending until it is confirmed. Only a {@link RequestLifetime} changes meanwhile.
  */
 final class PublishFrame {
   static final int MAX_COUNT = 8_192;
@@ -32,6 +32,7 @@ final class PublishFrame {
   private final long begunNanos;
   private final ByteBuf bytes;
   private final List<PublishWaiter> waiters = new ArrayList<>();
+  private final List<RequestLifetime> requests = new ArrayList<>();
   private int count;
   private long quotaBytes;
   private long id;
@@ -73,6 +74,11 @@ final class PublishFrame {
       PublishEncoder.append(bytes, message);
       whole = true;
       count++;
+      if (RequestLifetime.appliesTo(message, kind.terms())) {
+        requests.add(
+            new RequestLifetime(
+                size() - message.size(), message.createdMillis(), message.ttlMillis()));
+      }
     } finally {
       if (!whole) {
         bytes.writerIndex(before);
@@ -99,6 +105,14 @@ final class PublishFrame {
     writeHeader(correlationId, laneSequence == 0 ? 0 : lane.producer(), laneSequence);
     bytes.writerIndex(end);
     PublishEncoder.end(bytes, 0, count);
+  }
+
+  /** Takes the time that the frame has waited off its requests, before it is sent. Event loop. */
+  void age(Timing timing) {
+    if (!requests.isEmpty()) {
+      long waitedMillis = (timing.nanoTime() - begunNanos) / 1_000_000;
+      requests.forEach(request -> request.shorten(bytes, waitedMillis));
+    }
   }
 
   private void writeHeader(long correlationId, long producer, long sequence) {

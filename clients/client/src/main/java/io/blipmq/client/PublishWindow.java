@@ -114,6 +114,7 @@ final class PublishWindow {
   private void write(Connection to, PublishFrame frame) {
     if (!frame.isAnswered()) {
       frame.number(0, 0);
+      frame.age(timing);
       to.write(frame.bytes(), () -> quota.give(frame.quotaBytes()));
       frame.handedOver();
       return;
@@ -125,6 +126,7 @@ final class PublishWindow {
   }
 
   private void writeUnconfirmed(Connection to, PublishFrame frame) {
+    frame.age(timing);
     frame.lane().countInFlight(1);
     bytesInFlight += frame.size();
     to.write(frame.bytes().retainedDuplicate());

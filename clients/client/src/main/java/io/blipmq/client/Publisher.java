@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Order.</b> A lane is first in, first out; the event loop numbers frames in the order in
  * which it takes them, and the window keeps that order. After a reconnect everything in the window
- * is sent again, unchanged, before any queued frame. So within a topic no frame ever overtakes
- * another, and a lane's sequence numbers only rise, which lets the broker detect duplicates. Each
- * lane is a producer of its own, because the broker remembers only the highest number of each
- * producer, and topics advance at different rates.
+ * is sent again before any queued frame. So within a topic no frame ever overtakes another, and a
+ * lane's sequence numbers only rise, which lets the broker detect duplicates. Each lane is a
+ * producer of its own, because the broker remembers only the highest number of each producer, and
+ * topics advance at different rates.
  *
  * <p><b>Threads.</b> The lanes' lock is the only one between publishers and the event loop. A
  * publisher that has a frame for the loop first adds its lane to {@code wakened}, then sets {@code

@@ -25,6 +25,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +45,11 @@ final class RemoteBroker implements BlipMQ, ConnectionClaims {
   private final ClientConfig config;
   private final Admin admin;
   private volatile @Nullable Thread thread;
-  private volatile String claim = "";
+
+  /**
+   * Has the broker end this client's earlier connection, so that its late bytes reorder nothing.
+   */
+  private volatile String claim = UUID.randomUUID().toString();
 
   private RemoteBroker(ConnectOptions options, ClientConfig config, Optional<ClientTls> tls) {
     this.config = config;

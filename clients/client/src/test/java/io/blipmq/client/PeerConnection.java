@@ -33,6 +33,7 @@ final class PeerConnection implements AutoCloseable {
 
   private final Socket socket;
   private final BlockingQueue<Frame> frames = new LinkedBlockingQueue<>();
+  private volatile boolean reset;
 
   /** What came; {@code end} stands for the end of the connection. */
   sealed interface Frame {
@@ -63,7 +64,7 @@ final class PeerConnection implements AutoCloseable {
         splitter.feed(Unpooled.wrappedBuffer(bytes, 0, n), this::frame);
       }
     } catch (IOException e) {
-      // The end, as below.
+      reset = true;
     }
     frames.add(new Frame.End());
   }
@@ -118,6 +119,11 @@ final class PeerConnection implements AutoCloseable {
     assertThat(next()).isInstanceOf(Frame.End.class);
   }
 
+  /** Whether the connection ended with an error instead of the end of its stream. */
+  boolean wasReset() {
+    return reset;
+  }
+
   /** Publishes that come until so many messages are there. */
   List<Frame.Publish> expectMessages(int count) {
     List<Frame.Publish> all = new ArrayList<>();
@@ -144,6 +150,10 @@ final class PeerConnection implements AutoCloseable {
     answer(
         new ServerFrame.Welcome(
             2, false, true, MAX_MESSAGE, FrameDescriptor.MAX_LENGTH, "scripted", tagged, false));
+    if (tagged) {
+      assertThat(expect(ClientFrame.Call.class).operation()).isEqualTo("connection.claim");
+      answer(new ServerFrame.Result(true, List.of()));
+    }
     return this;
   }
 

@@ -56,6 +56,13 @@ public final class MessageEncoder {
     message.readPayload(out::writeBytes);
   }
 
+  /** Overwrites the times of an encoded message that has both of them, and no delay. */
+  public static void setLifetime(
+      ByteBuf out, int payloadIndex, long createdMillis, long ttlMillis) {
+    out.setLong(payloadIndex - 2 * Long.BYTES, ttlMillis);
+    out.setLong(payloadIndex - Long.BYTES, createdMillis);
+  }
+
   private static void writeExtras(ByteBuf out, Message message, int flags) {
     String key = message.keyOrNull();
     if (key != null) {

@@ -111,7 +111,8 @@ public final class Requester implements AutoCloseable {
    * the future to stop waiting.
    *
    * @param message the request. Unless it has a time to live, it expires with the timeout, so that
-   *     responders do not work on abandoned requests.
+   *     responders do not work on abandoned requests. One that is held up on a network link can
+   *     still reach a responder after its timeout.
    * @return a future that fails with {@link BlipException.TimedOut} if no reply arrives within the
    *     timeout, with {@link BlipException.QueueFull} if {@value #MAX_WAITING} requests are already
    *     waiting, with {@link BlipException.Closed} if this requester is closed, or with the publish
