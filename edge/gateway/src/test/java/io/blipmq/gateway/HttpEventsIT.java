@@ -123,6 +123,25 @@ final class HttpEventsIT {
   }
 
   @Test
+  void pipelinedPublishesShareAChunk() {
+    String publish =
+        "POST " + T + "/messages HTTP/1.1\r\nHost: x\r\nBlipmq-Qos: 0\r\nContent-Length: 1\r\n\r\n";
+    try (RunningGateway single = RunningGateway.start(config -> config.withEventLoops(1));
+        RawHttp events = RawHttp.connect(single.port());
+        RawHttp publisher = RawHttp.connect(single.port())) {
+      events.send(
+          "GET " + T + "/messages HTTP/1.1\r\nHost: x\r\nAccept: text/event-stream\r\n\r\n");
+      events.head();
+      assertThat(events.until("\n\n\r\n")).isEqualTo("8\r\nid: -1\n\n\r\n");
+      publisher.send(publish + "a" + publish + "b");
+      assertThat(publisher.answer()).contains("\"offset\":0");
+      assertThat(publisher.answer()).contains("\"offset\":1");
+      int size = Integer.parseInt(events.until("\r\n").strip(), 16);
+      assertThat(events.until("\r\n")).hasSize(size + 2).contains("id: 0\n", "id: 1\n");
+    }
+  }
+
+  @Test
   void aBrowserIsToldToReconnectSoon() {
     try (RawHttp events = follow("User-Agent: Mozilla/5.0\r\n")) {
       assertThat(events.until("\n\n")).isEqualTo("retry: 500\n\n");

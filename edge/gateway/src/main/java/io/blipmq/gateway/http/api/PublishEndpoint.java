@@ -23,6 +23,7 @@ import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Publishes a message, or a batch of them; answers once the broker has confirmed all. */
 final class PublishEndpoint implements Endpoint {
@@ -68,6 +69,7 @@ final class PublishEndpoint implements Endpoint {
     } catch (BlipException e) {
       answer.refused(e.code(), String.valueOf(e.getMessage()));
     }
+    answer.sendIfKnown();
   }
 
   static BlipException tooLarge(String where, Message message, int limit) {
@@ -96,7 +98,11 @@ final class PublishEndpoint implements Endpoint {
     return atLeast;
   }
 
-  /** Collects the outcome on any thread before it is posted, and is read on the event loop. */
+  /**
+   * Collects the outcome on any thread, and is read on the event loop. An outcome that is known at
+   * once is not posted. It would wait behind the writes to all subscribers, and so would the next
+   * pipelined request, whose message can share those writes.
+   */
   private static final class Answer extends Mailbox.Letter implements BatchListener {
     private final Exchange exchange;
     private final boolean batch;
@@ -104,6 +110,10 @@ final class PublishEndpoint implements Endpoint {
     /** The messages whose ids the response reports: all of them, or none. */
     private final List<Message> identified;
 
+    /** The thread that is publishing; then null. Other threads may see either value. */
+    private @Nullable Thread publisher = Thread.currentThread();
+
+    private boolean knownAtOnce;
     private List<Run> runs = List.of();
     private boolean duplicate;
 
@@ -132,7 +142,19 @@ final class PublishEndpoint implements Endpoint {
     @Override
     public void answered(List<Run> runs) {
       this.runs = runs;
-      exchange.post(this);
+      if (Thread.currentThread().equals(publisher)) {
+        knownAtOnce = true;
+      } else {
+        exchange.post(this);
+      }
+    }
+
+    /** Called after publishing, when the broker holds no lock. */
+    void sendIfKnown() {
+      publisher = null;
+      if (knownAtOnce) {
+        read();
+      }
     }
 
     @Override
