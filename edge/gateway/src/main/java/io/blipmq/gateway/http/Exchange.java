@@ -231,7 +231,10 @@ public final class Exchange {
     }
   }
 
-  /** Sends arrays as one part of a streamed response. They are copied, so they may be shared. */
+  /**
+   * Sends arrays, not all empty, as one part of a response that continues until the peer
+   * disconnects. They are copied, so they may be shared.
+   */
   public void send(List<byte[]> pieces) {
     if (isOpen()) {
       connection.send(pieces);

@@ -1,5 +1,7 @@
 package io.blipmq.gateway.http;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.blipmq.gateway.connection.BufferMemory;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.LingeringClose;
@@ -18,6 +20,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
@@ -27,7 +30,11 @@ import java.util.Map;
 
 /** Writes the responses of one connection. Used on its event loop. */
 final class ResponseWriter {
+  private static final byte[] NOTHING = {};
+  private static final byte[] LINE_END = {'\r', '\n'};
+
   private final ChannelHandlerContext ctx;
+  private final ChannelHandlerContext encoder;
   private final HttpContext httpContext;
   private final RequestTimer timer;
   private final ClientConnection connection;
@@ -42,6 +49,7 @@ final class ResponseWriter {
 
   ResponseWriter(ChannelHandlerContext ctx, HttpContext httpContext, RequestTimer timer) {
     this.ctx = ctx;
+    this.encoder = ctx.pipeline().context(HttpResponseEncoder.class);
     this.httpContext = httpContext;
     this.timer = timer;
     this.connection = ClientConnection.of(ctx.channel());
@@ -149,23 +157,31 @@ final class ResponseWriter {
 
   /** Writes a part of a streamed response. */
   void send(ByteBuf part) {
-    sendExact(exact(part));
+    countSent(part.readableBytes());
+    var ignored = write(new DefaultHttpContent(exact(part)));
+    timeIfUnread();
   }
 
-  /** Writes arrays as one part of a streamed response. */
+  /**
+   * Writes arrays, not all empty, as one part of a response that lasts until the connection ends.
+   * It bypasses the encoder, which would make three buffers of each chunk.
+   */
   void send(List<byte[]> pieces) {
     int bytes = 0;
     for (byte[] piece : pieces) {
       bytes += piece.length;
     }
-    ByteBuf part = ctx.alloc().ioBuffer(bytes);
+    byte[] before = chunks ? (Integer.toHexString(bytes) + "\r\n").getBytes(US_ASCII) : NOTHING;
+    byte[] after = chunks ? LINE_END : NOTHING;
+    ByteBuf part = ctx.alloc().ioBuffer(before.length + bytes + after.length).writeBytes(before);
     pieces.forEach(part::writeBytes);
-    sendExact(part);
+    countSent(bytes);
+    var ignored = encoder.writeAndFlush(part.writeBytes(after));
+    unread.changed();
+    timeIfUnread();
   }
 
-  private void sendExact(ByteBuf part) {
-    countSent(part.readableBytes());
-    var ignored = write(new DefaultHttpContent(part));
+  private void timeIfUnread() {
     if (!ctx.channel().isWritable()) {
       timer.sending(httpContext.config().requestTimeout().toMillis());
     }

@@ -55,6 +55,10 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   private @Nullable Subscriber subscriber;
   private Ids ids = Ids.NONE;
   private boolean sending;
+
+  /** Returned to the consumer before it has less than a poll's worth left. */
+  private int usedCredit;
+
   private @Nullable Future<?> timer;
 
   private EventStream(
@@ -103,7 +107,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     catchUpIfBeyondTheEnd(positions);
     writeFirstId(positions);
     flush();
-    subscriber().consumer().addCredit(POLL_MESSAGES, 0);
+    subscriber().consumer().addCredit(2 * POLL_MESSAGES, 0);
     send();
     beatLater();
   }
@@ -207,17 +211,21 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     }
   }
 
-  /** Sends the available events; false if none are left. */
+  /** Sends the available events; false if the engine signals when there are more. */
   private boolean sendPart() {
     int taken = subscriber().poll(this, POLL_MESSAGES);
-    if (taken > 0) {
-      subscriber().consumer().addCredit(taken, 0);
+    boolean more = taken == POLL_MESSAGES || part.size() >= PART_BYTES;
+    usedCredit += taken;
+    if (usedCredit >= POLL_MESSAGES) {
+      subscriber().consumer().addCredit(usedCredit, 0);
+      usedCredit = 0;
     }
     flush();
-    if (taken == 0 && subscriber().consumer().ended().isPresent()) {
+    boolean ended = subscriber().consumer().ended().isPresent();
+    if (taken == 0 && ended) {
       exchange.endStream();
     }
-    return taken > 0;
+    return more || (ended && taken > 0);
   }
 
   @Override
