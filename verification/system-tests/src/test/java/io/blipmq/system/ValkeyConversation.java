@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.system.ValkeySocket.Value;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -129,6 +130,7 @@ final class ValkeyConversation implements AutoCloseable {
       case 7 -> withoutPending();
       case 8, 9 -> call(draw.damaged(several.getFirst()));
       case 10 -> changeType();
+      case 11 -> repeatedPops(batch);
       default -> call(several.getFirst());
     }
   }
@@ -205,6 +207,16 @@ final class ValkeyConversation implements AutoCloseable {
           all.items().forEach(one -> replies.add(side.normal(commands.get(replies.size()), one)));
           return all.with(replies);
         });
+  }
+
+  /** Copies of a pop in one write share a take, which other commands must not notice. */
+  private void repeatedPops(List<List<String>> others) {
+    String key = draw.pick(draw.stages);
+    List<List<String>> commands = new ArrayList<>();
+    commands.addAll(Collections.nCopies(2 + random.nextInt(3), words(draw.pop(), key)));
+    commands.addAll(others);
+    commands.addAll(Collections.nCopies(2 + random.nextInt(3), words(draw.pop(), key)));
+    exchange(side -> side.main, commands);
   }
 
   /** One connection waits, and another serves it. The replies are the same whichever is first. */

@@ -50,6 +50,7 @@ final class RedisConnection extends StreamConnection implements Client {
   private final @Nullable PendingPushes pendingPushes;
   private final RespWriter out = new RespWriter(() -> outbound().buffer());
   private final RequestDecoder decoder = new RequestDecoder(SMALL_BYTES, 4L * SMALL_BYTES);
+  private final Repeats repeats = new Repeats();
   private final Pipeline pipeline;
   private final Blocking blocking = new Blocking(this);
 
@@ -94,8 +95,12 @@ final class RedisConnection extends StreamConnection implements Client {
       if (violation != null) {
         in.skipBytes(in.readableBytes());
       } else if (pipeline.hasRoom(blocking.isBlocked())) {
-        decode(in);
-        advance();
+        try {
+          decode(in);
+          advance();
+        } finally {
+          repeats.forget();
+        }
       } else {
         stalled = true;
         pause();
@@ -109,9 +114,15 @@ final class RedisConnection extends StreamConnection implements Client {
       identify("");
     }
     try {
+      int start = in.readerIndex();
+      boolean whole = decoder.isBetweenRequests();
       Arguments args = decoder.next(in);
       if (args != null) {
-        pipeline.add(new Request.Valid(command(args), args));
+        Command command = command(args);
+        if (whole && !command.pipelined()) {
+          repeats.decoded(args, in, start);
+        }
+        pipeline.add(new Request.Valid(command, args));
       }
     } catch (RedisError e) {
       pipeline.add(new Request.Refused(e));
@@ -378,6 +389,17 @@ final class RedisConnection extends StreamConnection implements Client {
   @Override
   public void answerEarly(Arguments command, Reply reply) {
     Objects.requireNonNull(pipeline.execution()).answerEarly(command, reply);
+  }
+
+  @Override
+  public int repeats(Arguments command) {
+    // Once replies back up, each command waits for room by itself.
+    return !isClosing() && outbound().writable() ? repeats.count(command) : 0;
+  }
+
+  @Override
+  public void skipRepeats(int count) {
+    repeats.skip(count);
   }
 
   @Override

@@ -39,6 +39,9 @@ public final class ListTake<R> {
   /** A pop with a count ends at so many bytes, since they are all in flight until it is written. */
   private static final long MAX_BYTES = 1 << 20;
 
+  /** The limit for {@link #atOnce}, whose values the client may be slow to read. */
+  private static final long MAX_BYTES_AT_ONCE = 64 << 10;
+
   /** How long a pop that has a part of its count waits for the journal to read more. */
   private static final long PATIENCE_NANOS = 5_000_000_000L;
 
@@ -55,6 +58,10 @@ public final class ListTake<R> {
 
   private final boolean left;
   private final int count;
+
+  /** Whether it stands for several pops of one value each; see {@link #atOnce}. */
+  private final boolean atOnce;
+
   private final TopicList.Pop pop;
   private final List<Element> taken = new ArrayList<>(1);
 
@@ -69,16 +76,21 @@ public final class ListTake<R> {
 
   /** Prepares to pop up to {@code count} values from one end of a key. */
   public ListTake(List<ListAccess> keys, boolean left, int count, Taker<R> taker) {
-    this(keys, left, count, taker, null);
+    this(keys, left, count, taker, null, false);
   }
 
   /** Prepares to take the value of a move. */
   public ListTake(ListMove move, Taker<R> taker) {
-    this(List.of(move.source), move.fromLeft, 1, taker, move);
+    this(List.of(move.source), move.fromLeft, 1, taker, move, false);
   }
 
   private ListTake(
-      List<ListAccess> keys, boolean left, int count, Taker<R> taker, @Nullable ListMove move) {
+      List<ListAccess> keys,
+      boolean left,
+      int count,
+      Taker<R> taker,
+      @Nullable ListMove move,
+      boolean atOnce) {
     this.lists = keys.getFirst().lists;
     this.keys = keys;
     this.taker = taker;
@@ -86,7 +98,23 @@ public final class ListTake<R> {
     this.owner = move == null ? "" : move.owner();
     this.left = left;
     this.count = count;
-    this.pop = new TopicList.Pop(owner, left, count, MAX_BYTES);
+    this.atOnce = atOnce;
+    this.pop = new TopicList.Pop(owner, left, count, atOnce ? MAX_BYTES_AT_ONCE : MAX_BYTES);
+  }
+
+  /**
+   * Takes the values that up to {@code pops} consecutive pops would get without waiting. It may
+   * stop after any value; the remaining pops then have to run as usual.
+   *
+   * @return the taker's reply; null if even the first pop has to wait
+   */
+  public static <R> @Nullable R atOnce(ListAccess key, boolean left, int pops, Taker<R> taker) {
+    var take = new ListTake<>(List.of(key), left, pops, taker, null, true);
+    try {
+      return take.look(true);
+    } finally {
+      take.end();
+    }
   }
 
   /**
@@ -114,7 +142,7 @@ public final class ListTake<R> {
         firstTakenNanos = nanos();
       }
       boolean coming = outcome == Outcome.COMING || outcome == Outcome.READING;
-      if (coming && (taken.isEmpty() || nanos() - firstTakenNanos < PATIENCE_NANOS)) {
+      if (coming && (taken.isEmpty() || waitsForMore())) {
         return null;
       }
       if (!taken.isEmpty()) {
@@ -126,6 +154,10 @@ public final class ListTake<R> {
       stalled |= outcome == Outcome.MEMORY;
     }
     return expired && !stalled ? taker.nothing() : null;
+  }
+
+  private boolean waitsForMore() {
+    return !atOnce && nanos() - firstTakenNanos < PATIENCE_NANOS;
   }
 
   private long nanos() {
@@ -141,9 +173,10 @@ public final class ListTake<R> {
       if (move != null) {
         move.beforeTaking();
       }
+      // A view has no limit of bytes.
       if (taken.isEmpty()
           && lists.views.has(key)
-          && taken.addAll(lists.views.take(key, left, count))) {
+          && taken.addAll(lists.views.take(key, left, atOnce ? 1 : count))) {
         return Outcome.FULL;
       }
       queue = queue(key, expired);
@@ -159,7 +192,8 @@ public final class ListTake<R> {
       }
       return outcome;
     } catch (BlipException e) {
-      if (queue.group.exists()) {
+      // The pops before the one that fails keep their values.
+      if (queue.group.exists() && (!atOnce || leases.isEmpty())) {
         throw e;
       }
       taker.wake();

@@ -34,6 +34,7 @@ public final class ListWorkload extends KeyWorkload {
     actions.add(4, command(() -> push(true)));
     actions.add(2, command(() -> pop(true)));
     actions.add(2, command(() -> pop(false)));
+    actions.add(1, command(() -> popAtOnce(random.nextBoolean())));
     actions.add(1, command(this::remove));
     actions.add(1, command(this::trim));
   }
@@ -88,6 +89,23 @@ public final class ListWorkload extends KeyWorkload {
     } finally {
       take.end();
     }
+    settle(taken, expected);
+  }
+
+  /** Runs as many of a pipeline's pops as need not wait. */
+  private void popAtOnce(boolean left) {
+    int pops = 2 + random.nextInt(3);
+    List<Element> taken = ListTake.atOnce(list(), left, pops, new Taker());
+    if (taken != null) {
+      List<String> expected = new ArrayList<>();
+      while (!values.isEmpty() && expected.size() < Math.clamp(taken.size(), 1, pops)) {
+        expected.add(left ? values.removeFirst() : values.removeLast());
+      }
+      settle(taken, expected);
+    }
+  }
+
+  private void settle(List<Element> taken, List<String> expected) {
     List<String> found = taken.stream().map(one -> one.message().text()).toList();
     world.check(
         found.equals(expected), "a pop from %s returns %s instead of %s", key(), found, expected);

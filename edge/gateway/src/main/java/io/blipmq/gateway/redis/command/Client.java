@@ -64,6 +64,17 @@ public interface Client extends Publisher {
   /** Sets the reply of a command from {@link #nextInTransaction}; the caller does its work. */
   default void answerEarly(Arguments command, Reply reply) {}
 
+  /**
+   * Returns how many copies of a command that is starting have arrived directly behind it. It may
+   * count fewer, and counts none within a transaction or for a pipelined command.
+   */
+  default int repeats(Arguments command) {
+    return 0;
+  }
+
+  /** Discards some of the {@link #repeats}, because the command's reply answers them too. */
+  default void skipRepeats(int count) {}
+
   /** Runs tasks on the connection's event loop, also after its end. Any thread may use it. */
   Executor loop();
 

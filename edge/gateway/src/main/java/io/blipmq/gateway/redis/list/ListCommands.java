@@ -93,6 +93,13 @@ public final class ListCommands {
     if (count == 0) {
       return readable(context, client, key).isEmpty() ? Reply.NULL_ARRAY : Reply.EMPTY_ARRAY;
     }
+    int repeats = args.size() == 2 ? client.repeats(args) : 0;
+    if (repeats > 0) {
+      Reply replies = RepeatedPop.run(client, readable(context, client, key), left, 1 + repeats);
+      if (replies != null) {
+        return replies;
+      }
+    }
     Pop.Shape shape = args.size() == 3 ? Pop.Shape.VALUES : Pop.Shape.VALUE;
     int most = Math.clamp(count, 1, Integer.MAX_VALUE);
     return client.block(

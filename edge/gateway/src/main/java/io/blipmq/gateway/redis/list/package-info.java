@@ -5,6 +5,7 @@
  *   ListCommands ─┬─ pushes
  *                 ├─ ListWait ─┬─ Pop ──▶ Popped: settles values once their reply is written
  *                 │            └─ Move
+ *                 ├─ RepeatedPop ──▶ Popped: a pipeline's copies of one pop
  *                 └─ IndexCommands ──▶ Search
  * </pre>
  *

@@ -73,6 +73,11 @@ public final class RequestDecoder {
     return skipping ? 0 : requestBytes + value.length;
   }
 
+  /** Returns whether the next byte begins a request, other than the connection's first. */
+  public boolean isBetweenRequests() {
+    return state == State.BETWEEN;
+  }
+
   /**
    * Takes bytes up to the end of a request.
    *
