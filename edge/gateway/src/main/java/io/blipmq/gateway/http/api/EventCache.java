@@ -51,9 +51,8 @@ final class EventCache {
     }
 
     /** Gives consecutive messages of a partition different slots. */
-    int slot(MessageJson.Place place, boolean payloads) {
-      int source = (place.topic().hashCode() * 31 + place.partition()) * 2 + (payloads ? 1 : 0);
-      int spread = (source * 2 + place.qos().level()) * 0x9E3779B9;
+    int slot(MessageJson.Place place) {
+      int spread = (place.topic().hashCode() * 31 + place.partition()) * 0x9E3779B9;
       return ((spread >>> 16) + (int) place.offset()) & (slots.length() - 1);
     }
   }
@@ -96,7 +95,7 @@ final class EventCache {
     if (current == null) {
       return EventBuffer.encode(place, message, payloads);
     }
-    int slot = current.slot(place, payloads);
+    int slot = current.slot(place);
     Entry known = current.slots.get(slot);
     if (known != null
         && known.refersTo(message)
