@@ -14,6 +14,7 @@ abstract class Dialect {
   private final Plan plan;
   private final InetSocketAddress address;
   private final List<String> topics;
+  private final ByteBuffer readBuffer = ByteBuffer.allocateDirect(256 << 10);
 
   /** Takes the address from the plan's target, which may omit the port. */
   Dialect(Plan plan, int defaultPort) {
@@ -68,6 +69,11 @@ abstract class Dialect {
 
   final Plan plan() {
     return plan;
+  }
+
+  /** Returns the read buffer that the connections of this run share. */
+  final ByteBuffer readBuffer() {
+    return readBuffer;
   }
 
   final InetSocketAddress address() {

@@ -16,12 +16,10 @@ import org.jspecify.annotations.Nullable;
  * non-blocking once it is {@link #register registered}. Used only by the generator's thread.
  */
 class LoadConnection implements AutoCloseable {
-  private static final int FIRST_BUFFER_BYTES = 8 << 10;
-
   private final Dialect dialect;
   private final int bufferBytes;
   private final SocketChannel socket;
-  private ByteBuffer in;
+  private ByteBuffer partial = ByteBuffer.allocate(0);
   private ByteBuffer out = ByteBuffer.allocateDirect(1 << 10);
   private int answers;
   private @Nullable SelectionKey key;
@@ -31,13 +29,11 @@ class LoadConnection implements AutoCloseable {
   /**
    * Connects to the broker.
    *
-   * @param bufferBytes the size up to which the read buffer grows while reads fill it; a larger
-   *     packet makes it grow further
+   * @param bufferBytes the initial size of the buffer that completes partial packets
    */
   LoadConnection(Dialect dialect, int bufferBytes) throws IOException {
     this.dialect = dialect;
     this.bufferBytes = bufferBytes;
-    this.in = ByteBuffer.allocateDirect(Math.min(bufferBytes, FIRST_BUFFER_BYTES));
     InetSocketAddress address = dialect.address();
     socket = SocketChannel.open();
     try {
@@ -97,22 +93,32 @@ class LoadConnection implements AutoCloseable {
     return out;
   }
 
-  /** Reads and parses the available bytes, and sends any responses. */
+  /**
+   * Reads and parses the available bytes, and sends any responses. Unless a partial packet waits,
+   * it reads into the buffer that all connections share, which stays in the processor's cache.
+   */
   void receive() throws IOException {
+    boolean continues = partial.position() > 0;
+    if (continues && !partial.hasRemaining()) {
+      partial = ByteBuffer.allocateDirect(2 * partial.capacity()).put(partial.flip());
+    }
+    ByteBuffer in = continues ? partial : dialect.readBuffer().clear();
     int start = in.position();
     if (socket.read(in) < 0) {
       throw new EOFException("the broker closed the connection");
     }
     readNanos = System.nanoTime();
-    boolean filled = !in.hasRemaining();
     if (http != null) {
       http.decode(in, start);
     }
-    in.flip();
-    dialect.parse(in, this);
-    in.compact();
-    if (!in.hasRemaining() || (filled && in.capacity() < bufferBytes)) {
-      in = ByteBuffer.allocateDirect(2 * in.capacity()).put(in.flip());
+    dialect.parse(in.flip(), this);
+    if (continues) {
+      partial.compact();
+    } else if (in.hasRemaining()) {
+      if (partial.capacity() < in.remaining()) {
+        partial = ByteBuffer.allocateDirect(Math.max(bufferBytes, in.remaining()));
+      }
+      partial.put(in);
     }
     flush();
   }
