@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Measures MQTT over TLS and over WebSocket in turns with mosquitto, and HTTP in turns with an nginx that
-# answers 204. Prints messages or requests a second, and the server's processor time for each. The load
-# generator speaks plain MQTT, so socat adds TLS and Node.js adds WebSocket, on the same processors. The
-# first round warms up.
+# Measures MQTT over TLS in turns with mosquitto, and HTTP in turns with an nginx that answers 204. Prints
+# messages or requests a second, and the server's processor time for each. The load generator speaks plain
+# MQTT, so socat adds TLS, on the same processors. The first round warms up. bench-network.sh measures
+# WebSocket.
 #
 #   verification/scripts/bench-transports.sh [rounds [seconds]]
 #
-# Requires Debian's mosquitto, nginx, openssl, socat and wrk, and the packages that clients.sh installs.
+# Requires Debian's mosquitto, nginx, openssl, socat and wrk.
 set -euo pipefail
 
 rounds=${1:-4}
@@ -57,8 +57,7 @@ http() {
 
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout key.pem -out cert.pem 2>/dev/null
 printf '%s\n' "user $(id -un)" 'allow_anonymous true' 'max_queued_messages 0' 'set_tcp_nodelay true' \
-  "listener $((base + 2)) 127.0.0.1" 'certfile cert.pem' 'keyfile key.pem' \
-  "listener $((base + 3)) 127.0.0.1" 'socket_domain ipv4' 'protocol websockets' >mosquitto.conf
+  "listener $((base + 2)) 127.0.0.1" 'certfile cert.pem' 'keyfile key.pem' >mosquitto.conf
 echo "daemon off; master_process off; pid nginx.pid; events {} http { access_log off;
   keepalive_requests 100000000; server { listen 127.0.0.1:$((base + 4)); return 204; } }" >nginx.conf
 echo 'wrk.method = "POST"; wrk.body = string.rep("x", 256)' >publish.lua
@@ -71,13 +70,8 @@ function request()
 end
 function response(_, _, body) receipts[#receipts + 1] = body:match('"receipt":("[^"]*")') end
 EOF
-websocket='const { WebSocket, createWebSocketStream } = require("ws");
-  require("net").createServer({ noDelay: true }, (socket) => {
-    const stream = createWebSocketStream(new WebSocket(process.argv[2], "mqtt", { perMessageDeflate: false }));
-    require("stream").pipeline(socket, stream, socket, () => {});
-  }).listen(process.argv[1], "127.0.0.1");'
 
-export BLIPMQ_METRICS_ENABLED=false NODE_PATH=$root/verification/third-party-clients/node_modules
+export BLIPMQ_METRICS_ENABLED=false
 serve blipmq $base env PORT=$base WAL_PATH=plain "$root/blipmq" start
 serve blipmq-tls $((base + 1)) env PORT=$((base + 1)) WAL_PATH=tls BLIPMQ_TLS_CERTIFICATES=cert.pem \
   BLIPMQ_TLS_KEYS=key.pem "$root/blipmq" start
@@ -87,16 +81,11 @@ for i in 1 2; do
   serve socat$i $((base + 10 + i)) socat -b 65536 "TCP-LISTEN:$((base + 10 + i)),bind=127.0.0.1,fork,nodelay" \
     "OPENSSL:127.0.0.1:$((base + i)),cafile=cert.pem,commonname=localhost,nodelay"
 done
-for i in 0 3; do
-  serve node$i $((base + 10 + i)) node -e "$websocket" $((base + 10 + i)) "ws://127.0.0.1:$((base + i))/mqtt"
-done
 
 echo "round work server rate/s us"
 for ((round = 1; round <= rounds; round++)); do
   measure tls blipmq-tls mqtt $((base + 11))
   measure tls mosquitto mqtt $((base + 12))
-  measure websocket blipmq mqtt $((base + 10))
-  measure websocket mosquitto mqtt $((base + 13))
   measure publish blipmq http publish $base "jobs$round/messages"
   measure receive-and-ack blipmq http receive $base "jobs$round"
   measure publish nginx http publish $((base + 4)) jobs
