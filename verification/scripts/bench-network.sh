@@ -9,7 +9,7 @@
 #   verification/scripts/bench-network.sh [rounds [seconds [workloads [contenders]]]]
 #   verification/scripts/bench-network.sh quick [workloads [contenders]]      to see that it works
 #
-#   The default is 3 rounds of 1.2 seconds and the workloads throughput,fan-out: about eight minutes.
+#   The default is 3 rounds of 1 second and the workloads throughput,fan-out: about eight minutes.
 #   The other groups are latency and fsync. Workload.java and Contender.java in
 #   verification/benchmarks/src/main/java/io/blipmq/benchmarks/network list the single names.
 #   For example: bench-network.sh 5 3 QOS0_1_TO_100,IDLE_CONNECTIONS BLIPMQ_MQTT,NATS
@@ -64,7 +64,9 @@ if [[ ${1:-} == quick ]]; then
   set -- 1 0.5 "$@"
   export QUICK=1
 fi
-PROGRAM_JAVA_OPTS=${PROGRAM_JAVA_OPTS:--Xmx1g -XX:+UseSerialGC -da}
-program benchmarks io.blipmq.benchmarks.network.NetworkFigures "$root" "${FOLDER:-${TMPDIR:-/tmp}}" \
+PROGRAM_JAVA_OPTS=${PROGRAM_JAVA_OPTS:--Xmx1g -XX:+UseSerialGC -da -Dslf4j.internal.verbosity=ERROR}
+work=$(mktemp -d "${FOLDER:-${TMPDIR:-/tmp}}/bench-network.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+program benchmarks io.blipmq.benchmarks.network.NetworkFigures "$root" "$work" \
   "${RESULTS:-$root/verification/benchmarks/target/network.tsv}" \
-  "${1:-3}" "${2:-1.2}" "${3:-throughput,fan-out}" "${4:-}"
+  "${1:-3}" "${2:-1}" "${3:-throughput,fan-out}" "${4:-}"

@@ -166,8 +166,10 @@ final class NetworkFigures {
 
   private Figure measure(Workload workload, Contender contender)
       throws IOException, InterruptedException {
+    // This workload sends few messages, so it needs longer for its percentiles.
+    Duration time = measured.multipliedBy(workload == Workload.LATENCY_1_TO_1000 ? 2 : 1);
     if (!isFresh(workload)) {
-      return load(workload, contender, brokers.shared(contender, workload), LEAD_IN, measured);
+      return load(workload, contender, brokers.shared(contender, workload), LEAD_IN, time);
     }
     if (workload == Workload.LATENCY_AFTER_START) {
       warmUpBusyConnections();
@@ -189,7 +191,7 @@ final class NetworkFigures {
                     contender,
                     broker,
                     new Load(connections, workload.rate, firstWarmUp(contender), measured));
-            default -> load(workload, contender, broker, firstWarmUp(contender), measured);
+            default -> load(workload, contender, broker, firstWarmUp(contender), time);
           };
       return figure.withPeak(broker.peakBytes());
     }
