@@ -171,6 +171,12 @@ final class LineForwarder {
     }
   }
 
+  /** Returns whether a forwarder would go on after this failure, or would have avoided it. */
+  static boolean outlasts(Throwable reason) {
+    return reason instanceof BlipException.Disconnected
+        || (reason instanceof BlipException refusal && mayPass(refusal));
+  }
+
   /** Returns whether a later line may succeed after this refusal. */
   private static boolean mayPass(BlipException refusal) {
     return switch (refusal.code()) {

@@ -228,7 +228,7 @@ public final class PubCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private static CommandException failure(LinePublisher.Outcome outcome, Throwable reason) {
+  private CommandException failure(LinePublisher.Outcome outcome, Throwable reason) {
     Failure why = Failure.of(reason);
     if (outcome.firstFailed() == 0) {
       return new CommandException(
@@ -238,20 +238,30 @@ public final class PubCommand implements Callable<Integer> {
     }
     long first = outcome.firstFailed();
     long later = outcome.confirmed() - (first - 1);
-    String text =
+    String report =
         String.format(
             Locale.ROOT,
-            "line %d was not confirmed: %s; the %d before it were%s; resume from that line"
-                + " with: tail -n +%d",
+            "line %d was not confirmed: %s; the %d before it were%s; %s",
             first,
             why.text(),
             first - 1,
             later > 0 ? ", and so were " + later + " after it" : "",
-            first);
+            advice(first, reason));
     int exitCode =
         reason instanceof BlipException e && Failure.exitCode(e) == ExitCode.USAGE
             ? ExitCode.FAILED
             : why.exitCode();
-    return new CommandException(exitCode, text, reason);
+    return new CommandException(exitCode, report, reason);
+  }
+
+  /** Says how to go on. Standard input may be a file or a pipe that cannot be read again. */
+  private String advice(long line, Throwable reason) {
+    String resume = "resume from that line with: tail -n +" + line;
+    if (!text.equals("-")) {
+      return resume;
+    }
+    String pipe =
+        "for a live pipe, add --keep-going, which outlasts outages and skips refused lines; ";
+    return (LineForwarder.outlasts(reason) ? pipe : "") + "for a file, " + resume;
   }
 }

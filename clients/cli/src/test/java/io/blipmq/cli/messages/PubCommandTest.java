@@ -227,7 +227,32 @@ final class PubCommandTest {
     assertThat(run.errText())
         .isEqualTo(
             "blipmq: line 3 was not confirmed: the queue is full; the 2 before it were;"
-                + " resume from that line with: tail -n +3\n");
+                + " for a live pipe, add --keep-going, which outlasts outages and skips refused"
+                + " lines; for a file, resume from that line with: tail -n +3\n");
+  }
+
+  @Test
+  void advisesOnlyToResumeAFile(@TempDir Path folder) throws IOException {
+    broker.publishAnswer =
+        _ -> CompletableFuture.failedFuture(new BlipException.TimedOut("no answer"));
+    Path file = Files.writeString(folder.resolve("app.log"), "a\n");
+    Run run = Run.with(broker);
+
+    assertThat(run.exit("pub", "demo", "--lines", file.toString())).isNotEqualTo(ExitCode.OK);
+
+    assertThat(run.errText()).endsWith("it were; resume from that line with: tail -n +1\n");
+  }
+
+  @Test
+  void doesNotAdviseToKeepGoingWhereThatWouldStopToo() {
+    broker.publishAnswer =
+        _ -> CompletableFuture.failedFuture(new BlipException.NotPermitted("not allowed"));
+    Run run = Run.with(broker).input("a\n");
+
+    assertThat(run.exit("pub", "demo", "--lines", "-")).isNotEqualTo(ExitCode.OK);
+
+    assertThat(run.errText())
+        .endsWith("it were; for a file, resume from that line with: tail -n +1\n");
   }
 
   @Test
