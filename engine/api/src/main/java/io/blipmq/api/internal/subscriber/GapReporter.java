@@ -18,6 +18,7 @@ public final class GapReporter {
 
   private final String pattern;
   private final @Nullable GapListener listener;
+  private final String advice;
   private final LongSupplier nanos;
   private final Consumer<String> warnings;
   private boolean warned;
@@ -33,6 +34,12 @@ public final class GapReporter {
       String pattern, SubscribeOptions options, LongSupplier nanos, Consumer<String> warnings) {
     this.pattern = pattern;
     this.listener = options.gapListener().orElse(null);
+    this.advice =
+        options.hasRetained()
+            ? "the current retained values are delivered again, so a copy of them catches up by"
+                + " itself; SubscribeOptions.withGapListener"
+                + " replaces this warning"
+            : "use a group, or handle gaps with SubscribeOptions.withGapListener";
     this.nanos = nanos;
     this.warnings = warnings;
   }
@@ -58,9 +65,8 @@ public final class GapReporter {
       return;
     }
     warnings.accept(
-        "event=subscriber_gap topic=%s certain=%s earlier_gaps=%s reason=\"%s\""
-                .formatted(pattern, gap.isCertain(), withheld, gap)
-            + " use a group, or handle gaps with SubscribeOptions.withGapListener");
+        "event=subscriber_gap topic=%s certain=%s earlier_gaps=%s reason=\"%s\" %s"
+            .formatted(pattern, gap.isCertain(), withheld, gap, advice));
     warned = true;
     warnedNanos = now;
     withheld = 0;

@@ -32,6 +32,18 @@ final class GapReporterTest {
   }
 
   @Test
+  void advisesAGroupUnlessTheRetainedValuesComeAgain() {
+    reporter(SubscribeOptions.unnamed()).report(Gap.certain("purged"));
+    reporter(SubscribeOptions.unnamed().withRetained()).report(Gap.certain("purged"));
+
+    assertThat(warnings).hasSize(2).allMatch(line -> line.startsWith("event=subscriber_gap "));
+    assertThat(warnings.get(0)).contains("use a group");
+    assertThat(warnings.get(1))
+        .contains("the current retained values are delivered again", "withGapListener")
+        .doesNotContain("group");
+  }
+
+  @Test
   void aListenerGetsEveryGapInsteadOfTheLog() {
     List<Gap> told = new ArrayList<>();
     GapReporter reporter = reporter(SubscribeOptions.unnamed().withGapListener(told::add));
