@@ -1,19 +1,19 @@
 package io.blipmq.examples;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
-import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.SubscribeOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Fan-out: three nodes each cache what they have read, and evict the entries that change. A node
- * that restarts has an empty cache and needs no old invalidations. So the subscriptions are
- * unnamed, and the messages stay in memory. A node that may have missed one clears its cache.
+ * that restarts has an empty cache and needs no old invalidations, so the subscriptions are
+ * unnamed. A node that may have missed one clears its cache.
  */
 final class CacheInvalidation {
   private CacheInvalidation() {}
@@ -22,16 +22,21 @@ final class CacheInvalidation {
   private record Node(String name, Map<String, String> copy, Consumer changes)
       implements AutoCloseable {
     static Node start(String name, BlipMQ blip) {
-      Map<String, String> copy =
-          new ConcurrentSkipListMap<>(Map.of("price/hat", "20", "price/shoes", "90"));
-      SubscribeOptions options =
-          SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).withGapListener(gap -> copy.clear());
+      Map<String, String> copy = new ConcurrentHashMap<>();
+      SubscribeOptions options = SubscribeOptions.unnamed().withGapListener(gap -> copy.clear());
       return new Node(name, copy, blip.subscribe("changed/#", options));
     }
 
+    /** An eviction waits for computeIfAbsent, but could slip between a get and a put. */
+    String read(String entry, Map<String, String> database) {
+      return copy.computeIfAbsent(entry, missing -> database.getOrDefault(missing, "unknown"));
+    }
+
     void forgetWhatChanged() throws InterruptedException {
-      String changed = changes.receive().topic().substring("changed/".length());
+      Delivery change = changes.receive();
+      String changed = change.topic().substring("changed/".length());
       copy.remove(changed);
+      changes.ack(change);
       System.out.println(name + " forgets " + changed + " and keeps " + copy.keySet());
     }
 
@@ -42,17 +47,33 @@ final class CacheInvalidation {
   }
 
   public static void main(String[] args) throws InterruptedException {
+    var database = new ConcurrentHashMap<>(Map.of("price/hat", "20", "price/shoes", "90"));
     try (BlipMQ blip = BlipMQ.at(args.length > 0 ? args[0] : "mem:")) {
       List<Node> nodes = new ArrayList<>();
       for (String name : List.of("north", "south", "west")) {
-        nodes.add(Node.start(name, blip));
+        Node node = Node.start(name, blip);
+        node.read("price/hat", database);
+        System.out.println(name + " sells shoes for " + node.read("price/shoes", database));
+        nodes.add(node);
       }
-      // The price of shoes changes. The topic names the entry, so the message needs no payload.
-      Message changed = Message.builder(new byte[0]).qos(QoS.AT_MOST_ONCE).build();
-      blip.topic("changed/price/shoes").publish(changed);
+      database.put("price/shoes", "75");
+      invalidate(blip, "price/shoes");
       for (Node node : nodes) {
         node.forgetWhatChanged();
+        System.out.println(node.name() + " sells shoes for " + node.read("price/shoes", database));
         node.close();
+      }
+    }
+  }
+
+  /** Publishes until the broker confirms, because no node can notice a message that never came. */
+  private static void invalidate(BlipMQ blip, String entry) throws InterruptedException {
+    while (true) {
+      try {
+        blip.publish("changed/" + entry, ""); // the topic names the entry
+        return;
+      } catch (BlipException.TimedOut e) {
+        System.err.println("publishing again: " + e.getMessage());
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.blipmq.examples;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
@@ -33,8 +34,16 @@ final class FeatureFlags {
     }
   }
 
+  /** Publishes until the broker confirms, because a cut link ends an attempt at its deadline. */
   private static void set(BlipMQ blip, String flag, String value) throws InterruptedException {
-    blip.topic("flags/" + flag).publish(Message.builder(value).retained().build());
+    while (true) {
+      try {
+        blip.topic("flags/" + flag).publish(Message.builder(value).retained().build());
+        return;
+      } catch (BlipException.TimedOut e) {
+        System.err.println("publishing again: " + e.getMessage());
+      }
+    }
   }
 
   private static void learn(Consumer changes, int count, Map<String, String> known)

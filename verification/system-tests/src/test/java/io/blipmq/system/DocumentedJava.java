@@ -63,6 +63,10 @@ final class DocumentedJava {
           void sent(long offset) {}
           void slowDown() {}
           """,
+          "caches.md",
+          """
+          String readFromDatabase(String name) { return "90"; }
+          """,
           "codecs.md",
           """
           TypedTopic<Order> orders = broker.topic("orders", Codec.json(Order.class));
