@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 
 /** Time that moves when the test says so. Any thread. */
 final class ManualTiming implements Timing {
@@ -36,7 +37,11 @@ final class ManualTiming implements Timing {
       Task task = all.next();
       if (task.dueNanos() <= nowNanos) {
         all.remove();
-        task.loop().execute(task.task());
+        try {
+          task.loop().execute(task.task());
+        } catch (RejectedExecutionException ignored) {
+          // The client has closed, and a loop's own timers end with it too.
+        }
       }
     }
   }
