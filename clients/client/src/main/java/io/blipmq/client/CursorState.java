@@ -2,7 +2,9 @@ package io.blipmq.client;
 
 import io.blipmq.api.Delivery;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A cursor of the current connection: its partition and its unsettled deliveries. */
 final class CursorState {
@@ -21,6 +23,14 @@ final class CursorState {
 
   /** The attempt numbers of unsettled redeliveries. Same lock. */
   private final Map<Long, Integer> attempts = new HashMap<>(0);
+
+  /** Revoked offsets whose acknowledgement may cross a redelivery; null if none. Same lock. */
+  private @Nullable OffsetSet crossing;
+
+  private long highestDelivered = -1;
+
+  /** The highest offset that a retry, a rejection or a seek may have removed. Same lock. */
+  private long highestReturned = -1;
 
   CursorState(int cursor, String topic, int partition) {
     this.cursor = cursor;
@@ -58,6 +68,7 @@ final class CursorState {
     if (attempt > 1) {
       attempts.put(offset, attempt);
     }
+    highestDelivered = Math.max(highestDelivered, offset);
     return offsets.add(offset);
   }
 
@@ -95,5 +106,49 @@ final class CursorState {
   /** Returns whether an offset was revoked, and forgets it. */
   boolean wasRevoked(long offset) {
     return revoked.remove(offset);
+  }
+
+  /** Notes a cumulative acknowledgement; returns whether it covers a revoked offset. */
+  boolean acceptRevokedThrough(long last) {
+    if (revoked.size() == 0) {
+      return false;
+    }
+    revoked.sorted().filter(one -> one <= last).forEach(one -> expectRepeats(one, one));
+    return revoked.removeThrough(last) > 0;
+  }
+
+  /** Returns the redeliveries in flight up to {@code last} that the program has not asked for. */
+  List<Long> repeatsThrough(long last) {
+    return attempts.keySet().stream().filter(one -> one > highestReturned && one <= last).toList();
+  }
+
+  /** Notes that the program has asked for a retry of an offset, or has rejected it. */
+  void returned(long offset) {
+    highestReturned = Math.max(highestReturned, offset);
+  }
+
+  /** Removes all offsets after a seek; returns how many were in flight. */
+  int moved() {
+    highestReturned = highestDelivered;
+    crossing = null;
+    return removeThrough(Long.MAX_VALUE);
+  }
+
+  /** Notes revoked offsets. Those that are not in flight may have been acknowledged meanwhile. */
+  void expectRepeats(long from, long to) {
+    long last = Math.min(to, highestDelivered);
+    for (long offset = Math.max(from, highestReturned + 1); offset <= last; offset++) {
+      if (!offsets.contains(offset)) {
+        if (crossing == null || crossing.size() == MAX_REVOKED) {
+          crossing = new OffsetSet();
+        }
+        crossing.add(offset);
+      }
+    }
+  }
+
+  /** Returns whether a delivery repeats an acknowledged message, and forgets that message. */
+  boolean isAcknowledged(Delivery delivery) {
+    return crossing != null && crossing.remove(delivery.offset()) && delivery.attempt() > 1;
   }
 }

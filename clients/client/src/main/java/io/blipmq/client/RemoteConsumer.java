@@ -43,7 +43,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     this.pattern = pattern;
     this.options = options;
     this.clientSession = clientSession;
-    unacked = new UnackedDeliveries(options.prefetch(), this::wake, this::superseded);
+    unacked = new UnackedDeliveries(options, this::wake, this::superseded);
     inbox =
         new Inbox(
             options.limit(),

@@ -115,21 +115,14 @@ final class Resumption {
 
   /** Passes the deliveries of one frame to the inbox; returns whether it left some out. */
   boolean delivered(List<Delivery> deliveries) {
-    List<Delivery> fresh = deliveries;
+    List<Delivery> fresh;
     List<Delivery> finished = new ArrayList<>(0);
-    if (bookmarks) {
-      synchronized (this) {
-        if (scanInDoubt) {
-          // Without a scan, only all changes in their order lead to the current values.
-          scanInDoubt = false;
-          point.forgetFinished();
-        }
-        fresh = point.received(deliveries, finished);
-        // Under the lock, so that an acknowledgement either precedes a repeat or finds it.
-        inbox.buffer(fresh);
-      }
-    } else {
-      inbox.buffer(fresh);
+    // Under the locks, so that an acknowledgement either precedes a repeat or finds it.
+    synchronized (this) {
+      fresh =
+          deliveries.stream().anyMatch(one -> one.attempt() > 1)
+              ? unacked.withoutSettled(deliveries, unsettled -> buffer(unsettled, finished))
+              : buffer(deliveries, finished);
     }
     if (options.hasRetained()) {
       fresh.forEach(one -> retained.saw(one.topic(), one.message(), false));
@@ -139,7 +132,21 @@ final class Resumption {
       unacked.taken(Inbox.countAtMostOnce(finished));
     }
     inbox.serveWaiters();
-    return !finished.isEmpty();
+    return fresh.size() < deliveries.size();
+  }
+
+  private List<Delivery> buffer(List<Delivery> deliveries, List<Delivery> finished) {
+    List<Delivery> fresh = deliveries;
+    if (bookmarks && !deliveries.isEmpty()) {
+      if (scanInDoubt) {
+        // Without a scan, only all changes in their order lead to the current values.
+        scanInDoubt = false;
+        point.forgetFinished();
+      }
+      fresh = point.received(deliveries, finished);
+    }
+    inbox.buffer(fresh);
+    return fresh;
   }
 
   /** Handles a BOOKMARK, GAP, SCAN or RETAINED frame. */

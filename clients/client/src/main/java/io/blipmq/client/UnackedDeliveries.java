@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.ReusedOffsets;
 import io.blipmq.api.spi.Logger;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * its connection. Settling a delivery from a lost connection succeeds if the broker has redelivered
  * it by then, and otherwise fails as not in flight. It also fails if the broker has given its
  * offset to another message.
+ *
+ * <p><b>Repeats.</b> An acknowledgement can cross the redelivery that follows an ack deadline.
+ * Without a group it is sure to settle that redelivery, which is therefore dropped.
  */
 final class UnackedDeliveries {
   /** The maximum number of ranges in one frame. */
@@ -41,6 +46,7 @@ final class UnackedDeliveries {
   private static final long WARNING_INTERVAL_NANOS = 10_000_000_000L;
 
   private final int creditStep;
+  private final boolean grouped;
   private final Runnable wake;
   private final ReusedOffsets reused;
   private final java.util.function.Consumer<Delivery> superseded;
@@ -74,11 +80,13 @@ final class UnackedDeliveries {
    * @param wake schedules a call of {@link #drain} on the event loop; called without the lock
    * @param superseded receives a delivery that was settled after its next attempt had arrived
    */
-  UnackedDeliveries(int prefetch, Runnable wake, java.util.function.Consumer<Delivery> superseded) {
+  UnackedDeliveries(
+      SubscribeOptions options, Runnable wake, java.util.function.Consumer<Delivery> superseded) {
+    grouped = options.group().isPresent();
     this.superseded = superseded;
-    creditStep = Math.max(1, prefetch / 2);
+    creditStep = Math.max(1, options.prefetch() / 2);
     this.wake = wake;
-    reused = new ReusedOffsets(prefetch);
+    reused = new ReusedOffsets(options.prefetch());
   }
 
   /** The requests and the credit to send now. */
@@ -110,6 +118,10 @@ final class UnackedDeliveries {
   /** Marks new QoS 1 deliveries as in flight. Event loop. */
   synchronized void delivered(CursorState cursor, List<Delivery> deliveries) {
     for (Delivery delivery : deliveries) {
+      if (cursor.isAcknowledged(delivery)) {
+        freed++;
+        continue;
+      }
       reused.delivered(delivery);
       if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
         if (cursor.add(delivery)) {
@@ -121,8 +133,24 @@ final class UnackedDeliveries {
     }
   }
 
+  /** Passes deliveries on without settled repeats; no settlement can come in between. */
+  synchronized <T> T withoutSettled(List<Delivery> deliveries, Function<List<Delivery>, T> next) {
+    return next.apply(deliveries.stream().filter(one -> !isSettledRepeat(one)).toList());
+  }
+
+  private boolean isSettledRepeat(Delivery delivery) {
+    CursorState cursor = cursorOf(delivery);
+    return delivery.attempt() > 1
+        && delivery.message().qos() == QoS.AT_LEAST_ONCE
+        && cursor != null
+        && !cursor.offsets().contains(delivery.offset());
+  }
+
   /** Removes revoked deliveries and frees their credit; the caller then drains. Event loop. */
   synchronized void revoked(CursorState cursor, long from, long to) {
+    if (!grouped) {
+      cursor.expectRepeats(from, to);
+    }
     for (long offset = from; offset <= to && cursor.offsets().size() > 0; offset++) {
       if (cursor.revoke(offset)) {
         freed++;
@@ -339,6 +367,9 @@ final class UnackedDeliveries {
         continue;
       }
       CursorState cursor = reused.isReplaced(delivery) ? null : cursorOf(delivery);
+      if (cursor != null && how != Removal.ACCEPT) {
+        cursor.returned(delivery.offset());
+      }
       if (cursor != null && cursor.attempt(delivery.offset()) > delivery.attempt()) {
         if (how == Removal.RETRY) {
           // The broker has already counted this attempt as failed, and delivered the next one.
@@ -353,7 +384,7 @@ final class UnackedDeliveries {
         freed++;
         unsettled--;
       } else if (cursor != null && how == Removal.ACCEPT && cursor.wasRevoked(delivery.offset())) {
-        warnOfLate(delivery);
+        acceptedLate(cursor, delivery.offset());
         ranges.add(cursor.cursor(), delivery.offset());
       } else {
         missing++;
@@ -362,16 +393,19 @@ final class UnackedDeliveries {
     return missing;
   }
 
-  private void warnOfLate(Delivery delivery) {
+  private void acceptedLate(CursorState cursor, long offset) {
+    if (!grouped) {
+      cursor.expectRepeats(offset, offset);
+    }
     long now = System.nanoTime();
     if (warnedNanos == null || now - warnedNanos >= WARNING_INTERVAL_NANOS) {
       warnedNanos = now;
       LOG.warn(
-          "event=late_acknowledgement topic={} offset={} the broker had taken the message back, and"
-              + " another consumer may process it too; extend the ack deadline, or set a longer"
-              + " one",
-          delivery.topic(),
-          delivery.offset());
+          "event=late_acknowledgement topic={} offset={} the broker had taken the message back{};"
+              + " extend the ack deadline, or set a longer one",
+          cursor.topic(),
+          offset,
+          grouped ? ", and another consumer may process it too" : "");
     }
   }
 
@@ -380,14 +414,26 @@ final class UnackedDeliveries {
       return 0;
     }
     CursorState cursor = reused.isReplacedThrough(last) ? null : cursorOf(last);
-    boolean there = cursor != null && cursor.offsets().contains(last.offset());
-    int count = cursor == null ? 0 : cursor.removeThrough(last.offset());
-    if (cursor != null && count > 0) {
+    if (cursor == null) {
+      return 1;
+    }
+    boolean there = cursor.offsets().contains(last.offset());
+    boolean late = !grouped && dropRepeatsThrough(cursor, last);
+    int count = cursor.removeThrough(last.offset());
+    if (count > 0 || late) {
       ranges.add(cursor.cursor(), last.offset());
       freed += count;
       unsettled -= count;
     }
     return there ? 0 : 1;
+  }
+
+  /** Drops what a cumulative acknowledgement overtakes; returns whether some of it is revoked. */
+  private boolean dropRepeatsThrough(CursorState cursor, Delivery last) {
+    for (long offset : cursor.repeatsThrough(last.offset())) {
+      superseded.accept(new Delivery(last.topic(), last.partition(), offset, 1, last.message()));
+    }
+    return cursor.acceptRevokedThrough(last.offset());
   }
 
   private @Nullable CursorState cursorOf(Delivery delivery) {
@@ -415,7 +461,7 @@ final class UnackedDeliveries {
   void forget(int atMostOnce) {
     synchronized (this) {
       for (CursorState cursor : byCursor.values()) {
-        freed += cursor.removeThrough(Long.MAX_VALUE);
+        freed += cursor.moved();
       }
       unsettled = 0;
       freed += atMostOnce;

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Between a client and a broker: passes bytes on, and cuts connections when it is told to. */
@@ -13,6 +14,7 @@ final class CuttingProxy implements AutoCloseable {
   private final ServerSocket listener;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private volatile int target;
+  private volatile CompletableFuture<Void> toClients = CompletableFuture.completedFuture(null);
 
   CuttingProxy(int target) {
     this.target = target;
@@ -49,19 +51,22 @@ final class CuttingProxy implements AutoCloseable {
     try {
       Socket broker = new Socket(InetAddress.getLoopbackAddress(), target);
       sockets.add(broker);
-      Thread.ofVirtual().start(() -> pump(client, broker));
-      Thread.ofVirtual().start(() -> pump(broker, client));
+      Thread.ofVirtual().start(() -> pump(client, broker, false));
+      Thread.ofVirtual().start(() -> pump(broker, client, true));
     } catch (IOException | IllegalArgumentException e) {
       end(client);
     }
   }
 
-  private void pump(Socket from, Socket to) {
+  private void pump(Socket from, Socket to, boolean toClient) {
     byte[] bytes = new byte[8_192];
     try {
       for (int n = from.getInputStream().read(bytes);
           n >= 0;
           n = from.getInputStream().read(bytes)) {
+        if (toClient) {
+          toClients.join();
+        }
         to.getOutputStream().write(bytes, 0, n);
       }
     } catch (IOException e) {
@@ -69,6 +74,16 @@ final class CuttingProxy implements AutoCloseable {
     }
     end(from);
     end(to);
+  }
+
+  /** Keeps the broker's bytes waiting, as in the socket of a suspended process. */
+  void hold() {
+    toClients = new CompletableFuture<>();
+  }
+
+  /** Ends a {@link #hold}. */
+  void release() {
+    toClients.complete(null);
   }
 
   /** Cuts every connection, wherever it is in a frame. */
@@ -93,5 +108,6 @@ final class CuttingProxy implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     cut();
+    release();
   }
 }

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Extending a deadline only changes a field. The next check computes the real deadline ({@link
  * #dueNanos}) and puts the message back into the list. The consumer's runs count as the end of the
  * list, and are expanded before anything reads it or adds to it.
+ *
+ * <p>A subscriber without a group loses no message for being stalled or silent. The message could
+ * only return to the same subscriber, behind its first copy and behind newer messages.
  */
 final class AckDeadlines extends Timeout {
 
@@ -96,12 +99,16 @@ final class AckDeadlines extends Timeout {
       return Math.max(unacked.sinceNanos, lastStartNanos) + Math.max(deadline, MIN_BUFFER_NANOS);
     }
     long extended = unacked.sinceNanos + extendUpToNanos;
-    if (reported) {
+    if (heedsHeartbeats()) {
       extended = Math.min(extended, lastReportNanos + Math.max(deadline, MIN_SILENCE_NANOS));
     }
     long due = Math.max(unacked.sinceNanos + deadline, extended);
     Long asked = unacked.extendedToNanos;
     return asked == null ? due : Math.max(due, asked);
+  }
+
+  private boolean heedsHeartbeats() {
+    return reported && extendUpToNanos > 0 && consumer.subscription.named();
   }
 
   /** Returns the next message whose deadline has passed, or null. The caller removes it. */
@@ -111,15 +118,19 @@ final class AckDeadlines extends Timeout {
     while (unacked != null && unacked.ackDeadlineNanos <= now) {
       long due = dueNanos(unacked);
       if (due <= now) {
-        silent = reported && extendUpToNanos > 0 && lastReportNanos <= now - TWO_HEARTBEATS_NANOS;
+        silent = heedsHeartbeats() && lastReportNanos <= now - TWO_HEARTBEATS_NANOS;
         return unacked;
       }
-      remove(unacked);
-      unacked.ackDeadlineNanos = Math.min(due, now + deadlineNanos());
-      add(unacked);
+      checkAgain(unacked, Math.min(due, now + deadlineNanos()));
       unacked = oldest;
     }
     return null;
+  }
+
+  private void checkAgain(UnackedMessage unacked, long nanos) {
+    remove(unacked);
+    unacked.ackDeadlineNanos = nanos;
+    add(unacked);
   }
 
   /** Returns a copy of the messages, in the order of their checks. */
@@ -198,7 +209,13 @@ final class AckDeadlines extends Timeout {
       long now = services.nanos();
       for (UnackedMessage late = overdue(now); late != null; late = overdue(now)) {
         consumer.subscription.stalls.deadlinePassed(late);
-        takeBack(late);
+        if (late.started || consumer.subscription.named()) {
+          takeBack(late);
+        } else if (DropRules.of(late) == null) {
+          checkAgain(late, now + deadlineNanos());
+        } else {
+          late.cursor.redeliveries().giveBackIfInFlight(late);
+        }
       }
       timed = false;
       if (oldest != null) {
