@@ -30,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  * position.
  */
 final class OutgoingPublishes {
-  /** Caps the client's receive maximum. */
-  private static final int MAX_AWAITED = 1_000;
-
   private final Peer peer;
   private final Session session;
   private final PublishWriter writer;
@@ -40,7 +37,7 @@ final class OutgoingPublishes {
   private final PacketIdJournal packetIds;
   private final ArrayDeque<InFlight> resends = new ArrayDeque<>(0);
   private final List<InFlight> finishing = new ArrayList<>(0);
-  private final int most;
+  private final SendWindow sendWindow;
   private int awaited;
 
   /** The feed that has gathered PUBACKs of the current read; null if none has. */
@@ -52,12 +49,12 @@ final class OutgoingPublishes {
     this.writer = writer;
     this.deliveries = deliveries;
     this.packetIds = new PacketIdJournal(peer, session, this);
-    this.most = Math.min(MAX_AWAITED, peer.terms().receiveMaximum());
+    this.sendWindow = new SendWindow(peer);
   }
 
-  /** Returns whether the client's receive maximum is reached [MQTT-3.3.4-9]. */
+  /** Returns whether the {@link SendWindow} is full [MQTT-3.3.4-9]. */
   boolean isFull() {
-    return awaited >= most || session.window.isFull();
+    return awaited >= sendWindow.size() || session.window.isFull();
   }
 
   /**
@@ -238,6 +235,7 @@ final class OutgoingPublishes {
     one.state = InFlight.State.DONE;
     one.message = null;
     awaitNoMore(one);
+    sendWindow.grow();
     settle(one);
     if (one.settled) {
       packetIds.free(one);
@@ -250,6 +248,9 @@ final class OutgoingPublishes {
    * Resumes the previous connection's exchanges: PUBREL immediately, PUBLISH as the window allows.
    */
   void resume() {
+    if (session.window.used() > 0) {
+      sendWindow.startSlowly(deliveries::unblock);
+    }
     boolean evicted = false;
     for (InFlight one : session.window.inOrder()) {
       evicted |= !one.takeBack();
@@ -281,7 +282,7 @@ final class OutgoingPublishes {
 
   /** Resends one message; false if the client accepts no more for now. */
   boolean resend() {
-    if (awaited >= most) {
+    if (awaited >= sendWindow.size()) {
       return false;
     }
     InFlight one = resends.removeFirst();
@@ -402,6 +403,7 @@ final class OutgoingPublishes {
   void closed() {
     settleGathered();
     packetIds.end();
+    sendWindow.closed();
     resends.clear();
     for (InFlight one : session.window.inOrder()) {
       SessionFeed feed = one.feed;
