@@ -96,7 +96,7 @@ final class ClientSession implements ConnectionListener {
     SendQuota quota = new SendQuota(options.bufferBytes());
     publisher = new Publisher(loop, timing, config, quota, random);
     requests = new Requests(loop, timing, config);
-    upload = new Upload(publisher.window()::bytesInFlight);
+    upload = new Upload(publisher.window());
   }
 
   Publisher publisher() {

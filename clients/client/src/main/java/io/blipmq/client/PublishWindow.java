@@ -64,6 +64,11 @@ final class PublishWindow {
     return bytesInFlight;
   }
 
+  /** Returns the size of the oldest unconfirmed frame, or 0 if there is none. */
+  long oldestBytes() {
+    return unconfirmed.isEmpty() ? 0 : unconfirmed.values().iterator().next().size();
+  }
+
   /** Stops sending. Unconfirmed frames wait for the next connection. */
   void disconnected() {
     connection = null;

@@ -4,7 +4,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundBuffer;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
  * Tells a slow upload from a dead connection, over all connections of a client. Event loop only.
@@ -14,6 +13,10 @@ import java.util.function.LongSupplier;
  * So the bytes under way earn a limited allowance. If a connection times out even so, the link
  * counts as slow: the next connection gets a small buffer, which shows the progress. A small buffer
  * limits the throughput, so the link counts as slow only for as long as it needs the extra time.
+ *
+ * <p>The broker confirms each frame as it arrives, so the frames behind the oldest one earn no
+ * allowance; a busy publisher would otherwise be the last to notice a dead link. They do count on a
+ * slow link, in case the broker is holding the oldest frame back.
  *
  * <p>With several hosts, only a slow link gets an allowance, so that a failover is not delayed.
  */
@@ -25,7 +28,7 @@ final class Upload {
   private static final int LARGE_BUFFER_BYTES = 2 << 20;
   private static final long SLOW_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  private final LongSupplier unconfirmedBytes;
+  private final PublishWindow window;
 
   /** How many connections in a row have timed out in an upload; 0 unless the link is slow. */
   private int stalls;
@@ -38,8 +41,8 @@ final class Upload {
   /** The bytes that the kernel had taken at the last look; negative unless more were waiting. */
   private long takenBytes;
 
-  Upload(LongSupplier unconfirmedBytes) {
-    this.unconfirmedBytes = unconfirmedBytes;
+  Upload(PublishWindow window) {
+    this.window = window;
   }
 
   /** Starts a connection, on which a slow link must need extra time by the given instant. */
@@ -87,7 +90,9 @@ final class Upload {
 
   /** Returns how long the bytes under way may still need after the last visible progress. */
   long allowanceNanos() {
-    long nanos = TimeUnit.SECONDS.toNanos(Math.min(secondsUnderWay(), MAX_ALLOWANCE_SECONDS));
+    long bytes = bytesUnderWay() - (stalls > 0 ? 0 : window.bytesInFlight() - window.oldestBytes());
+    long nanos =
+        TimeUnit.SECONDS.toNanos(Math.min(bytes / BYTES_PER_SECOND, MAX_ALLOWANCE_SECONDS));
     return stalls > 0 ? nanos << Math.min(stalls - 1, MAX_DOUBLINGS) : otherHosts ? 0 : nanos;
   }
 
@@ -97,11 +102,10 @@ final class Upload {
   }
 
   void timedOut() {
-    stalls = secondsUnderWay() > 0 ? stalls + 1 : stalls;
+    stalls = bytesUnderWay() >= BYTES_PER_SECOND ? stalls + 1 : stalls;
   }
 
-  private long secondsUnderWay() {
-    return Math.max(unconfirmedBytes.getAsLong(), writtenBytes - writtenWhenHeard)
-        / BYTES_PER_SECOND;
+  private long bytesUnderWay() {
+    return Math.max(window.bytesInFlight(), writtenBytes - writtenWhenHeard);
   }
 }

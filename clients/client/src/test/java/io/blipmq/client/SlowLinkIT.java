@@ -7,6 +7,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
+import io.blipmq.api.QoS;
 import io.blipmq.api.TopicStats;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.StatsReply;
@@ -88,6 +89,52 @@ final class SlowLinkIT {
     var frame = current.expectPublish();
     pass(55);
     current.confirm(frame, 7);
+    assertThat(confirmation).succeedsWithin(Duration.ofSeconds(20));
+  }
+
+  @Test
+  void aBacklogBehindASmallFrameDoesNotHideADeadLink() {
+    var _ = client.topic("t", PATIENT).publishAsync(Message.of("small"));
+    peer.expectPublish();
+    var confirmation = client.topic("u", PATIENT).publishAsync(LARGE);
+    peer.expectPublish();
+    pass(21);
+    peer.expect(ClientFrame.Ping.class);
+    peer.expectEnd();
+
+    // The broker may have held the small frame back, so the next connection allows for both.
+    PeerConnection next = PublishIT.reconnect(broker, manual);
+    next.expectPublish();
+    var large = next.expectPublish();
+    pass(35);
+    next.confirm(large, 7);
+    assertThat(confirmation).succeedsWithin(Duration.ofSeconds(20));
+  }
+
+  @Test
+  void aLargeFrameGetsItsTimeOnceTheFrameBeforeItIsConfirmed() {
+    var first = client.topic("t", PATIENT).publishAsync(Message.of("small"));
+    var small = peer.expectPublish();
+    var second = client.topic("t", PATIENT).publishAsync(LARGE);
+    var large = peer.expectPublish();
+    peer.confirm(small, 6);
+    first.join();
+    pass(39);
+    peer.confirm(large, 7);
+    assertThat(second).succeedsWithin(Duration.ofSeconds(20));
+  }
+
+  @Test
+  void aSmallFrameGetsTimeForTheQosZeroBytesBeforeIt() {
+    var _ =
+        client
+            .topic("t")
+            .publishAsync(Message.builder(new byte[82_000]).qos(QoS.AT_MOST_ONCE).build());
+    peer.expectPublish();
+    var confirmation = client.topic("t", PATIENT).publishAsync(Message.of("small"));
+    var small = peer.expectPublish();
+    pass(39);
+    peer.confirm(small, 7);
     assertThat(confirmation).succeedsWithin(Duration.ofSeconds(20));
   }
 
