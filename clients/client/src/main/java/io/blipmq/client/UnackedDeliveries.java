@@ -6,7 +6,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
-import io.blipmq.api.internal.ReusedOffsets;
+import io.blipmq.api.internal.subscriber.ReusedOffsets;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.Printable;
-import io.blipmq.api.internal.ReusedOffsets;
+import io.blipmq.api.internal.subscriber.ReusedOffsets;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.port.RecordedListener;
 import java.time.Duration;

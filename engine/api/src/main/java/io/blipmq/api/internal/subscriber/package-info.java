@@ -1,10 +1,11 @@
 /**
- * What the embedded and the remote consumer share for subscribers without a group. This package is
- * not part of the API and may change in any release.
+ * What the embedded and the remote consumer share. This package is not part of the API and may
+ * change in any release.
  *
  * <pre>
  *   a gap            GapReporter
  *   a cleared value  RetainedTopics
+ *   a reused offset  ReusedOffsets
  * </pre>
  */
 @NullMarked

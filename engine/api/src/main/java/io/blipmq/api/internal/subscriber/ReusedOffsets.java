@@ -1,4 +1,4 @@
-package io.blipmq.api.internal;
+package io.blipmq.api.internal.subscriber;
 
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
