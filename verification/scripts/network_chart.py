@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Draws throughput and fan-out against the peers: network_chart.py RESULTS.tsv CHART.svg
 
 The results are those of bench-network.sh. Each workload is a panel with a scale of its own. The chart
