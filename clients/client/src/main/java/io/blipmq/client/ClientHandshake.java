@@ -47,19 +47,21 @@ final class ClientHandshake {
     connection.flush();
   }
 
-  static ClientFrame claim(String token) {
+  static ClientFrame claim(String token, boolean unlessBlocked) {
+    Tags tags = Tags.NONE.with(ConnectionClaims.TOKEN, token);
     return new ClientFrame.Call(
-        ConnectionClaims.OPERATION, Tags.NONE.with(ConnectionClaims.TOKEN, token));
+        ConnectionClaims.OPERATION,
+        unlessBlocked ? tags.with(ConnectionClaims.UNLESS_BLOCKED, "true") : tags);
   }
 
   /** Continues once the broker has answered the claim, or at once if it is too old for one. */
-  static void claim(Connection connection, String token, Runnable then) {
+  static void claim(Connection connection, ClientFrame claim, Runnable then) {
     if (!connection.isTagged()) {
       then.run();
       return;
     }
     connection.ask(
-        claim(token),
+        claim,
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {

@@ -61,7 +61,7 @@ final class ClientSession implements ConnectionListener {
   private final ConsumerRegistry consumers = new ConsumerRegistry();
   private final Requests requests;
   private final Upload upload;
-  private final Supplier<String> claim;
+  private final Supplier<ClientFrame> claim;
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   volatile @Nullable BlipException ended;
@@ -81,7 +81,7 @@ final class ClientSession implements ConnectionListener {
       ClientConfig config,
       Optional<ClientTls> tls,
       RandomGenerator random,
-      Supplier<String> claim) {
+      Supplier<ClientFrame> claim) {
     this.claim = claim;
     this.loop = loop;
     this.options = options;

@@ -49,7 +49,7 @@ final class RemoteBroker implements BlipMQ, ConnectionClaims {
   /**
    * Has the broker end this client's earlier connection, so that its late bytes reorder nothing.
    */
-  private volatile String claim = UUID.randomUUID().toString();
+  private volatile ClientFrame claim = ClientHandshake.claim(UUID.randomUUID().toString(), true);
 
   private RemoteBroker(ConnectOptions options, ClientConfig config, Optional<ClientTls> tls) {
     this.config = config;
@@ -103,9 +103,9 @@ final class RemoteBroker implements BlipMQ, ConnectionClaims {
 
   @Override
   public void claim(String token) {
-    claim = token;
+    claim = ClientHandshake.claim(token, false);
     try {
-      clientSession.ask(ClientHandshake.claim(token));
+      clientSession.ask(claim);
     } catch (BlipException.InvalidRequest e) {
       // An older broker does not know the operation.
     }

@@ -5,9 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Requester;
+import io.blipmq.api.Retention;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.WhenFull;
 import io.blipmq.wire.ClientFrame;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +21,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -91,6 +98,42 @@ final class LateBytesIT {
           first.broker.shutdownOutput();
           assertThat(first.brokerEnded).succeedsWithin(LONG);
           assertThat(client.topics().describe("t").published()).isOne();
+        }
+      }
+    }
+  }
+
+  @Test
+  void requestsThatWaitBehindAFullTopicOutlastAReconnect() throws Exception {
+    try (LoopbackBroker broker = LoopbackBroker.withMaxUnconfirmed(1_000);
+        BlipMQ reader = broker.connect();
+        ServerSocket proxy = listen()) {
+      reader
+          .topics()
+          .create(
+              "t", TopicOptions.defaults().withRetention(Retention.ofMessages(1), WhenFull.BLOCK));
+      reader.subscribe("t", "g").close();
+      reader.publish("t", "fills");
+      var connecting = connect(proxy, ClientConfig.defaults());
+      try (Link first = new Link(proxy, broker.port());
+          BlipMQ client = connecting.join()) {
+        String blocked = "x".repeat(2_000);
+        long before = broker.receivedBytes();
+        client.topic("t").publish(Message.builder(blocked).qos(QoS.AT_MOST_ONCE).build());
+        await().until(() -> broker.receivedBytes() > before + blocked.length());
+        first.keeps = true;
+        client.topic("t").publish(Message.builder("waits").qos(QoS.AT_MOST_ONCE).build());
+        first.broker.getOutputStream().write(first.kept.join());
+        first.client.close();
+        try (Link _ = new Link(proxy, broker.port())) {
+          client.publish("other", "after the claim");
+          assertThat(reader.topics().describe("t").published()).isOne();
+          Consumer group = reader.subscribe("t", "g");
+          for (String expected : List.of("fills", blocked, "waits")) {
+            Optional<Delivery> next = group.receive(LONG);
+            assertThat(next.map(Delivery::text)).hasValue(expected);
+            group.ack(next.orElseThrow());
+          }
         }
       }
     }

@@ -11,6 +11,7 @@ import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.TlsConfig;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.config.Limits;
 import io.blipmq.journal.JournalProvider;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,6 +59,25 @@ final class LoopbackBroker implements AutoCloseable {
                 .open(folder.toString(), new FsyncPolicy.EveryN(64), OptionalLong.empty())));
   }
 
+  /** One that stops reading from a client with more than so many unconfirmed bytes. */
+  static LoopbackBroker withMaxUnconfirmed(int bytes) {
+    Limits usual = Limits.defaults();
+    Limits limits =
+        new Limits(
+            usual.maxMessageBytes(),
+            usual.maxSubscriptions(),
+            bytes,
+            usual.maxBatch(),
+            usual.maxBatchBytes(),
+            usual.flushInterval(),
+            usual.cachedMessages(),
+            usual.bufferBytes());
+    return new LoopbackBroker(
+        Optional.empty(),
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+        config -> config.withLimits(limits));
+  }
+
   /** One that speaks TLS too. */
   static LoopbackBroker withTls(TlsConfig tls) {
     return new LoopbackBroker(
@@ -68,6 +88,10 @@ final class LoopbackBroker implements AutoCloseable {
 
   int port() {
     return gateway.port();
+  }
+
+  long receivedBytes() {
+    return gateway.stats().receivedBytes();
   }
 
   BlipMQ connect() {

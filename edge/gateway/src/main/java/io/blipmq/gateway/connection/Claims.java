@@ -22,8 +22,12 @@ public final class Claims {
   /**
    * Gives a token to a connection, on its event loop. The future completes once the token's earlier
    * connection has ended and has returned its deliveries.
+   *
+   * @param unlessBlocked leaves a blocked connection alone, because closing it would drop requests
+   *     that the broker has received
    */
-  public CompletableFuture<Void> claim(StreamConnection connection, String token) {
+  public CompletableFuture<Void> claim(
+      StreamConnection connection, String token, boolean unlessBlocked) {
     if (token.isEmpty() || token.length() > MAX_TOKEN_LENGTH) {
       throw new BlipException.InvalidRequest(
           "a token of " + token.length() + " characters; use 1 to " + MAX_TOKEN_LENGTH);
@@ -37,8 +41,10 @@ public final class Claims {
     }
     return CompletableFuture.runAsync(
         () -> {
-          earlier.close(Cause.CONNECTION_LOST, "its client has connected again");
-          earlier.end();
+          if (!unlessBlocked || !earlier.isBlocked()) {
+            earlier.close(Cause.CONNECTION_LOST, "its client has connected again");
+            earlier.end();
+          }
         },
         earlier.executor());
   }

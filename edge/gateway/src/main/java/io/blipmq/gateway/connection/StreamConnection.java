@@ -107,6 +107,11 @@ public abstract class StreamConnection extends Connection {
         && !outbound.overfull();
   }
 
+  /** Returns whether reading has stopped until earlier publishes are confirmed. */
+  final boolean isBlocked() {
+    return gate.why().equals(Optional.of(ReadGate.Reason.UNCONFIRMED));
+  }
+
   private boolean awaitsAnswer() {
     return maxUnanswered == 0 && !answers.isEmpty();
   }

@@ -117,7 +117,9 @@ final class AdminRequests {
     }
     if (call.operation().equals(ConnectionClaims.OPERATION)) {
       String token = call.arguments().knowing().require(ConnectionClaims.TOKEN);
-      var replaced = connection.services().connections().claims().claim(connection, token);
+      boolean unlessBlocked = call.arguments().text(ConnectionClaims.UNLESS_BLOCKED).isPresent();
+      var replaced =
+          connection.services().connections().claims().claim(connection, token, unlessBlocked);
       slowly(correlationId, admin -> replaced.thenApply(done -> results(List.of())).join());
       return;
     }

@@ -5,8 +5,11 @@ public interface ConnectionClaims {
   /** The operation of the native protocol. */
   String OPERATION = "connection.claim";
 
-  /** The name of its only tag. */
+  /** The tag with the token. */
   String TOKEN = "token";
+
+  /** The tag that spares an earlier connection whose requests wait behind blocked publishes. */
+  String UNLESS_BLOCKED = "unless_blocked";
 
   /**
    * Has the broker close any earlier connection with the same token, now and at each reconnect. A
