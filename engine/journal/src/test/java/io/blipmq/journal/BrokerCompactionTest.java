@@ -65,6 +65,28 @@ final class BrokerCompactionTest {
     assertThat(at.poll(at.subscribe("busy", GROUP))).extracting(Got::text).isEqualTo(unsettled);
   }
 
+  /** A checkpoint ends a segment early, so a small one may have nothing but history. */
+  @Test
+  void aSmallSegmentOfHistoryDoesNotKeepTheReadHistoryBehindIt() {
+    ConsumerState worker = at.subscribe("busy", GROUP);
+    at.subscribe("backlog", GROUP);
+    int jobs = 0;
+    long peakBytes = 0;
+    for (int i = 0; i < 2 * LIMIT / TEXT.length(); i++) {
+      if (i % 8 == 0) {
+        assertThat(at.publish("backlog", "job")).isNull();
+        jobs++;
+      }
+      assertThat(at.publish("busy", TEXT)).isNull();
+      at.poll(worker).forEach(Got::accept);
+      at.seconds(1);
+      peakBytes = Math.max(peakBytes, at.journal().stats().storedBytes());
+    }
+    assertThat(peakBytes).isLessThan(LIMIT * 2L / 3);
+    at.restart();
+    assertThat(at.poll(at.subscribe("backlog", GROUP))).hasSize(jobs);
+  }
+
   @Test
   void aQuietTopicKeepsItsHistoryBesideABusyOne() {
     List<String> history = scatter("quiet");

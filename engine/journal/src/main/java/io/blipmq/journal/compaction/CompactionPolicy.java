@@ -51,7 +51,11 @@ public record CompactionPolicy(long segmentBytes, long usedBytes, long capacityB
 
   /** Returns whether that much garbage among needed messages is worth a compaction. */
   boolean wants(long garbageBytes) {
-    return usedBytes > capacityBytes / 2 || garbageBytes > toleratedBytes();
+    return isOverHalfFull() || garbageBytes > toleratedBytes();
+  }
+
+  boolean isOverHalfFull() {
+    return usedBytes > capacityBytes / 2;
   }
 
   /** Returns the bytes that deletion and compaction would free in these segments now. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,6 +28,9 @@ import java.util.stream.Stream;
 public final class HistoryPolicy {
   /** Fewer points do not tell a busy topic from one of very many quiet ones. */
   private static final int MIN_BUSY_POINTS = 3;
+
+  /** Segments of history within the share give way to free this many times their size. */
+  private static final int MIN_GAIN = 8;
 
   private final List<SegmentUsage> segments;
   private final boolean sparesQuiet;
@@ -141,14 +145,20 @@ public final class HistoryPolicy {
   /** Evicts read history from among required messages, once that is worth a compaction. */
   private void evictRead(long maxBytes, CompactionPolicy policy, Target target) throws IOException {
     List<SegmentUsage> sparse = yielding(CompactionPolicy.SPARSE);
-    // An eviction removes a partition's earlier history too.
+    long beyondShare = chargedBytes(sparse) - maxBytes;
+    // An eviction removes a partition's earlier history too, so it stops at the segments that have
+    // the share to themselves. But a checkpoint often leaves a small one, which must not keep many
+    // times its size in a filling journal.
+    Predicate<SegmentUsage> stops = one -> hasOnlyHistory(one) && isEvictable(one);
+    long stoppingBytes = chargedBytes(sparse.stream().filter(stops).toList());
+    boolean passes = policy.isOverHalfFull() && stoppingBytes * MIN_GAIN < beyondShare;
     List<SegmentUsage> older =
         sparse.stream()
-            .takeWhile(one -> !hasOnlyHistory(one) || !isEvictable(one))
+            .takeWhile(one -> passes || !stops.test(one))
             .filter(one -> !hasOnlyHistory(one))
             .toList();
     long readBytes = older.stream().mapToLong(one -> one.bytesOf(chosen(one, false).count())).sum();
-    long excess = Math.min(readBytes, chargedBytes(sparse) - maxBytes);
+    long excess = Math.min(readBytes, beyondShare);
     if (policy.wants(policy.garbageBytes(CompactionPolicy.needed(segments)) + excess)) {
       evictFrom(older, excess, CompactionPolicy.SPARSE, false, target);
     }
