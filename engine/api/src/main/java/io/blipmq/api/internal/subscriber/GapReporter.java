@@ -4,34 +4,43 @@ import io.blipmq.api.Gap;
 import io.blipmq.api.GapListener;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.Warnings;
-import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a program about the gaps of one consumer: through its listener, or else with at most one
- * warning a minute. A program without a logger gets the warning on standard error. Any thread.
+ * Tells a program about the gaps of one consumer: through its listener, or else with a warning. The
+ * gaps in the minute after a warning share one warning at its end, but a certain gap does not wait
+ * behind a possible one. A program without a logger gets the warning on standard error. Any thread.
  */
 public final class GapReporter {
-  private static final long QUIET_NANOS = Duration.ofMinutes(1).toNanos();
-
   private final String pattern;
   private final @Nullable GapListener listener;
   private final String advice;
-  private final LongSupplier nanos;
   private final Consumer<String> warnings;
-  private boolean warned;
-  private long warnedNanos;
-  private long withheld;
+  private final Executor minuteLater;
+
+  /** The gap of the last warning; null if there was none, or its minute has ended. */
+  private @Nullable Gap warned;
+
+  /** The gap that the next warning describes; null if every gap has been reported. */
+  private @Nullable Gap waiting;
+
+  private long unreported;
 
   /** Creates the reporter for a consumer of a topic or pattern. */
   public GapReporter(String pattern, SubscribeOptions options) {
-    this(pattern, options, System::nanoTime, line -> Warnings.warn(GapReporter.class, line));
+    this(
+        pattern,
+        options,
+        CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES),
+        line -> Warnings.warn(GapReporter.class, line));
   }
 
   GapReporter(
-      String pattern, SubscribeOptions options, LongSupplier nanos, Consumer<String> warnings) {
+      String pattern, SubscribeOptions options, Executor minuteLater, Consumer<String> warnings) {
     this.pattern = pattern;
     this.listener = options.gapListener().orElse(null);
     this.advice =
@@ -40,7 +49,7 @@ public final class GapReporter {
                 + " itself; SubscribeOptions.withGapListener"
                 + " replaces this warning"
             : "use a group, or handle gaps with SubscribeOptions.withGapListener";
-    this.nanos = nanos;
+    this.minuteLater = minuteLater;
     this.warnings = warnings;
   }
 
@@ -59,16 +68,31 @@ public final class GapReporter {
   }
 
   private synchronized void warnUnlessRecent(Gap gap) {
-    long now = nanos.getAsLong();
-    if (warned && now - warnedNanos < QUIET_NANOS) {
-      withheld++;
-      return;
+    unreported++;
+    if (warned == null) {
+      warn(gap);
+      minuteLater.execute(this::endMinute);
+    } else if (gap.isCertain() && !warned.isCertain()) {
+      warn(gap);
+    } else if (waiting == null || gap.isCertain() || !waiting.isCertain()) {
+      waiting = gap;
     }
+  }
+
+  private synchronized void endMinute() {
+    warned = null;
+    if (waiting != null) {
+      warn(waiting);
+      minuteLater.execute(this::endMinute);
+    }
+  }
+
+  private void warn(Gap gap) {
     warnings.accept(
         "event=subscriber_gap topic=%s certain=%s earlier_gaps=%s reason=\"%s\" %s"
-            .formatted(pattern, gap.isCertain(), withheld, gap, advice));
-    warned = true;
-    warnedNanos = now;
-    withheld = 0;
+            .formatted(pattern, gap.isCertain(), unreported - 1, gap, advice));
+    warned = gap;
+    waiting = null;
+    unreported = 0;
   }
 }

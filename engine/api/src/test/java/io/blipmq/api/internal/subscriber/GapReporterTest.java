@@ -4,31 +4,57 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Gap;
 import io.blipmq.api.SubscribeOptions;
-import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
 final class GapReporterTest {
   private final List<String> warnings = new ArrayList<>();
-  private long nanos;
+  private final Queue<Runnable> minuteEnds = new ArrayDeque<>();
 
   private GapReporter reporter(SubscribeOptions options) {
-    return new GapReporter("a/#", options, () -> nanos, warnings::add);
+    return new GapReporter("a/#", options, minuteEnds::add, warnings::add);
   }
 
   @Test
   void warnsOnceAMinuteAndCountsTheGapsInBetween() {
     GapReporter reporter = reporter(SubscribeOptions.unnamed());
+    reporter.report(Gap.certain("purged"));
     for (int i = 0; i < 3; i++) {
-      reporter.report(Gap.certain("purged"));
+      reporter.report(Gap.possible("restarted"));
     }
-    nanos += Duration.ofMinutes(1).toNanos();
-    reporter.report(Gap.possible("restarted"));
+    assertThat(warnings).hasSize(1);
+    minuteEnds.remove().run();
 
     assertThat(warnings).hasSize(2);
     assertThat(warnings.get(0)).contains("topic=a/# certain=true earlier_gaps=0", "purged");
     assertThat(warnings.get(1)).contains("certain=false earlier_gaps=2", "restarted");
+  }
+
+  @Test
+  void aCertainGapDoesNotHideBehindPossibleOnes() {
+    GapReporter reporter = reporter(SubscribeOptions.unnamed());
+    reporter.report(Gap.possible("restarted"));
+    reporter.report(Gap.certain("purged"));
+    assertThat(warnings).hasSize(2).last().asString().contains("certain=true", "purged");
+
+    reporter.report(Gap.certain("expired"));
+    reporter.report(Gap.possible("restarted"));
+    minuteEnds.remove().run();
+    assertThat(warnings).hasSize(3).last().asString().contains("true earlier_gaps=1", "expired");
+  }
+
+  @Test
+  void warnsAtOnceAfterAMinuteWithoutGaps() {
+    GapReporter reporter = reporter(SubscribeOptions.unnamed());
+    reporter.report(Gap.certain("purged"));
+    minuteEnds.remove().run();
+    assertThat(minuteEnds).isEmpty();
+
+    reporter.report(Gap.possible("restarted"));
+    assertThat(warnings).hasSize(2).last().asString().contains("certain=false earlier_gaps=0");
   }
 
   @Test
