@@ -169,7 +169,7 @@ public final class Epochs {
 
   private void add(BrokerTopic topic, Function<PartitionArrivals, Removal> removals) {
     Removal latest = removals.apply(topic.partitions().getFirst().arrivals());
-    boolean whole = topic.partitions().size() == 1;
+    boolean whole = isWhole(topic);
     if (!whole) {
       for (Partition partition : topic.partitions()) {
         Removal one = removals.apply(partition.arrivals());
@@ -178,6 +178,10 @@ public final class Epochs {
       latest = new Removal(latest.arrival(), latest.offset(), clock.moment());
     }
     add(topic.name(), latest, whole);
+  }
+
+  private static boolean isWhole(BrokerTopic topic) {
+    return topic.partitions().size() == 1;
   }
 
   private synchronized void add(String topic, Removal removal, boolean whole) {
@@ -265,6 +269,10 @@ public final class Epochs {
       return;
     }
     registry.topics().all().forEach(this::leftMemory);
+    for (BrokerTopic topic : registry.delayed().unloggedTopics()) {
+      // These messages would have arrived after all others.
+      add(topic.name(), new Removal(clock.next(), 0, clock.moment()), isWhole(topic));
+    }
     synchronized (this) {
       if (!known.isEmpty()) {
         ByteBuffer out = header(known.size(), known.size() * Long.BYTES + removed.maxBytes());

@@ -95,6 +95,18 @@ class EpochsTest {
   }
 
   @Test
+  void aCleanRestartIsAGapIfItLosesADelayedQos0Message() {
+    engine.publish("fast", Engine.qos0("m").toBuilder().delayMillis(60_000).build());
+    engine.publish("stored", Message.builder("m").delayMillis(60_000).build());
+    Bookmark bookmark = bookmark();
+    stopAndStart();
+
+    assertThat(missed(bookmark, "fast")).isEqualTo(Missed.CERTAIN);
+    assertThat(missed(bookmark, "stored")).isEqualTo(Missed.NONE);
+    assertThat(missed(bookmark(), "#")).isEqualTo(Missed.NONE);
+  }
+
+  @Test
   void aCrashIsAPossibleGapEvenBetweenCleanRestarts() {
     Bookmark bookmark = bookmark();
     stopAndStart();

@@ -156,4 +156,14 @@ final class DelayIndex {
         byOffset.first(one -> one.topic() == topic ? one.offset >= offset : one.topic() > topic);
     return found != null && found.topic() == topic ? found : null;
   }
+
+  /** Returns the topics with messages that only memory has. */
+  List<BrokerTopic> unloggedTopics() {
+    return lanes.values().stream()
+        .filter(lane -> lane.memoryOnly)
+        .map(lane -> lane.topic)
+        .distinct()
+        .sorted(Comparator.comparingInt(BrokerTopic::id))
+        .toList();
+  }
 }

@@ -68,6 +68,13 @@ public final class DelayedMessages implements DelayStore {
     }
   }
 
+  /** Returns the topics with delayed messages that the log does not have. */
+  public List<BrokerTopic> unloggedTopics() {
+    synchronized (index) {
+      return index.unloggedTopics();
+    }
+  }
+
   @Override
   public void publish(Partition partition, Publication publication, PublishListener listener) {
     BrokerTopic topic = partition.topic();
