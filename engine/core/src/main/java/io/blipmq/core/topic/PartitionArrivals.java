@@ -185,8 +185,15 @@ public final class PartitionArrivals {
     long evicted = partition.eviction().firstForCheckpoint();
     Missed missed = from < evicted ? wanted(Math.min(to, evicted), subscriber) : Missed.NONE;
     Unlogged range = unlogged;
-    boolean overlaps = range != null && from < range.to && to > range.from;
-    return range != null && overlaps && unloggedRemoval().concerns(subscriber, clock())
+    if (range == null || from >= range.to || to <= range.from) {
+      return missed;
+    }
+    // Later messages that are still in memory say nothing about when these left it.
+    Removal removal =
+        to <= history.head().base
+            ? new Removal(range.last, range.to - 1, range.leftMoment)
+            : unloggedRemoval();
+    return removal.concerns(subscriber, clock())
         ? missed.or(wanted(Math.min(to, range.to), subscriber))
         : missed;
   }

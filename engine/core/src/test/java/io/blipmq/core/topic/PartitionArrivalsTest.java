@@ -246,4 +246,17 @@ class PartitionArrivalsTest {
       assertThat(slots.toArray(i + 1)).isEqualTo(Arrays.copyOf(numbers, i + 1));
     }
   }
+
+  @Test
+  void aReplayHasNotMissedQos0MessagesThatLeftMemoryBeforeItBegan() {
+    engine.publish("t", "stored");
+    engine.publish("t", Engine.qos0("gone"));
+    ArrivalMark earlier = new ArrivalMark(0, 0, now().since());
+    assertThat(partition().memoryEviction().evictIdle()).isPositive();
+    engine.publish("t", Engine.qos0("kept"));
+    ArrivalMark later = new ArrivalMark(0, 0, engine.broker.epochs().since("t"));
+
+    assertThat(partition().arrivals().missed(1, 2, earlier)).isEqualTo(Missed.CERTAIN);
+    assertThat(partition().arrivals().missed(1, 2, later)).isEqualTo(Missed.NONE);
+  }
 }
