@@ -5,8 +5,6 @@ import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.registry.MemoryReclaimer.Step;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
-import io.blipmq.core.topic.MemoryEviction.Idle;
-import io.blipmq.core.topic.MemoryEviction.Usage;
 import io.blipmq.core.topic.Partition;
 import java.util.EnumMap;
 import java.util.Locale;
@@ -53,9 +51,8 @@ public record MemoryStats(
     long messages = 0;
     for (BrokerTopic topic : registry.topics().all()) {
       for (Partition partition : topic.partitions()) {
-        Usage usage = partition.memoryEviction().usage();
-        messages += usage.bytes();
-        history += usage.idle() == Idle.HISTORY ? usage.idleBytes() : 0;
+        messages += partition.memoryEviction().usage().bytes();
+        history += partition.memoryEviction().historyBytes();
       }
     }
     long unacknowledged = 0;

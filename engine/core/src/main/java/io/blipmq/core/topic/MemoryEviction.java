@@ -120,7 +120,21 @@ public final class MemoryEviction {
   }
 
   private long idleBytes() {
-    return Math.max(0, memory.bytes() - (chain.bytes() - backlogStart()));
+    return bytesBefore(backlogStart());
+  }
+
+  private long bytesBefore(long endBytes) {
+    return Math.max(0, memory.bytes() - (chain.bytes() - endBytes));
+  }
+
+  /** Returns the history that can give way now: a chunk stays until the log has confirmed it. */
+  public long historyBytes() {
+    return partition.locked(() -> {
+      long visible = partition.visible();
+      long confirmed =
+          visible < chain.next() ? history.following(visible).bytesBefore : chain.bytes();
+      return idle() == Idle.HISTORY ? bytesBefore(Math.min(confirmed, backlogStart())) : 0;
+    });
   }
 
   /** Returns the partition's bytes before the first chunk that a reader in memory still needs. */

@@ -475,4 +475,12 @@ class MemoryReclaimerTest {
     }
     assertThat(used()).isBetween((long) LIMIT, LIMIT + LIMIT / 64L);
   }
+
+  @Test
+  void messagesCountAsHistoryOnlyOnceTheJournalHasThem() {
+    engine.send("t", Message.of(new byte[10_000]));
+    assertThat(engine.broker.memoryStats().heldBytes(Holder.HISTORY)).isZero();
+    engine.settle();
+    assertThat(engine.broker.memoryStats().heldBytes(Holder.HISTORY)).isGreaterThan(10_000);
+  }
 }
