@@ -255,8 +255,8 @@ final class Dispatcher extends Timeout {
           ready.remove(cursor);
         }
         cursor.ready = true;
-        // A consumer that was refused a suspect is waiting to run it next.
-        if (got == 0 || poller.consumer.refusedSuspect) {
+        // A consumer that was refused a suspect runs it next: from here, unless it waits apart.
+        if (got == 0 || (poller.consumer.refusedSuspect && subscription.suspects.isEmpty())) {
           ready.addFirst(cursor);
         } else {
           ready.addLast(cursor);

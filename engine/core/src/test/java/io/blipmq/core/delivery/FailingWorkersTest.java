@@ -33,6 +33,7 @@ final class FailingWorkersTest {
 
   private Engine engine = Engine.journaled();
   private Receipts receipts = new Receipts(1_000);
+  private String pattern = "t";
   private int signals;
 
   private record Job(String text, int attempt, Receipt receipt) {}
@@ -41,7 +42,7 @@ final class FailingWorkersTest {
     return engine
         .broker
         .access(LocalCaller.BROKER)
-        .fetch(receipts, "t", JOBS, worker, () -> signals++);
+        .fetch(receipts, pattern, JOBS, worker, () -> signals++);
   }
 
   private List<Job> take(Fetch fetch, int max) {
@@ -70,7 +71,7 @@ final class FailingWorkersTest {
         engine
             .broker
             .access(LocalCaller.BROKER)
-            .settle(receipts, "t", jobs.stream().map(Job::receipt).toList(), verdict);
+            .settle(receipts, pattern, jobs.stream().map(Job::receipt).toList(), verdict);
     engine.settle();
     return jobs.size() - outcome.resultNow().unknown().size();
   }
@@ -321,5 +322,25 @@ final class FailingWorkersTest {
     send(FAIL, receive("a", 1));
     assertThat(receive("a", 1)).isEmpty();
     assertThat(problems()).contains("group-key-limit");
+  }
+
+  @Test
+  void aTopicDoesNotKeepItsTurnForASuspectThatWaitsApart() {
+    pattern = "t/+";
+    engine.publish("t/busy", "first");
+    send(new Disposition.Retry(100_000, "boom"), receive("worker", 1));
+    engine.publish("t/busy", "suspect");
+    loseWorkers(2);
+    engine.advance(Duration.ofMinutes(1));
+    engine.publish("t/busy", "later");
+    engine.publish("t/quiet", "quiet");
+
+    List<String> texts = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      List<Job> jobs = receive("worker", 9);
+      send(ACK, jobs);
+      jobs.forEach(job -> texts.add(job.text()));
+    }
+    assertThat(texts).containsExactly("first", "suspect", "quiet", "later");
   }
 }
