@@ -16,6 +16,12 @@ final class ModelMessage {
   boolean confirmed;
   boolean refused;
 
+  /** Whether it was refused because the disk failed, so that a restart may find it. */
+  boolean unclear;
+
+  /** Whether the broker has restarted since it was published. */
+  boolean outlivedBroker;
+
   /** Whether a purge, a deletion or a power cut may have removed it, for good or for a while. */
   boolean doubtful;
 
@@ -38,6 +44,13 @@ final class ModelMessage {
   /** A delayed message takes its place in the order when it is released. */
   boolean isDelayed() {
     return message.isDelayed();
+  }
+
+  /** Returns whether a subscriber that lacks it may be told of a gap at that time. */
+  boolean mayBeMissed(long nowMillis) {
+    boolean lost = outlivedBroker && !isJournaled();
+    return (!refused || (unclear && outlivedBroker))
+        && (lost || publishedMillis + message.delayMillis() <= nowMillis);
   }
 
   boolean sharesPartitionWith(ModelMessage other) {

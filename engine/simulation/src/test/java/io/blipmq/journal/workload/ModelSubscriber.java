@@ -47,6 +47,9 @@ final class ModelSubscriber {
 
   private final Set<Integer> repeatable = new HashSet<>();
 
+  /** The messages that had expired at a gap since it last caught up. */
+  private final Set<Integer> expired = new HashSet<>();
+
   private final Map<String, Integer> lastByPartition = new HashMap<>();
   private final Map<String, Integer> values = new TreeMap<>();
   private final Set<String> seenSinceSyncing = new HashSet<>();
@@ -139,8 +142,8 @@ final class ModelSubscriber {
     boolean expected = owed.remove(one.id) != null || optional.remove(one.id) != null;
     world.check(
         expected || (one.doubtful && reads(one)), "%s gets %s, which it has passed", name, one);
-    // A crash can undo the removal that a gap has reported.
-    cameBack |= one.doubtful && one.id < toldBelow;
+    // A crash can undo the removal that a gap has reported, and a clock that goes back the expiry.
+    cameBack |= (one.doubtful && one.id < toldBelow) || expired.contains(one.id);
     if (!one.isDelayed()) {
       checkOrder(one);
     }
@@ -169,6 +172,18 @@ final class ModelSubscriber {
 
   private void checkTold(ModelMessage missed) {
     world.check(!missed.confirmed || missed.id < toldBelow, "%s misses %s untold", name, missed);
+  }
+
+  /** Notes the messages whose TTL has ended by either clock, when the broker sends a gap. */
+  void gapSent() {
+    for (ModelMessage one : published) {
+      long ttl = one.message.ttlMillis();
+      if (ttl > 0
+          && (one.publishedMillis + ttl <= world.time().millis()
+              || one.message.createdMillis() + ttl <= world.time().wallMillis())) {
+        expired.add(one.id);
+      }
+    }
   }
 
   void gap(Gap told) {
@@ -233,6 +248,8 @@ final class ModelSubscriber {
     owed.values().removeIf(one -> !one.isDelayed());
     optional.values().removeIf(one -> !one.isDelayed());
     gap = null;
+    expired.clear();
+    repeatable.clear();
     mayDoubt = false;
     cameBack = false;
   }
@@ -241,8 +258,8 @@ final class ModelSubscriber {
     Set<Integer> ids = new TreeSet<>(owed.keySet());
     ids.addAll(optional.keySet());
     long now = world.time().millis();
-    return ids.stream()
-        .map(published::get)
-        .anyMatch(one -> !one.refused && one.publishedMillis + one.message.delayMillis() <= now);
+    // The bookmark of a repeatable message is that of a subscriber that never got it.
+    return ids.stream().map(published::get).anyMatch(one -> one.mayBeMissed(now))
+        || repeatable.stream().anyMatch(expired::contains);
   }
 }

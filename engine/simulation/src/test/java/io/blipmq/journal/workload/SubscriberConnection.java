@@ -142,6 +142,7 @@ final class SubscriberConnection implements SubscriberSink {
 
   @Override
   public void gap(Gap gap) {
+    model.gapSent();
     send(() -> model.gap(gap));
   }
 

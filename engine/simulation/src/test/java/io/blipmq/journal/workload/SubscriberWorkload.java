@@ -1,6 +1,7 @@
 package io.blipmq.journal.workload;
 
 import io.blipmq.api.Durability;
+import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
@@ -25,6 +26,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Subscribers without a group, on topics, partitions and patterns. They fall behind, are cut off
@@ -156,14 +158,16 @@ public final class SubscriberWorkload implements SimulationWorkload {
     topic.publish(
         topic.partitions().get(partition),
         new Publication(messages, Durability.MEMORY, 0, 0, 0, Routing.toPartition(partition)),
-        world.listener((confirmation, refusal) -> answered(batch, confirmation != null)));
+        world.listener((_, refusal) -> answered(batch, refusal)));
   }
 
-  private void answered(List<ModelMessage> batch, boolean confirmed) {
+  private void answered(List<ModelMessage> batch, @Nullable ErrorCode refusal) {
+    boolean confirmed = refusal == null;
     SimulationTrace.say("%s is %s", batch.getFirst(), confirmed ? "confirmed" : "refused");
     for (ModelMessage one : batch) {
       one.confirmed = confirmed;
       one.refused = !confirmed;
+      one.unclear = refusal == ErrorCode.STORAGE_FAILED;
     }
   }
 
@@ -327,6 +331,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
     started = false;
     for (ModelMessage one : published) {
       one.doubtful |= !world.keepsAll();
+      one.outlivedBroker = true;
     }
     for (SubscriberConnection connection : connections) {
       connection.brokerEnded();
