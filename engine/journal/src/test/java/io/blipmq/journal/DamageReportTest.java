@@ -236,9 +236,7 @@ final class DamageReportTest {
     zero(at.disk(), endOfRecordWith("first"), at.disk().content(FIRST).length);
     for (int i = 0; i < 600; i++) {
       at.publish("busy", TEXT);
-      if (i % 15 == 0) {
-        at.publish("mail", "keeps its segment");
-      }
+      at.publish("mail", "keeps its segment");
       at.poll(worker).forEach(Got::accept);
       at.advance(Duration.ofMillis(100));
     }
