@@ -111,11 +111,12 @@ class ClusterNodeIT {
     start();
     BrokerNode damaged = leader();
     damaged.publish("orders", 0, 1_000);
+    long copied = damaged.node().stats().copiedBytes();
     damaged.damage();
     damaged
         .beginToRead("orders", 1_000)
         .poll((cursor, offset, attempt, qos, message) -> true, 1_000);
-    await().until(() -> damaged.node().stats().copiedBytes() > 0);
+    await().until(() -> damaged.node().stats().copiedBytes() > copied);
     assertThat(leader().read("orders", 1_000)).isEqualTo(texts(0, 1_000));
   }
 
@@ -124,11 +125,12 @@ class ClusterNodeIT {
     start();
     BrokerNode damaged = leader();
     damaged.publish("orders", 0, 1_000);
+    long copied = damaged.node().stats().copiedBytes();
     damaged.zeroFrom(5_000);
     damaged
         .beginToRead("orders", 1_000)
         .poll((cursor, offset, attempt, qos, message) -> true, 1_000);
-    await().until(() -> damaged.node().stats().copiedBytes() > 0);
+    await().until(() -> damaged.node().stats().copiedBytes() > copied);
     assertThat(leader().read("orders", 1_000)).isEqualTo(texts(0, 1_000));
   }
 
@@ -139,9 +141,11 @@ class ClusterNodeIT {
     leader.publish("orders", 0, 500);
     BrokerNode other = followerOf(leader);
     await().until(() -> other.isCaughtUp(leader));
+    // A node that starts late may have copied a journal already.
+    long copied = other.node().stats().copiedBytes();
     other.zeroFrom(5_000);
     other.readJournal();
-    await().until(() -> other.node().stats().copiedBytes() > 0);
+    await().until(() -> other.node().stats().copiedBytes() > copied);
     // Bytes are counted before the copy is in place.
     await().until(() -> other.hasJournal() && other.isCaughtUp(leader));
     other.close();
