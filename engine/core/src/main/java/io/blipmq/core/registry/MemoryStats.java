@@ -51,8 +51,10 @@ public record MemoryStats(
     long messages = 0;
     for (BrokerTopic topic : registry.topics().all()) {
       for (Partition partition : topic.partitions()) {
-        messages += partition.memoryEviction().usage().bytes();
-        history += partition.memoryEviction().historyBytes();
+        long bytes = partition.memoryEviction().usage().bytes();
+        messages += bytes;
+        // A publish between the two readings must not make the backlog negative.
+        history += Math.min(bytes, partition.memoryEviction().historyBytes());
       }
     }
     long unacknowledged = 0;
