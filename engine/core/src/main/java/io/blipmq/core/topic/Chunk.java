@@ -209,7 +209,11 @@ public final class Chunk {
       arrivals = new SlotNumbers(messages.length, arrival);
     }
     if (arrivals instanceof SlotNumbers all) {
-      arrivals = all.with((int) (offset - base), arrival);
+      SlotNumbers updated = all.with((int) (offset - base), arrival);
+      // Readers use this object for every message, and a write would evict it from their caches.
+      if (updated != all) {
+        arrivals = updated;
+      }
     }
   }
 
