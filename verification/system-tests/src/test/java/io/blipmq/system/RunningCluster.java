@@ -18,12 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Real brokers that are the nodes n1, n2, … of a cluster, on ports that are free. One thread. */
 final class RunningCluster implements AutoCloseable {
   private static final Duration LONG = Duration.ofSeconds(60);
+  private static final int MOVE_ATTEMPTS = 5;
 
   private final Map<String, Daemon> nodes = new TreeMap<>();
   private final List<Integer> ports = new ArrayList<>();
@@ -141,25 +143,30 @@ final class RunningCluster implements AutoCloseable {
   /** Has another node lead. */
   void moveLeader() throws IOException {
     String before = leader();
-    assertThat(send(before, "POST", "/api/v1/cluster/leader", "").statusCode()).isEqualTo(202);
-    await("another leader").atMost(LONG).until(() -> !leader().equals(before));
+    for (int attempt = 0; attempt < MOVE_ATTEMPTS && leader().equals(before); attempt++) {
+      tryMove(before, "", now -> !now.equals(before));
+    }
+    assertThat(leader()).as("the leader, after %s", node(before).output()).isNotEqualTo(before);
   }
 
   /** Makes that node the leader, unless it already is. */
   void moveLeaderTo(String name) throws IOException {
-    // A leader abandons a transfer that takes more than a second, and logs that.
-    for (int attempt = 0; attempt < 5 && !leader().equals(name); attempt++) {
+    for (int attempt = 0; attempt < MOVE_ATTEMPTS && !leader().equals(name); attempt++) {
       String before = leader();
       awaitReady(name);
-      long failures = failedMoves(before);
-      HttpResponse<String> reply =
-          send(before, "POST", "/api/v1/cluster/leader", "{\"node\":\"" + name + "\"}");
-      assertThat(reply.statusCode()).as(reply.body()).isEqualTo(202);
-      await(name + " leads")
-          .atMost(LONG)
-          .until(() -> leader().equals(name) || failedMoves(before) > failures);
+      tryMove(before, "{\"node\":\"" + name + "\"}", name::equals);
     }
     assertThat(leader()).isEqualTo(name);
+  }
+
+  /** Waits for a wanted leader, or until the old one logs that the move took over a second. */
+  private void tryMove(String from, String body, Predicate<String> wanted) throws IOException {
+    long failures = failedMoves(from);
+    HttpResponse<String> reply = send(from, "POST", "/api/v1/cluster/leader", body);
+    assertThat(reply.statusCode()).as(reply.body()).isEqualTo(202);
+    await("the lead moves from " + from)
+        .atMost(LONG)
+        .until(() -> wanted.test(leader()) || failedMoves(from) > failures);
   }
 
   private long failedMoves(String name) {
