@@ -19,10 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A topic has one lane for all QoS levels and options, which preserves the order: a message that
  * cannot join the open frame closes it and opens the next one.
  *
- * <p>{@code watched} says whether the event loop knows that the lane has frames. A publisher that
- * finds it false sets it and wakes the loop. The loop clears it only under the lock and only when
- * the lane is empty, so no frame is overlooked. While the loop holds frames back on purpose, a
- * publisher wakes it only when a frame becomes full.
+ * <p>A publisher wakes the event loop whenever it begins or closes a frame, so the loop overlooks
+ * no frame and no deadline. A message that only joins the open frame needs no wake-up.
  */
 final class PublishLane {
   private final Publisher publisher;
@@ -32,7 +30,6 @@ final class PublishLane {
   private final Deque<PublishFrame> frames = new ArrayDeque<>();
   private @Nullable PublishFrame open;
   private @Nullable BlipException refusal;
-  private boolean watched;
   private int lastBytes;
 
   /** No queued frame expires before this time. */
@@ -83,8 +80,7 @@ final class PublishLane {
           || frame.count() >= PublishFrame.MAX_COUNT) {
         open = null;
       }
-      wake = !watched || open == null || (before != null && before != open);
-      watched = true;
+      wake = frame != before || open == null;
     }
     if (wake) {
       publisher.wake(this);
@@ -195,12 +191,6 @@ final class PublishLane {
   /** Refuses further publishes. Queued frames stay. */
   synchronized void refuse(BlipException reason) {
     refusal = reason;
-  }
-
-  /** Returns whether frames are left; if not, the next publisher wakes the loop. Event loop. */
-  synchronized boolean staysWatched() {
-    watched = !frames.isEmpty();
-    return watched;
   }
 
   synchronized boolean isEmpty() {

@@ -109,7 +109,7 @@ final class PublishWindow {
       wrote = true;
     }
     waiting.remove(lane);
-    if (lane.staysWatched()) {
+    if (!lane.isEmpty()) {
       waiting.add(lane);
       expireBy(lane.earliestDeadline(Long.MAX_VALUE / 2 + timing.nanoTime()));
     }
@@ -217,6 +217,7 @@ final class PublishWindow {
       }
       next = lane.earliestDeadline(next);
     }
+    waiting.removeIf(PublishLane::isEmpty);
     if (next != never) {
       expireBy(next);
     }

@@ -1,0 +1,109 @@
+package io.blipmq.client;
+
+import static io.blipmq.testkit.contract.BrokerContract.cause;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
+import io.blipmq.api.PublishOptions;
+import io.blipmq.api.QoS;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A publisher without a connection, whose event loop runs only when the test says so. */
+final class PublisherTest {
+  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration LONG = Duration.ofSeconds(30);
+
+  private final EmbeddedChannel channel = new EmbeddedChannel();
+  private final ManualTiming timing = new ManualTiming();
+  private final Publisher publisher =
+      new Publisher(
+          channel.eventLoop(),
+          timing,
+          ClientConfig.defaults(),
+          new SendQuota(1 << 20),
+          new Random(1));
+  private final PublishLane lane = publisher.lane("t");
+
+  @AfterEach
+  void releaseFrames() {
+    publisher.fail(new BlipException.Closed("the test has ended"));
+  }
+
+  @Test
+  void wakesTheLoopForAMessageThatComesJustAfterItEmptiedTheLane() {
+    var unused = publish(Message.of("first"), LONG);
+    channel.runPendingTasks();
+    lane.take(true).bytes().release();
+    assertThat(lane.take(true)).isNull();
+
+    unused = publish(Message.of("second"), LONG);
+
+    assertThat(channel.hasPendingTasks()).isTrue();
+  }
+
+  @Test
+  void doesNotWakeTheLoopForAMessageThatJoinsAFrame() {
+    var unused = publish(Message.of("first"), LONG);
+    channel.runPendingTasks();
+
+    unused = publish(Message.of("second"), LONG);
+
+    assertThat(channel.hasPendingTasks()).isFalse();
+  }
+
+  @Test
+  void endsEachPublishOfALongOutageAtItsDeadline() {
+    for (int i = 0; i < 3; i++) {
+      var future = publish(Message.of("m" + i), SHORT);
+      pass(SHORT);
+      assertTimedOut(future);
+    }
+  }
+
+  @Test
+  void endsAPublishAtItsDeadlineBehindAFullFrameWithALaterOne() {
+    var full = publish(Message.of(new byte[2 * publisher.batchBytes()]), LONG);
+    channel.runPendingTasks();
+    var hasty = publish(Message.of("hasty"), SHORT);
+
+    pass(SHORT);
+
+    assertTimedOut(hasty);
+    assertThat(full).isNotDone();
+  }
+
+  @Test
+  void isIdleOnceEverythingHasExpired() {
+    var future = publish(Message.of("late"), SHORT);
+    pass(SHORT);
+
+    assertTimedOut(future);
+    assertThat(publisher.isIdle()).isTrue();
+  }
+
+  private CompletableFuture<?> publish(Message message, Duration deadline) {
+    var terms = PublishTerms.of(PublishOptions.defaults().withDeadline(deadline));
+    var waiter = new PublishWaiter.Confirmed();
+    publisher.publish(
+        lane, List.of(message), new PublishFrame.Kind(terms, QoS.AT_MOST_ONCE, false), waiter);
+    return waiter;
+  }
+
+  private void pass(Duration time) {
+    channel.runPendingTasks();
+    timing.advance(time);
+    channel.runPendingTasks();
+  }
+
+  private static void assertTimedOut(CompletableFuture<?> future) {
+    assertThat(future).isDone();
+    assertThat(cause(future)).isInstanceOf(BlipException.TimedOut.class);
+  }
+}
