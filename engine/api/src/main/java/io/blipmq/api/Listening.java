@@ -339,10 +339,12 @@ public final class Listening implements AutoCloseable {
         lock.unlock();
       }
       intake.stop();
-      List<Delivery> refused = new ArrayList<>(List.of(delivery));
-      refused.addAll(removeWaiting(delivery));
-      var ignored = consumer.settle(Settlement.Retry.now(refused));
-      successor(delivery);
+      // The intake may queue one more delivery after it was stopped.
+      for (Delivery first = delivery; first != null; first = successor(first)) {
+        List<Delivery> refused = new ArrayList<>(List.of(first));
+        refused.addAll(removeWaiting(first));
+        var ignored = consumer.settle(Settlement.Retry.now(refused));
+      }
       completeIfIdle();
     }
   }
@@ -508,21 +510,26 @@ public final class Listening implements AutoCloseable {
   /** Returns the next delivery with the same key or partition, or frees that key or partition. */
   private @Nullable Delivery successor(Delivery delivery) {
     Object lane = lane(delivery);
+    Delivery next;
+    boolean madeRoom = false;
     lock.lock();
     try {
-      Delivery next = lane == null ? null : Objects.requireNonNull(busy.get(lane)).next();
+      next = lane == null ? null : Objects.requireNonNull(busy.get(lane)).next();
       if (next == null) {
         running--;
         if (lane != null) {
           busy.remove(lane);
         }
       } else {
-        waiting--;
+        madeRoom = waiting-- == MAX_WAITING;
       }
-      return next;
     } finally {
       lock.unlock();
     }
+    if (madeRoom) {
+      intake.pull();
+    }
+    return next;
   }
 
   /** Removes and returns the deliveries that wait behind a delivery. */

@@ -1,6 +1,7 @@
 package io.blipmq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.WorkTracker;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Forces an order of events that real threads produce only rarely. */
@@ -34,6 +36,77 @@ final class ListeningTest {
     runTasks();
 
     assertThat(events).containsExactly("run 0", "extend", "restart", "run 1");
+  }
+
+  @Test
+  void anotherKeyStartsAsSoonAsABusyKeyLeavesRoom() {
+    for (int offset = 0; offset < 66; offset++) {
+      deliveries.add(keyed("busy", offset, 1));
+    }
+    deliveries.add(keyed("other", 66, 1));
+    List<Long> startedBeforeOther = new ArrayList<>();
+
+    Listening.start(
+        consumer(() -> {}, () -> CompletableFuture.completedFuture(null)),
+        tasks::add,
+        ListenOptions.concurrent(2),
+        delivery -> {
+          if (tasks.isEmpty() && delivery.offset() < 66) {
+            startedBeforeOther.add(delivery.offset());
+          }
+        });
+    runTasks();
+
+    assertThat(startedBeforeOther).containsExactly(0L, 1L);
+  }
+
+  @Test
+  void endsIfADeliveryArrivesWhileItsKeyIsReturnedAfterARejection() {
+    deliveries.add(keyed("k", 0, 1));
+    deliveries.add(keyed("k", 1, 1));
+    var takenBack = new CompletableFuture<Void>();
+    var arriving = new CompletableFuture<Void>();
+    var returning = new CompletableFuture<Void>();
+    Thread intake = Thread.ofPlatform().unstarted(() -> awaited.complete(keyed("k", 2, 2)));
+    Consumer consumer =
+        consumer(
+            () -> {
+              arriving.complete(null);
+              returning.join();
+            },
+            () -> {
+              events.add("settle");
+              if (takenBack.isDone()) {
+                returning.complete(null);
+                assertThatNoException().isThrownBy(intake::join);
+              }
+              return takenBack;
+            });
+    Listening listening =
+        Listening.start(
+            consumer,
+            task -> {
+              if (takenBack.isDone()) {
+                throw new RejectedExecutionException("shut down");
+              }
+              tasks.add(task);
+            },
+            ListenOptions.concurrent(2).withFailures((_, _) -> {}),
+            _ -> {
+              throw new IllegalStateException("the first delivery fails");
+            });
+    runTasks();
+    intake.start();
+    arriving.join();
+
+    takenBack.complete(null);
+
+    assertThat(listening.ended()).isCompletedExceptionally();
+    assertThat(events).filteredOn("settle"::equals).hasSize(3);
+  }
+
+  private static Delivery keyed(String key, long offset, int attempt) {
+    return new Delivery("t", 0, offset, attempt, Message.builder("job").key(key).build());
   }
 
   @Test
@@ -75,6 +148,10 @@ final class ListeningTest {
   }
 
   private Consumer consumerWhoseExtensionIsSlow() {
+    return consumer(this::runTasks, CompletableFuture::new);
+  }
+
+  private Consumer consumer(Runnable extending, Supplier<CompletableFuture<Void>> settling) {
     return (Consumer)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
@@ -89,10 +166,11 @@ final class ListeningTest {
                           ? awaited
                           : CompletableFuture.completedFuture(deliveries.remove());
                   case "extend" -> {
-                    runTasks();
+                    extending.run();
                     events.add("extend");
                     yield CompletableFuture.completedFuture(null);
                   }
+                  case "settle" -> settling.get();
                   case "restart" -> events.add("restart");
                   default -> null;
                 });
