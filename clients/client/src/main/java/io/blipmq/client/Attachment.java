@@ -317,6 +317,8 @@ final class Attachment {
           if (failure == null) {
             creditKept += creditLeft;
             creditLeft = 0;
+            // A receiver that arrives during the flush must see that it has to ask for credit.
+            inbox.brokerCredit(0);
           }
           inbox.resume();
           if (failure == null) {

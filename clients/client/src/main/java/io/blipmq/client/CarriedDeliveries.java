@@ -34,6 +34,9 @@ final class CarriedDeliveries {
   private boolean connected = true;
   private boolean ended;
 
+  /** How often the broker has accepted the subscription. */
+  private int attachments;
+
   CarriedDeliveries(UnackedDeliveries unacked) {
     this.unacked = unacked;
   }
@@ -56,20 +59,33 @@ final class CarriedDeliveries {
 
   private void send(Request request) {
     CompletableFuture<Void> answer;
+    int sentOn;
     synchronized (this) {
       if (!connected && postpone(request)) {
         return;
       }
+      sentOn = attachments;
       answer = request.send().get();
     }
     var ignored =
         answer.whenComplete((done, failure) -> {
           if (failure == null) {
             request.result().complete(null);
-          } else if (!endsConnection(failure) || !postpone(request)) {
+          } else if (!endsConnection(failure) || !repeat(request, sentOn)) {
             request.result().completeExceptionally(failure);
           }
         });
+  }
+
+  /** Sends a request on the next connection, which may exist already; false after the end. */
+  private boolean repeat(Request request, int sentOn) {
+    synchronized (this) {
+      if (sentOn == attachments) {
+        return postpone(request);
+      }
+    }
+    send(request);
+    return true;
   }
 
   /** Returns whether a request failed only because its connection is ending. */
@@ -138,6 +154,7 @@ final class CarriedDeliveries {
       }
       kept = keepsLeases;
       connected = true;
+      attachments++;
       running.clear();
       due = List.copyOf(waiting);
       waiting.clear();

@@ -21,6 +21,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
+// style: one state machine, from the first dial to the close
 /**
  * Keeps one {@link Connection} to the broker, replaces it when it is lost, and restores
  * subscriptions, publishes and requests on the new one.
@@ -355,6 +356,7 @@ final class ClientSession implements ConnectionListener {
     if (leftNanos() <= MIN_ATTEMPT_NANOS) {
       String all = String.join("; ", failures.values());
       end(new BlipException.Disconnected(everUp ? notRestored(all) : all));
+      closed.complete(null);
     } else {
       dial();
     }
@@ -425,6 +427,7 @@ final class ClientSession implements ConnectionListener {
   @Override
   public void writable() {
     publisher.window().sendWaiting();
+    publisher.window().tellIdle();
   }
 
   /**
