@@ -30,7 +30,7 @@ final class CloseIT {
               .publishAsync(Message.of("first"))
               .thenRun(() -> {
                 for (int i = 0; i < 200; i++) {
-                  var unused = client.topic("t").publishAsync(large);
+                  var _ = client.topic("t").publishAsync(large);
                 }
                 client.close();
               });

@@ -38,22 +38,22 @@ final class PublisherTest {
 
   @Test
   void wakesTheLoopForAMessageThatComesJustAfterItEmptiedTheLane() {
-    var unused = publish(Message.of("first"), LONG);
+    var _ = publish(Message.of("first"), LONG);
     channel.runPendingTasks();
     lane.take(true).bytes().release();
     assertThat(lane.take(true)).isNull();
 
-    unused = publish(Message.of("second"), LONG);
+    var _ = publish(Message.of("second"), LONG);
 
     assertThat(channel.hasPendingTasks()).isTrue();
   }
 
   @Test
   void doesNotWakeTheLoopForAMessageThatJoinsAFrame() {
-    var unused = publish(Message.of("first"), LONG);
+    var _ = publish(Message.of("first"), LONG);
     channel.runPendingTasks();
 
-    unused = publish(Message.of("second"), LONG);
+    var _ = publish(Message.of("second"), LONG);
 
     assertThat(channel.hasPendingTasks()).isFalse();
   }
