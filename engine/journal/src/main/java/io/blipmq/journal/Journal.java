@@ -29,6 +29,7 @@ import io.blipmq.journal.segment.StoredSegment;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -55,6 +56,7 @@ public final class Journal implements MessageLog {
   private final Snapshots snapshots;
   private final Reclaimer reclaimer;
   private final Compactor compactor;
+  private final Scrubber scrubber;
   private final SpaceLimit space;
   private final Runnable writeHere;
 
@@ -107,6 +109,7 @@ public final class Journal implements MessageLog {
         new SegmentRemover(context, pageReads.indexes(), space, snapshots, this::syncFailed);
     compactor = new Compactor(context, pageReads.indexes(), remover, reading, config.nanos());
     reclaimer = new Reclaimer(context, pageReads.indexes(), space, remover, compactor, reading);
+    scrubber = new Scrubber(config, context, pageReads.indexes(), reading);
     thread = threaded ? Optional.of(new LogThread("blipmq-journal", writer)) : Optional.empty();
   }
 
@@ -262,6 +265,16 @@ public final class Journal implements MessageLog {
   @Override
   public void reclaim(LogNeeds needs) {
     reclaimer.submit(needs);
+    scrubber.tick();
+  }
+
+  /**
+   * Checks the confirmed records of one of the {@link #segments}, and adds what it finds to {@link
+   * #damages}. The future completes on the reading thread. It fails if the segment cannot be read,
+   * or the journal is closed.
+   */
+  public CompletableFuture<Void> check(long segment) {
+    return scrubber.check(segment);
   }
 
   /**

@@ -24,6 +24,7 @@ import java.util.function.LongSupplier;
  *     queue full
  * @param retryInterval how long to wait after the disk was full before an append tries it again
  * @param nanos the monotonic clock
+ * @param check how the sealed segments are checked in the background
  */
 public record JournalConfig(
     Path folder,
@@ -34,7 +35,8 @@ public record JournalConfig(
     RecoveryPolicy recovery,
     long outstandingBytes,
     Duration retryInterval,
-    LongSupplier nanos) {
+    LongSupplier nanos,
+    CheckPolicy check) {
   public static final int DEFAULT_HISTORY_PERCENT = 10;
 
   /** The default size limit, 10 GiB, on a disk that is at least twice as large. */
@@ -104,7 +106,8 @@ public record JournalConfig(
         RecoveryPolicy.SALVAGE,
         128L << 20,
         Duration.ofSeconds(1),
-        System::nanoTime);
+        System::nanoTime,
+        CheckPolicy.DEFAULT);
   }
 
   public JournalConfig withPolicy(FsyncPolicy choice) {
@@ -117,7 +120,8 @@ public record JournalConfig(
         recovery,
         outstandingBytes,
         retryInterval,
-        nanos);
+        nanos,
+        check);
   }
 
   public JournalConfig withSegmentBytes(long bytes) {
@@ -130,7 +134,8 @@ public record JournalConfig(
         recovery,
         outstandingBytes,
         retryInterval,
-        nanos);
+        nanos,
+        check);
   }
 
   public JournalConfig withMaxBytes(long bytes) {
@@ -143,7 +148,8 @@ public record JournalConfig(
         recovery,
         outstandingBytes,
         retryInterval,
-        nanos);
+        nanos,
+        check);
   }
 
   public JournalConfig withHistoryPercent(int percent) {
@@ -156,7 +162,8 @@ public record JournalConfig(
         recovery,
         outstandingBytes,
         retryInterval,
-        nanos);
+        nanos,
+        check);
   }
 
   public JournalConfig withRecovery(RecoveryPolicy choice) {
@@ -169,7 +176,8 @@ public record JournalConfig(
         choice,
         outstandingBytes,
         retryInterval,
-        nanos);
+        nanos,
+        check);
   }
 
   public JournalConfig withRetryInterval(Duration interval) {
@@ -182,7 +190,22 @@ public record JournalConfig(
         recovery,
         outstandingBytes,
         interval,
-        nanos);
+        nanos,
+        check);
+  }
+
+  public JournalConfig withCheck(CheckPolicy choice) {
+    return new JournalConfig(
+        folder,
+        policy,
+        segmentBytes,
+        maxBytes,
+        historyPercent,
+        recovery,
+        outstandingBytes,
+        retryInterval,
+        nanos,
+        choice);
   }
 
   public JournalConfig withNanos(LongSupplier clock) {
@@ -195,6 +218,7 @@ public record JournalConfig(
         recovery,
         outstandingBytes,
         retryInterval,
-        clock);
+        clock,
+        check);
   }
 }

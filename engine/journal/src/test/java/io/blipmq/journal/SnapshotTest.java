@@ -221,7 +221,8 @@ final class SnapshotTest {
             RecoveryPolicy.STRICT,
             1 << 20,
             Duration.ofSeconds(1),
-            System::nanoTime);
+            System::nanoTime,
+            CheckPolicy.DEFAULT);
     var confirmed = new AtomicInteger();
     var over = new AtomicBoolean();
     var begun = new CountDownLatch(1);

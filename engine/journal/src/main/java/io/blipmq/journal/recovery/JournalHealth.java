@@ -25,6 +25,7 @@ public final class JournalHealth {
   private final List<Damage> damages = new CopyOnWriteArrayList<>();
   private volatile @Nullable BlipException failure;
   private volatile String readFailure = "";
+  private volatile String checkFailure = "";
   private volatile boolean refusesDamage;
 
   /** Descriptions of lost messages, by the name of the damage file. Guarded by itself. */
@@ -142,6 +143,11 @@ public final class JournalHealth {
     readFailure = reason;
   }
 
+  /** Sets the reason why the background check could not read a segment; empty if it could. */
+  public void checkFailed(String reason) {
+    checkFailure = reason;
+  }
+
   private String described() {
     synchronized (lostMessages) {
       List<String> lost = lostMessages.values().stream().flatMap(Set::stream).distinct().toList();
@@ -166,7 +172,8 @@ public final class JournalHealth {
       return new MessageLog.Health(true, unread);
     }
     if (damages.isEmpty()) {
-      return MessageLog.Health.OK;
+      String unchecked = checkFailure;
+      return unchecked.isEmpty() ? MessageLog.Health.OK : new MessageLog.Health(true, unchecked);
     }
     return new MessageLog.Health(
         true,

@@ -2,6 +2,7 @@ package io.blipmq.journal.segment;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import java.io.IOException;
@@ -145,6 +146,29 @@ public final class SegmentIndexes {
               .formatted(SegmentDescriptor.name(segment), position));
     }
     return Optional.of(hole);
+  }
+
+  /** Reads a whole segment, and reports any damage to its header, its records or its size. */
+  public void reportDamage(long id) throws IOException {
+    long size;
+    LogSegments.View segment = segments.view(id);
+    try (SegmentFile file = disk.open(SegmentDescriptor.name(id))) {
+      size = file.size();
+    }
+    if (segment == null || (size < segment.end() && !segment.equals(segments.view(id)))) {
+      return; // The writer has rolled it back.
+    }
+    if (!SegmentHeaders.isThere(disk, id)) {
+      damage.damaged(
+          id,
+          new SegmentAudit.Hole(SegmentAudit.Kind.DAMAGE, 0, SegmentDescriptor.HEADER_BYTES, id, 0),
+          List.of());
+    }
+    long end = Math.min(size, segment.end());
+    SegmentAudit audit = audit(new LogSegments.View(id, end, segment.index(), segment.verified()));
+    if (end < segment.end() && audit.holes().isEmpty()) {
+      throw new IOException("it ends at %d instead of %d".formatted(end, segment.end()));
+    }
   }
 
   private SegmentAudit audit(LogSegments.View segment) throws IOException {

@@ -1,0 +1,212 @@
+package io.blipmq.api.internal;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.zip.CRC32;
+
+/**
+ * Checks a segment's header, and the id and checksum of each record, as its bytes pass by. It stops
+ * at the first damage, and holds no record in memory. Not thread-safe.
+ *
+ * <p>It knows only the framing of records, so that a client can check a backup without the
+ * journal's module. {@code docs/journal-format.md} specifies the bytes.
+ */
+public final class RecordCheck {
+  private static final long MAGIC = 0x004C_4157_5049_4C42L;
+  private static final int NAME_DIGITS = 20;
+  private static final int SEGMENT_HEADER_BYTES = 32;
+  private static final int COMPACTED_VERSION = 2;
+  private static final int RECORD_HEADER_BYTES = 16;
+
+  /** The offset of a segment's version, and of a record's length. */
+  private static final int LENGTH_OFFSET = 8;
+
+  private static final int CRC_OFFSET = 12;
+  private static final int FILE_SIZE_OFFSET = 28;
+  private static final int APPLIED_INDEX_OFFSET = 26;
+  private static final byte GAP = 14;
+  private static final byte APPLIED = 29;
+  private static final int MAX_GAPS = 1_000;
+
+  private enum State {
+    SEGMENT_HEADER,
+    RECORD_HEADER,
+    PAYLOAD,
+    ZEROS,
+    DAMAGED,
+    NEWER_FORMAT
+  }
+
+  /** The first bytes of the header or record that is being read. */
+  private final ByteBuffer head =
+      ByteBuffer.allocate(APPLIED_INDEX_OFFSET + Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+
+  private final CRC32 crc = new CRC32();
+  private final List<Long> gaps = new ArrayList<>();
+  private State state = State.SEGMENT_HEADER;
+  private int missingBytes = SEGMENT_HEADER_BYTES;
+  private long end;
+  private long nextId;
+  private long appliedIndex;
+  private boolean afterGap;
+  private boolean compacted;
+  private int compactedBytes;
+
+  /** Begins the check of the segment whose first record has this id. */
+  public RecordCheck(long firstId) {
+    nextId = firstId;
+  }
+
+  /** Checks a whole file, which must have a segment's name. */
+  public static RecordCheck of(Path segment) throws IOException {
+    var check = new RecordCheck(firstId(String.valueOf(segment.getFileName())));
+    byte[] block = new byte[256 << 10];
+    try (InputStream in = Files.newInputStream(segment)) {
+      for (int read = in.read(block); read >= 0; read = in.read(block)) {
+        check.update(block, read);
+      }
+    }
+    return check;
+  }
+
+  static long firstId(String segment) throws IOException {
+    try {
+      return Long.parseLong(segment, 0, NAME_DIGITS, 10);
+    } catch (NumberFormatException | IndexOutOfBoundsException e) {
+      throw new IOException(segment + " is not the name of a segment", e);
+    }
+  }
+
+  /** Takes the segment's next bytes from the start of an array. */
+  public void update(byte[] bytes, int length) {
+    int at = 0;
+    while (at < length && state != State.DAMAGED && state != State.NEWER_FORMAT) {
+      if (state == State.ZEROS) {
+        state = bytes[at++] == 0 ? State.ZEROS : State.DAMAGED;
+        continue;
+      }
+      int taken = Math.min(missingBytes, length - at);
+      head.put(bytes, at, Math.min(taken, head.remaining()));
+      if (state == State.PAYLOAD) {
+        crc.update(bytes, at, taken);
+      }
+      at += taken;
+      missingBytes -= taken;
+      if (missingBytes == 0) {
+        state =
+            switch (state) {
+              case SEGMENT_HEADER -> afterSegmentHeader();
+              case RECORD_HEADER -> afterRecordHeader();
+              default -> afterPayload();
+            };
+      }
+    }
+  }
+
+  private State afterSegmentHeader() {
+    int version = head.getInt(LENGTH_OFFSET);
+    int covered = CRC_OFFSET + Integer.BYTES;
+    crc.update(head.array(), covered, SEGMENT_HEADER_BYTES - covered);
+    compacted = head.getInt(CRC_OFFSET) == (int) crc.getValue();
+    compactedBytes = head.getInt(FILE_SIZE_OFFSET);
+    boolean plain = isZeroFrom(CRC_OFFSET);
+    if (head.getLong(0) != MAGIC) {
+      return State.DAMAGED;
+    }
+    if ((plain && version == 1) || (compacted && version == COMPACTED_VERSION)) {
+      return advance(SEGMENT_HEADER_BYTES);
+    }
+    return version > COMPACTED_VERSION && version <= Byte.MAX_VALUE && !plain && !compacted
+        ? State.NEWER_FORMAT
+        : State.DAMAGED;
+  }
+
+  private State afterRecordHeader() {
+    long id = head.getLong(0);
+    missingBytes = head.getInt(LENGTH_OFFSET);
+    if (missingBytes <= 0 || (afterGap ? id < nextId : id != nextId)) {
+      return isZeroFrom(0) ? State.ZEROS : State.DAMAGED;
+    }
+    crc.reset();
+    crc.update(head.array(), 0, CRC_OFFSET);
+    return State.PAYLOAD;
+  }
+
+  private State afterPayload() {
+    if (head.getInt(CRC_OFFSET) != (int) crc.getValue()) {
+      return State.DAMAGED;
+    }
+    byte type = head.get(RECORD_HEADER_BYTES);
+    afterGap = type == GAP;
+    if (afterGap && gaps.size() < MAX_GAPS) {
+      gaps.add(end);
+    } else if (type == APPLIED && !head.hasRemaining()) {
+      appliedIndex = head.getLong(APPLIED_INDEX_OFFSET);
+    }
+    nextId = head.getLong(0) + 1;
+    return advance((long) RECORD_HEADER_BYTES + head.getInt(LENGTH_OFFSET));
+  }
+
+  private State advance(long bytes) {
+    end += bytes;
+    head.clear();
+    missingBytes = RECORD_HEADER_BYTES;
+    return State.RECORD_HEADER;
+  }
+
+  private boolean isZeroFrom(int offset) {
+    return IntStream.range(offset, head.position()).allMatch(at -> head.get(at) == 0);
+  }
+
+  /**
+   * Returns whether the bytes so far are not a whole segment. Gap records are not damage, nor is a
+   * segment of a later format. See also {@link #endsInZeros}.
+   */
+  public boolean isDamaged() {
+    return switch (state) {
+      case SEGMENT_HEADER, PAYLOAD, DAMAGED -> true;
+      case RECORD_HEADER, ZEROS ->
+          !isZeroFrom(0) || (compacted && !afterGap && (int) end != compactedBytes);
+      case NEWER_FORMAT -> false;
+    };
+  }
+
+  /**
+   * Returns whether zeros follow the last record. They are unused space if the next segment began
+   * with {@link #nextId}, and otherwise damage.
+   */
+  public boolean endsInZeros() {
+    return !isDamaged() && state != State.NEWER_FORMAT && head.position() > 0;
+  }
+
+  /** Returns the position after the last valid record, which is where any damage begins. */
+  public long end() {
+    return end;
+  }
+
+  /** Returns the id after that of the last valid record. */
+  public long nextId() {
+    return nextId;
+  }
+
+  /** Returns the positions of the first gap records, which stand for records lost earlier. */
+  public List<Long> gaps() {
+    return List.copyOf(gaps);
+  }
+
+  boolean isCompacted() {
+    return compacted;
+  }
+
+  /** Returns the index of the last Raft entry in the segment; 0 if it has none. */
+  long appliedIndex() {
+    return appliedIndex;
+  }
+}
