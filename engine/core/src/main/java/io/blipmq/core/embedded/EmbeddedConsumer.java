@@ -495,7 +495,7 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
    * two consumers that signal each other would deadlock.
    */
   private void ready() {
-    if (lock.tryLock()) {
+    if (!lock.isHeldByCurrentThread() && lock.tryLock()) {
       signalled();
     } else {
       Thread.ofVirtual()
