@@ -5,6 +5,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.subscriber.GapReporter;
 import java.util.ArrayDeque;
@@ -307,7 +308,7 @@ final class Inbox {
           }
         };
     if (!here) {
-      Thread.ofVirtual().name("blipmq-gap-listener").start(report);
+      LibraryThreads.start("blipmq-gap", report);
       return;
     }
     lock.unlock();

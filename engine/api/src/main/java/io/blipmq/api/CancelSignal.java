@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.LibraryThreads;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -31,6 +32,6 @@ public final class CancelSignal {
    * so its callbacks may block. It never completes if the delivery ends first.
    */
   public CompletableFuture<Void> whenCanceled() {
-    return canceled.handleAsync((result, failure) -> null, Thread::startVirtualThread);
+    return canceled.handleAsync((result, failure) -> null, task -> LibraryThreads.start("", task));
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.LibraryThreads;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +26,7 @@ final class ConsumerProbe {
       return CompletableFuture.completedFuture(false);
     }
     return pending.computeIfAbsent(
-        topic, name -> CompletableFuture.supplyAsync(() -> ask(name), Thread::startVirtualThread));
+        topic, name -> CompletableFuture.supplyAsync(() -> ask(name), LibraryThreads::dispatch));
   }
 
   private boolean ask(String topic) {

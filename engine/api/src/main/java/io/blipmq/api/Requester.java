@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.LibraryThreads;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -158,7 +159,12 @@ public final class Requester implements AutoCloseable {
    */
   private CompletableFuture<Delivery> await(String correlation, String topic, Duration timeout) {
     CompletableFuture<Delivery> answer = new CompletableFuture<>();
-    CompletableFuture<Void> timer = new CompletableFuture<>();
+    long gapsBefore = gaps.get();
+    long probeNanos = Math.min(timeout.toNanos() / 2, MAX_PROBE_NANOS);
+    Future<?> timer =
+        LibraryThreads.after(
+            timeout.toNanos() - probeNanos,
+            () -> failAfter(probeNanos, answer, topic, timeout, gapsBefore));
     waiting.put(correlation, answer);
     var ignored =
         answer.whenComplete((delivery, failure) -> {
@@ -166,13 +172,6 @@ public final class Requester implements AutoCloseable {
           space.release();
           timer.cancel(false);
         });
-    long gapsBefore = gaps.get();
-    long probeNanos = Math.min(timeout.toNanos() / 2, MAX_PROBE_NANOS);
-    ignored =
-        timer
-            .completeOnTimeout(null, timeout.toNanos() - probeNanos, TimeUnit.NANOSECONDS)
-            .thenRun(() -> failAfter(probeNanos, answer, topic, timeout, gapsBefore))
-            .handle((done, cancelled) -> null);
     return answer;
   }
 
@@ -185,12 +184,14 @@ public final class Requester implements AutoCloseable {
       long gapsBefore) {
     CompletableFuture<Boolean> noConsumer = probe.hasNone(topic);
     String late = "no answer to a request on " + topic + " within " + Units.text(timeout);
-    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS)
-        .execute(() -> {
-          boolean known = noConsumer.state() == Future.State.SUCCESS && noConsumer.resultNow();
-          String cause = known ? NO_CONSUMER : gaps.get() > gapsBefore ? GAP : "";
-          answer.completeExceptionally(new BlipException.TimedOut(late + cause));
-        });
+    var ignored =
+        LibraryThreads.after(
+            nanos,
+            () -> {
+              boolean known = noConsumer.state() == Future.State.SUCCESS && noConsumer.resultNow();
+              String cause = known ? NO_CONSUMER : gaps.get() > gapsBefore ? GAP : "";
+              answer.completeExceptionally(new BlipException.TimedOut(late + cause));
+            });
   }
 
   /** Runs on a broker thread, so it completes the future on another: callbacks may block. */
@@ -198,7 +199,7 @@ public final class Requester implements AutoCloseable {
     String correlation = delivery.headers().getOrNull(CORRELATION_DATA);
     CompletableFuture<Delivery> answer = correlation == null ? null : waiting.get(correlation);
     if (answer != null) {
-      answer.completeAsync(() -> delivery);
+      answer.completeAsync(() -> delivery, LibraryThreads::dispatch);
     }
   }
 
@@ -239,7 +240,8 @@ public final class Requester implements AutoCloseable {
               } else if (failure instanceof BlipException.StorageFull
                   || failure.getCause() instanceof BlipException.StorageFull) {
                 // This thread may be an event loop or the journal's, and publishing can block.
-                Thread.startVirtualThread(() -> publishToMemory(topic, result, outcome));
+                LibraryThreads.start(
+                    "blipmq-result", () -> publishToMemory(topic, result, outcome));
               } else {
                 outcome.completeExceptionally(failure);
               }

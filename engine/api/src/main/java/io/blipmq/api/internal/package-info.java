@@ -9,6 +9,7 @@
  *   brokers    Providers, BrokerFeatures, BrokerTables, RetainedSource
  *   jobs       IdMarks
  *   consumers  WorkTracker ──▶ CancelSignals
+ *   threads    LibraryThreads
  * </pre>
  *
  * <p>It depends on the JDK alone, so that every package may use it, {@code io.blipmq.api} included.

@@ -11,6 +11,7 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
+import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.core.Broker;
@@ -498,9 +499,9 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
     if (!lock.isHeldByCurrentThread() && lock.tryLock()) {
       signalled();
     } else {
-      Thread.ofVirtual()
-          .name("blipmq-ready")
-          .start(() -> {
+      LibraryThreads.start(
+          "blipmq-ready",
+          () -> {
             lock.lock();
             signalled();
           });
@@ -545,7 +546,7 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
         } else if (left > 0 && notices.isReportDue()) {
           if (!reportsForFutures) {
             reportsForFutures = true;
-            Thread.ofVirtual().name("blipmq-gap").start(this::reportGapForFutures);
+            LibraryThreads.start("blipmq-gap", this::reportGapForFutures);
           }
         } else {
           ended = ended();

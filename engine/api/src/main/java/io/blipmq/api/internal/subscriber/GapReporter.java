@@ -3,8 +3,8 @@ package io.blipmq.api.internal.subscriber;
 import io.blipmq.api.Gap;
 import io.blipmq.api.GapListener;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Warnings;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -35,7 +35,9 @@ public final class GapReporter {
     this(
         pattern,
         options,
-        CompletableFuture.delayedExecutor(1, TimeUnit.MINUTES),
+        task -> {
+          var ignored = LibraryThreads.after(TimeUnit.MINUTES.toNanos(1), task);
+        },
         line -> Warnings.warn(GapReporter.class, line));
   }
 
