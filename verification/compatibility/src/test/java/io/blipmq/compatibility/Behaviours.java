@@ -51,6 +51,7 @@ import org.eclipse.paho.client.mqttv3.MqttException;
 import org.eclipse.paho.client.mqttv3.MqttMessage;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 
+// style: a list of independent programs, which grows with each release
 /**
  * Small programs that rely on defaults, limits and timing, which no signature shows. Each has a
  * broker of its own and returns what it saw. A program that throws does not work with that release,
@@ -108,6 +109,12 @@ final class Behaviours {
     programs.put("the ids that a worker computes", on(folder, Behaviours::workerIds));
     programs.put("the lifetime of a browser token", on(folder, Behaviours::tokenLifetime));
     programs.put("the default period and page of jobs", on(folder, Behaviours::jobDefaults));
+    programs.put("the id of a job from a package", on(folder, Behaviours::shortId));
+    SubscriberBehaviours.programs()
+        .forEach((name, program) ->
+            programs.put(
+                name,
+                on(folder, it -> program.run(new SubscriberBehaviours(it.session, it.client)))));
     List<Facts> outcomes = new ArrayList<>();
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       var futures = threads.invokeAll(programs.values(), 2, TimeUnit.MINUTES).iterator();
@@ -265,6 +272,15 @@ final class Behaviours {
             job.toBuilder().header("blip-job-id", "0-3-a").header("blip-only-for", "workers"))
         .map(each -> JobId.of(each.build(), 2, 17).text())
         .collect(Collectors.joining(", "));
+  }
+
+  private String shortId() throws Exception {
+    try (Consumer worker = client.topic("mail").subscribe(GROUP)) {
+      session.run("POST /api/v1/topics/mail/messages 'Blipmq-Dedup-Id: blip-auto-short-1' a");
+      Delivery job = worker.receive();
+      Message dated = job.message().toBuilder().createdMillis(1_000_000).build();
+      return "is " + JobId.of(dated, job.partition(), job.offset()).text();
+    }
   }
 
   private String tokenLifetime() throws Exception {

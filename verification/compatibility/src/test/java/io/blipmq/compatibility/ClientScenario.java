@@ -26,9 +26,11 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Topics;
 import io.blipmq.api.WhenFull;
+import io.blipmq.api.spi.TopicPatch;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 
 /**
@@ -60,6 +62,7 @@ final class ClientScenario {
       administer(client);
       runJobs(client);
       controlJobs(client);
+      follow(client);
     }
   }
 
@@ -196,6 +199,7 @@ final class ClientScenario {
       Delivery job = expect("page", worker.receive());
       worker.settle(Settlement.Retry.after(List.of(job), LONG), "no paper").join();
       admin.jobStatus("scans", job.jobId(), "workers");
+      admin.newestJob("scans", "k");
       admin.jobs("scans", "workers", JobQuery.all().withStatus("retrying").withMax(10));
       admin.retryJob("scans", job.jobId(), "workers");
       worker.retryLater(expect("page", worker.receive()), LONG).join();
@@ -206,6 +210,30 @@ final class ClientScenario {
       canceled.join();
       worker.settle(new Settlement.Accept(List.of(running))).join();
       admin.awaitJob("scans", job.jobId(), "workers", Duration.ofSeconds(20));
+    }
+  }
+
+  private static void follow(BlipMQ client) throws InterruptedException {
+    client.topics().create("flags/dark", TopicOptions.defaults());
+    ((TopicPatch.Target) client.topics())
+        .patch("flags/dark", new TopicPatch(Map.of(TopicPatch.RETAIN_MESSAGES, "100")));
+    client.browserToken(LONG, "flags/+", "orders");
+    Topic flag = client.topic("flags/dark");
+    flag.publish(message("on").retained().build());
+    SubscribeOptions alone = SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE);
+    try (var copy = client.subscribe("flags/+", alone.withRetained())) {
+      expect("on", copy.receive());
+      flag.publish(message("off").retained().build());
+      expect("off", copy.receive());
+    }
+    client.admin().purge("flags/dark", List.of(2L));
+    flag.publish(message("after a gap").build());
+    try (var late = flag.subscribe(alone.from(new StartPosition.Offset(1)))) {
+      expect("after a gap", late.receive());
+    }
+    try (var audit =
+        client.subscribe("flags/+", SubscribeOptions.group("audit").withPublicationOrder())) {
+      audit.settle(new Settlement.Accept(List.of(expect("after a gap", audit.receive())))).join();
     }
   }
 

@@ -93,7 +93,7 @@ final class Cluster implements AutoCloseable {
     return node.run("monitor " + page).facts().stream().anyMatch(it -> it.startsWith("status 200"));
   }
 
-  private static void await(String failure, Callable<Boolean> condition) throws Exception {
+  static void await(String failure, Callable<Boolean> condition) throws Exception {
     long start = System.nanoTime();
     while (!condition.call()) {
       if (System.nanoTime() - start > PATIENCE.toNanos()) {

@@ -26,18 +26,22 @@ import java.util.function.Consumer;
  *
  * <p>Released clients refuse a frame with an unknown type or with a byte too many, so the broker's
  * frames must stay the same byte for byte. Only texts for people, the figures of statistics and
- * results, and the grouping of deliveries into frames may differ. The layouts are those of
- * docs/protocol.md; today's codec is not used, because it would change with the broker.
+ * results, the texts and number of bookmarks, and the grouping of deliveries into frames may
+ * differ. The layouts are those of docs/protocol.md; today's codec is not used, because it would
+ * change with the broker.
  */
 final class Frames {
   private static final int NACK = 0x06;
   private static final int PING = 0x07;
   private static final int PONG = 0x08;
   private static final int WELCOME = 0x20;
+  private static final int SUBSCRIBED = 0x25;
   private static final int DELIVER = 0x27;
   private static final int STATS_REPLY = 0x32;
   private static final int CLOSED = 0x34;
   private static final int RESULT = 0x3B;
+  private static final int BOOKMARK = 0x3E;
+  private static final int GAP = 0x3F;
   private static final int PATIENCE_MILLIS = 30_000;
   private static final String FIGURE = " has ";
   private static final HexFormat HEX = HexFormat.of();
@@ -48,7 +52,8 @@ final class Frames {
   static List<Facts> record(int port) throws Exception {
     List<Facts> frames = new ArrayList<>();
     Consumer<byte[]> sent = frame -> frames.add(new Facts(text(frame), Set.of()));
-    Consumer<byte[]> answered = frame -> frames.getLast().lines().addAll(facts(frame));
+    Set<String> bookmarked = new TreeSet<>();
+    Consumer<byte[]> answered = frame -> frames.getLast().lines().addAll(facts(frame, bookmarked));
     try (ExecutorService threads = Executors.newCachedThreadPool();
         var proxy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Callable<Void> scenario =
@@ -90,13 +95,14 @@ final class Frames {
   /** Sends the recorded frames to the broker on that port, and lists what it answers otherwise. */
   static List<String> replay(List<Facts> recording, int port) throws IOException {
     List<String> received = new ArrayList<>();
+    Set<String> bookmarked = new TreeSet<>();
     try (var broker = new Socket(InetAddress.getLoopbackAddress(), port)) {
       broker.setSoTimeout(PATIENCE_MILLIS);
       for (Facts step : recording) {
         write(broker, HEX.parseHex(step.subject().replace(" ", "")));
         try {
           while (!received.containsAll(step.lines())) {
-            received.addAll(facts(read(broker)));
+            received.addAll(facts(read(broker), bookmarked));
           }
         } catch (IOException silent) {
           List<String> lost = new ArrayList<>(step.lostIn(Set.copyOf(received)));
@@ -108,13 +114,19 @@ final class Frames {
       }
       write(broker, new byte[] {PING, 0, 0, 0, 0, 0, 0, 0, 1});
       for (byte[] frame = read(broker); frame[0] != PONG; frame = read(broker)) {
-        received.addAll(facts(frame));
+        received.addAll(facts(frame, bookmarked));
       }
     }
     return received.stream()
         .filter(fact -> !fact.contains(FIGURE))
         .map(fact -> "the release did not send: " + fact)
         .toList();
+  }
+
+  /** Only the first BOOKMARK of a subscription is a fact; the set holds those so far. */
+  private static List<String> facts(byte[] frame, Set<String> bookmarked) {
+    List<String> facts = facts(frame);
+    return frame[0] != BOOKMARK || bookmarked.addAll(facts) ? facts : List.of();
   }
 
   private static List<String> facts(byte[] frame) {
@@ -126,6 +138,10 @@ final class Frames {
       case PING -> {}
       case NACK -> facts.add(head + " " + beforeText(in, 2));
       case CLOSED -> facts.add(head + " " + beforeText(in, 6));
+      case SUBSCRIBED ->
+          facts.add(head + " " + (in.remaining() > 8 ? beforeText(in, 8) : hex(in, 4)));
+      case BOOKMARK -> facts.add(head + " " + beforeText(in, 4));
+      case GAP -> facts.add(head + " " + beforeText(in, 5));
       case WELCOME -> {
         // A client ignores the flags that it does not know.
         for (int flag : List.of(4, 8)) {

@@ -58,9 +58,10 @@ final class Recorder {
     Facts.write(output.resolve("behaviour.txt"), behaviours);
     List<Facts> steps = new ArrayList<>(recordSteps("session.txt", () -> Session.start(scratch())));
     recordSteps("redis.txt", () -> Session.start(scratch()));
-    Path backup = recordBackup();
-    recordSteps("read-back.txt", () -> Session.restore(backup, scratch()));
-    recordCompactedJournal();
+    recordReadBack(recordBackup(), recordCompactedJournal());
+    var bridged = new BridgedBrokers(scratch());
+    bridged.record();
+    Archives.pack(bridged.folder(), output.resolve(BridgedBrokers.ARCHIVE));
     Tasks.record(tree, scratch(), output.resolve(Tasks.ARCHIVE));
     steps.addAll(recordCluster());
     try (Session session = Session.start(scratch())) {
@@ -122,7 +123,7 @@ final class Recorder {
   }
 
   /** Stores the same data, and fills the journal until checkpoints and a compacted copy hold it. */
-  private void recordCompactedJournal() throws Exception {
+  private Path recordCompactedJournal() throws Exception {
     Path folder = scratch();
     Path journal = folder.resolve("journal");
     Map<String, String> small = Map.of("BLIPMQ_WAL_MAX_BYTES", String.valueOf(16 << 20));
@@ -140,6 +141,17 @@ final class Recorder {
     }
     Files.deleteIfExists(journal.resolve("reserve"));
     Archives.pack(journal, output.resolve("compacted.zip"));
+    return journal;
+  }
+
+  /** Keeps what holds for both, since a bookmark gets a gap only after a restore. */
+  private void recordReadBack(Path backup, Path journal) throws Exception {
+    String file = "read-back.txt";
+    List<Facts> steps = recordSteps(file, () -> Session.restore(backup, scratch()));
+    try (var session = new Session(Broker.start(journal, Map.of()), scratch())) {
+      keepWhatHoldsAgain(session, steps);
+    }
+    Facts.write(output.resolve(file), steps);
   }
 
   /** A compacted segment has the version 2 after its magic; see docs/journal-format.md. */

@@ -95,7 +95,7 @@ final class ReleasedExamplesIT {
   /** This example never ends by itself. */
   private static void runUntilItPublishes(ClassLoader loader, String address) throws Exception {
     try (BlipMQ client = BlipMQ.connect(address);
-        Consumer measurements = client.topic("live/cpu").subscribe();
+        Consumer measurements = client.subscribe("live/#");
         ExecutorService thread = Executors.newSingleThreadExecutor()) {
       var first = measurements.receiveAsync();
       Future<String> page =

@@ -33,7 +33,7 @@ final class Session implements AutoCloseable {
   private static final Pattern VARIABLE = Pattern.compile("\\$\\{([\\w-]+)(?::(\\d))?}");
   private static final Pattern HEADER = Pattern.compile("([A-Z][\\w-]*): (.*)");
   private static final List<String> HEADERS =
-      List.of("Content-Range", "Repr-Digest", "Retry-After");
+      List.of("Blipmq-Bookmarks", "Content-Range", "Repr-Digest", "Retry-After");
 
   /** The members of these change with the release's description of itself, and with uptime. */
   private static final List<String> VARYING = List.of("/api/v1/openapi.json", "/api/v1/history");
@@ -189,8 +189,7 @@ final class Session implements AutoCloseable {
     request.method(method, HttpRequest.BodyPublishers.ofString(body));
     var response = http.send(request.build(), HttpResponse.BodyHandlers.ofInputStream());
     String type = response.headers().firstValue("Content-Type").orElse("").replaceFirst(";.*", "");
-    String text = read(response.body(), type);
-    var answer = new Answer(("status " + response.statusCode() + " " + type).strip(), text);
+    Answer answer = read(("status " + response.statusCode() + " " + type).strip(), response.body());
     HEADERS.stream()
         .filter(name -> response.headers().firstValue(name).isPresent())
         .forEach(name -> answer.facts().add("header " + name));
@@ -199,21 +198,20 @@ final class Session implements AutoCloseable {
     }
     boolean json = type.endsWith("json") || type.equals("text/event-stream");
     boolean varies = response.statusCode() == 200 && VARYING.contains(words.getFirst());
-    return json && !varies ? answer.withJson("", text) : answer;
+    return json && !varies ? answer.withJson("", answer.text()) : answer;
   }
 
-  /** Reads a body, or the first event of a stream. */
-  private static String read(InputStream body, String type) throws IOException {
+  /** Reads a body, or a stream up to its first message. */
+  private static Answer read(String status, InputStream body) throws IOException {
     try (var reader = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8))) {
-      if (!type.equals("text/event-stream")) {
-        return reader.readAllAsString();
+      if (!status.endsWith("text/event-stream")) {
+        return new Answer(status, reader.readAllAsString());
       }
-      return reader
-          .lines()
-          .filter(line -> line.startsWith("data: "))
-          .map(line -> line.substring("data: ".length()))
-          .findFirst()
-          .orElse("");
+      Events events = Events.read(reader);
+      var answer = new Answer(status, events.data());
+      answer.facts().add("begins with " + events.fields());
+      answer.values().put("eventId", List.of(events.lastId()));
+      return answer;
     }
   }
 

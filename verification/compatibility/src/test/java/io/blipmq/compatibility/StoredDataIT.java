@@ -49,6 +49,27 @@ final class StoredDataIT {
     }
   }
 
+  static List<Release> withBridge() throws IOException {
+    return Release.with(BridgedBrokers.ARCHIVE);
+  }
+
+  @ParameterizedTest
+  @MethodSource("withBridge")
+  void aBridgeAndASubscriberContinueAfterACleanStop(Release release) throws Exception {
+    var brokers = new BridgedBrokers(Archives.unpack(release.file(BridgedBrokers.ARCHIVE), folder));
+    try (Session hub = brokers.startHub();
+        Session edge = brokers.startEdge(hub)) {
+      assertThat(values(hub, "GET /api/v1/events?topics=down&after=" + brokers.bookmark()))
+          .containsEntry("payload", List.of("waiting"))
+          .doesNotContainKey("certain");
+      edge.run("blipmq pub up new");
+      hub.run("blipmq pub down new");
+      List<String> eachOnce = List.of("value", "crossed", "waiting", "new");
+      assertThat(BridgedBrokers.read(hub, "up", 4)).isEqualTo(eachOnce);
+      assertThat(BridgedBrokers.read(edge, "down", 4)).isEqualTo(eachOnce);
+    }
+  }
+
   static List<Arguments> withTasks() throws IOException {
     return Release.with(Tasks.ARCHIVE).stream()
         .flatMap(release -> Stream.of(Tasks.values()).map(it -> Arguments.of(release, it)))
@@ -127,6 +148,9 @@ final class StoredDataIT {
         .containsEntry("payload", List.of("21.5"));
     assertThat(values(session, "GET /api/v1/sessions")).containsEntry("client", List.of("sensor"));
     assertThat(values(session, "GET /api/v1/keys").get("name")).contains("reader");
+    assertThat(session.run("blipmq job faxes office --cancel").facts())
+        .as("a repeated cancellation by key spares the older job")
+        .doesNotContain("exit 0");
   }
 
   private static Map<String, List<String>> values(Session session, String step) throws Exception {

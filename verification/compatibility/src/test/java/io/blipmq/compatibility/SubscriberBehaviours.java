@@ -1,0 +1,129 @@
+package io.blipmq.compatibility;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** The {@link Behaviours} of subscribers and of requests. */
+record SubscriberBehaviours(Session session, BlipMQ client) {
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final SubscribeOptions REPLAY =
+      SubscribeOptions.unnamed().from(StartPosition.earliest());
+
+  interface Program {
+    String run(SubscriberBehaviours with) throws Exception;
+  }
+
+  static Map<String, Program> programs() {
+    return Map.of(
+        "the short forms of subscribe", SubscriberBehaviours::shortForms,
+        "a listener without an executor", SubscriberBehaviours::plainListener,
+        "the order of a pattern's messages", SubscriberBehaviours::patternOrder,
+        "retained values and their changes", SubscriberBehaviours::retainedValues,
+        "a subscriber whose connection is closed", SubscriberBehaviours::reconnect,
+        "a subscriber that starts at a purged offset", SubscriberBehaviours::purgedStart,
+        "a request from the command line", SubscriberBehaviours::request);
+  }
+
+  private String shortForms() throws InterruptedException {
+    client.publish("news", "old");
+    try (Consumer member = client.subscribe("news", "readers");
+        Consumer alone = client.subscribe("news")) {
+      client.publish("news", "new");
+      return "begin with %s in a group, and otherwise %s"
+          .formatted(take(member, 1), take(alone, 1));
+    }
+  }
+
+  private String plainListener() throws Exception {
+    var thread = new CompletableFuture<Thread>();
+    try (Consumer consumer = client.subscribe("news");
+        var _ = consumer.listen(_ -> thread.complete(Thread.currentThread()))) {
+      client.publish("news", "new");
+      return thread.get().isVirtual() ? "runs on a virtual thread" : "runs on a platform thread";
+    }
+  }
+
+  private String patternOrder() throws InterruptedException {
+    for (String text : List.of("b1", "a2", "a3", "c4", "b5", "a6")) {
+      client.publish("rooms/" + text.charAt(0), text);
+    }
+    SubscribeOptions ordered = SubscribeOptions.group("readers").withPublicationOrder();
+    try (Consumer alone = client.subscribe("rooms/+", REPLAY);
+        Consumer member = client.subscribe("rooms/+", ordered)) {
+      return "is %s, and in a group that asks %s".formatted(take(alone, 6), take(member, 6));
+    }
+  }
+
+  private String retainedValues() throws InterruptedException {
+    retain("off");
+    retain("on");
+    try (Consumer copy = client.subscribe("flags/+", SubscribeOptions.unnamed().withRetained());
+        Consumer plain = client.subscribe("flags/+")) {
+      List<String> seen = take(copy, 1);
+      retain("auto");
+      retain("");
+      seen.addAll(take(copy, 2));
+      return "are %s, and without the option %s".formatted(seen, take(plain, 2));
+    }
+  }
+
+  private void retain(String value) throws InterruptedException {
+    client.topic("flags/dark").publish(Message.builder(value).retained().build());
+  }
+
+  private String reconnect() throws Exception {
+    try (Consumer consumer = client.subscribe("rooms/+")) {
+      client.publish("rooms/a", "before");
+      List<String> seen = take(consumer, 1);
+      Map<String, List<String>> connections = session.run("GET /api/v1/connections").values();
+      String id = connections.get("id").get(connections.get("protocol").indexOf("native"));
+      session.run("DELETE /api/v1/connections/" + id);
+      session.run("POST /api/v1/topics/rooms%2Fb/messages meanwhile");
+      seen.addAll(take(consumer, 1));
+      return "gets " + seen;
+    }
+  }
+
+  private String purgedStart() throws Exception {
+    client.publish("news", "first");
+    client.publish("news", "second");
+    session.run("POST /api/v1/topics/news/purge");
+    client.publish("news", "third");
+    var certain = new CompletableFuture<Boolean>();
+    SubscribeOptions options =
+        SubscribeOptions.unnamed()
+            .from(new StartPosition.Offset(1))
+            .withGapListener(gap -> certain.complete(gap.isCertain()));
+    try (Consumer consumer = client.subscribe("news", options)) {
+      return "gets %s and a %s gap"
+          .formatted(take(consumer, 1), certain.get() ? "certain" : "possible");
+    }
+  }
+
+  private String request() throws Exception {
+    try (Consumer stock = client.subscribe("stock");
+        var _ =
+            stock.listen(asked -> client.reply(asked, Message.of(asked.text() + ": 3")).join())) {
+      return "prints " + session.run("blipmq request stock hats --timeout 60s").text().strip();
+    }
+  }
+
+  private static List<String> take(Consumer consumer, int count) throws InterruptedException {
+    List<String> texts = new ArrayList<>();
+    while (texts.size() < count) {
+      Delivery delivery = consumer.receive(PATIENCE).orElseThrow();
+      consumer.ack(delivery);
+      texts.add((delivery.isRetained() ? "retained '%s'" : "'%s'").formatted(delivery.text()));
+    }
+    return texts;
+  }
+}
