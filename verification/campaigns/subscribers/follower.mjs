@@ -1,11 +1,13 @@
 // The Node.js subscriber of subscribers.py, which describes its output.
 
 import process from 'node:process';
-import { Topic } from '../../../clients/node/dist/index.js';
+
+const [folder, pattern, start] = process.argv.slice(2);
+const { Topic } = await import(`${folder}/dist/index.js`);
 
 const print = (line) => process.stdout.write(`${line}\n`);
 const onGap = (gap) => print(`blipmq: ${gap}`);
 
-for await (const { topic, payload } of new Topic(process.argv[2]).follow('latest', { retained: true, onGap })) {
+for await (const { topic, payload } of new Topic(pattern).follow(start, { retained: start === 'latest', onGap })) {
   print(`${topic}: ${payload}`);
 }

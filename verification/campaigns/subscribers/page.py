@@ -17,8 +17,6 @@ from pathlib import Path
 from blipmq import BlipError
 from proxy import HOST
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/browsers.md"
-
 SCRIPT = """
 const unsent = [];
 const noting = kind => ({ topic, payload }) => unsent.push([kind, `${topic}: ${payload}`]);
@@ -29,7 +27,7 @@ follow(["run/lines/#", "run/flags/+"], noting("page"), {
   syncing: () => unsent.push(["page", "syncing"]),
 });
 
-const plain = new EventSource("http://PLAIN/api/v1/topics/run%2F%23/messages");
+const plain = new EventSource("http://PLAIN/api/v1/topics/run%2F%23/messagesQUERY");
 plain.onmessage = event => noting("eventsource")(JSON.parse(event.data));
 plain.addEventListener("gap", event => noteGap("eventsource", JSON.parse(event.data)));
 
@@ -57,10 +55,13 @@ FLAGS = [
 ]
 
 
-def open_page(stack: ExitStack, folder: Path, addresses: tuple[str, str], token: Callable[[], str]) -> None:
+def open_page(
+    stack: ExitStack, folder: Path, addresses: tuple[str, str], token: Callable[[], str], checkout: Path, start: str
+) -> None:
     """Opens the page, which appends to `page/log` and `eventsource/log` in the folder. Each has one address."""
-    manual = re.findall(r"```js\n(.*?)```", MANUAL.read_text(), re.DOTALL)[0]
-    script = manual.replace("localhost:7878", addresses[0]) + SCRIPT.replace("PLAIN", addresses[1])
+    manual = re.findall(r"```js\n(.*?)```", (checkout / "docs/browsers.md").read_text(), re.DOTALL)[0]
+    own = SCRIPT.replace("PLAIN", addresses[1]).replace("QUERY", "" if start == "latest" else f"?from={start}")
+    script = manual.replace("localhost:7878", addresses[0]) + own
 
     class Site(BaseHTTPRequestHandler):
         def do_GET(self) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import random
 import socket
 import struct
@@ -14,10 +15,14 @@ BAD_GATEWAY = b"HTTP/1.1 502 Bad Gateway\r\nAccess-Control-Allow-Origin: *\r\nCo
 
 
 class Proxy:
-    """Passes each connection to the first port that accepts it. If none does, `refusal` is its answer."""
+    """Passes each connection to the first port that accepts it. If none does, `refusal` is its answer.
 
-    def __init__(self, ports: Sequence[int], refusal: bytes = b"") -> None:
+    A connection is cut once the broker has sent more than `max_bytes` on it.
+    """
+
+    def __init__(self, ports: Sequence[int], refusal: bytes = b"", max_bytes: int | None = None) -> None:
         self._ports, self._refusal = ports, refusal
+        self._max_bytes = max_bytes or math.inf
         self._listener = socket.create_server((HOST, 0))
         self.address = f"{HOST}:{self._listener.getsockname()[1]}"
         # Each connection has the event that was current when it began.
@@ -42,8 +47,10 @@ class Proxy:
                 return
             with far, suppress(OSError):
                 threading.Thread(target=self._forward, args=(near, far), daemon=True).start()
-                while (data := far.recv(1 << 16)) and not cut.is_set():
+                sent = 0
+                while (data := far.recv(1 << 16)) and not cut.is_set() and sent <= self._max_bytes:
                     near.sendall(data)
+                    sent += len(data)
                 near.sendall(data[: random.randrange(len(data) or 1)])
             near.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             near.shutdown(socket.SHUT_RD)

@@ -5,6 +5,10 @@ Each must end with every confirmed message, once and in order, and with the brok
 A cut must not cause a gap. Requires Chromium, JAVA_HOME, a built checkout with the Node.js package,
 and clients/python/src on PYTHONPATH.
 
+With --journal-of, the single broker opens a journal that an earlier release has written. All
+subscribers but the page replay it through further cuts. A skipped message fails the run, even
+after the notice of a gap.
+
 A subscriber prints "TOPIC: PAYLOAD" for a message, and the notice of `blipmq sub` for a gap. The
 page also prints "syncing" when it clears its flags.
 """
@@ -15,14 +19,17 @@ import argparse
 import os
 import random
 import shutil
+import subprocess
 import sys
 import tempfile
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
+import history
 from blipmq import Client, Topic, Unavailable
 from page import open_page
 from proxy import BAD_GATEWAY, Proxy
@@ -34,20 +41,51 @@ HERE = Path(__file__).resolve().parent
 PATTERN = "run/#"
 PATIENCE = 120
 TOKEN_SECONDS = 4
+PROGRAMS = ("java-receive", "java-listen", "sub", "python", "python-async", "node")
 IN_THE_BROWSER = ("page", "eventsource")
+JAVA = [f"{os.environ['JAVA_HOME']}/bin/java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
+REPLAYED_BYTES_PER_CUT = 400_000
 
 
-def commands() -> dict[str, list[str]]:
-    classes = f"{ROOT}/verification/system-tests/target/test-classes:{ROOT}/clients/cli/target/blipmq/lib/*"
-    java = [f"{os.environ['JAVA_HOME']}/bin/java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classes]
+def blipmq_of(checkout: Path) -> list[str]:
+    return [str(LAUNCHER)] if checkout == ROOT else [*JAVA, "-jar", f"{checkout}/clients/cli/target/blipmq/blipmq.jar"]
+
+
+def node_package(checkout: Path, folder: Path) -> Path:
+    """Returns a checkout's compiled package. That of another checkout is compiled in the folder."""
+    own = ROOT / "clients/node"
+    if checkout == ROOT:
+        return own
+    copy = folder / "package"
+    shutil.copytree(checkout / "clients/node", copy, ignore=shutil.ignore_patterns("node_modules"))
+    (copy / "node_modules").symlink_to(own / "node_modules")
+    subprocess.run(["node_modules/.bin/tsc", "--noCheck"], cwd=copy, check=True)
+    return copy
+
+
+def commands(checkout: Path, folder: Path, start: str) -> dict[str, list[str]]:
+    """Returns the programs with a checkout's clients. From "latest", they get the retained values first."""
+    classes = f"{ROOT}/verification/system-tests/target/test-classes:{checkout}/clients/cli/target/blipmq/lib/*"
+    java = [*JAVA, "-cp", classes, "io.blipmq.system.CampaignSubscriber"]
+    python = ["env", f"PYTHONPATH={checkout}/clients/python/src", sys.executable, "-B", str(HERE / "follower.py")]
+    flag = "--retained" if start == "latest" else f"--from={start}"
     return {
-        "java-receive": [*java, "io.blipmq.system.CampaignSubscriber", "receive", PATTERN],
-        "java-listen": [*java, "io.blipmq.system.CampaignSubscriber", "listen", PATTERN],
-        "sub": [str(LAUNCHER), "sub", PATTERN, "--retained", "--format", "topic"],
-        "python": [sys.executable, str(HERE / "follower.py"), "sync", PATTERN],
-        "python-async": [sys.executable, str(HERE / "follower.py"), "async", PATTERN],
-        "node": ["node", str(HERE / "follower.mjs"), PATTERN],
+        "java-receive": [*java, "receive", PATTERN, start],
+        "java-listen": [*java, "listen", PATTERN, start],
+        "sub": [*blipmq_of(checkout), "sub", PATTERN, flag, "--format", "topic"],
+        "python": [*python, "sync", PATTERN, start],
+        "python-async": [*python, "async", PATTERN, start],
+        "node": ["node", str(HERE / "follower.mjs"), str(node_package(checkout, folder)), PATTERN, start],
     }
+
+
+def write_journal(node: BrokerProcess, checkout: Path, seed: int) -> None:
+    today = node.command
+    node.command = [*blipmq_of(checkout), *today[1:]]
+    node.start()
+    history.store(node.port, seed)
+    node.stop(kill=False)
+    node.command = today
 
 
 def until(condition: Callable[[], object], what: Callable[[], str]) -> None:
@@ -96,6 +134,7 @@ class Output:
         self._log = stack.enter_context((folder / "log").open())
         self._rest = ""
         self.messages = self.lines = self.gaps = 0
+        self.stored: Counter[str] = Counter()
         self.flags: dict[str, str] = {}
 
     def read(self) -> Output:
@@ -106,6 +145,11 @@ class Output:
             if topic.startswith("run/lines/") and payload != "hello":
                 check(payload == str(self.lines), f"{self.kind} got line {payload} in place of {self.lines}")
                 self.lines += 1
+            elif topic.startswith(history.PREFIX):
+                series, number, _ = payload.split(" ")
+                due = self.stored[series]
+                check(int(number) == due, f"{self.kind} got stored message {number} of {series} in place of {due}")
+                self.stored[series] += 1
             elif topic.startswith("run/flags/"):
                 self.flags[topic] = payload
             elif line == "syncing":
@@ -126,21 +170,26 @@ class Run:
         settings = {"BLIPMQ_HTTP_ALLOWED_ORIGINS": "*", "BLIPMQ_METRICS_ENABLED": "false"}
         self.nodes = [BrokerProcess(stack, folder / f"n{index}", **settings) for index in range(nodes)]
         form_cluster(stack, self.nodes)
+        replays = nodes == 1 and arguments.journal_of is not None
+        if replays:
+            write_journal(self.nodes[0], arguments.journal_of.resolve(), arguments.seed)
         for node in self.nodes:
             node.launch()
         addresses, ports = [node.address for node in self.nodes], [node.port for node in self.nodes]
         self.client = Client(addresses, timeout=PATIENCE - 20)
         self.publisher = Publisher(self.client, arguments.seed)
-        self.proxies = [Proxy(ports, BAD_GATEWAY), Proxy(ports)]
+        self.proxies = [Proxy(ports, BAD_GATEWAY), Proxy(ports, max_bytes=REPLAYED_BYTES_PER_CUT if replays else None)]
         # The Java client follows a cluster's redirects, so a proxy would not stay in its way.
         address = self.proxies[1].address if nodes == 1 else ",".join(addresses)
-        programs = {kind: command for kind, command in commands().items() if kind not in arguments.without}
+        clients, start = arguments.clients_of.resolve(), "earliest" if replays else "latest"
+        known = commands(clients, folder, start)
+        programs = {kind: known[kind] for kind in PROGRAMS if kind not in arguments.without}
         self.outputs = [Output(stack, folder / kind) for kind in (*programs, *IN_THE_BROWSER)]
         for kind, command in programs.items():
             Process(stack, folder / kind, command, {"BLIPMQ_ADDR": address}).launch()
         issuer = Client(addresses, timeout=0)
         proxies = self.proxies[0].address, self.proxies[1].address
-        open_page(stack, folder, proxies, lambda: issuer.token(PATTERN, ttl=TOKEN_SECONDS))
+        open_page(stack, folder, proxies, lambda: issuer.token(PATTERN, ttl=TOKEN_SECONDS), clients, start)
 
         def greet() -> bool:
             Topic("run/lines/a", self.client).publish(b"hello")
@@ -149,6 +198,15 @@ class Run:
         until(greet, lambda: f"{[each.kind for each in self.outputs if not each.messages]} to subscribe")
         self.publisher.start()
         stack.callback(self.publisher.stopping.set)
+        if replays:
+            self.check_replay()
+
+    def check_replay(self) -> None:
+        self.await_news()
+        for each in self.outputs:
+            got, due = sum(each.stored.values()), 0 if each.kind == "page" else history.MESSAGES
+            check(got == due, f"{each.kind} got {got} of {due} stored messages")
+        print(f"each but the page replayed {history.MESSAGES:,} stored messages", flush=True)
 
     def await_lines(self, count: int) -> None:
         def behind() -> dict[str, int]:
@@ -207,7 +265,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     for name, default in {"cuts": 50, "kills": 5, "failovers": 3, "seed": 1}.items():
         parser.add_argument(f"--{name}", type=int, default=default)
-    parser.add_argument("--without", nargs="*", default=[], choices=list(commands()), help="programs to leave out")
+    parser.add_argument("--without", nargs="*", default=[], choices=PROGRAMS, help="programs to leave out")
+    parser.add_argument("--journal-of", type=Path, help="a built checkout whose broker writes the journal first")
+    parser.add_argument("--clients-of", type=Path, default=ROOT, help="a built checkout of 1.2.0 or later")
     arguments = parser.parse_args()
     folder = Path(tempfile.mkdtemp(prefix="blipmq-subscribers-"))
     print(f"the logs are in {folder}, and stay there after a failure", flush=True)

@@ -13,8 +13,8 @@ import java.util.List;
  * @param source a commit, or the path of a built checkout
  */
 record EarlierRelease(String source) {
-  /** Releases 1.0.0 and 1.1.0. */
-  private static final List<String> COMMITS = List.of("089bc02d", "f7ee9eb5");
+  /** Releases 1.0.0, 1.1.0 and 1.2.0. */
+  private static final List<String> COMMITS = List.of("089bc02d", "f7ee9eb5", "ca2fbca7");
 
   /** Names a built checkout to use instead, by its absolute path. */
   private static final String PROPERTY = "blipmq.earlier.checkout";
@@ -24,12 +24,25 @@ record EarlierRelease(String source) {
     return (built.isEmpty() ? COMMITS : List.of(built)).stream().map(EarlierRelease::new).toList();
   }
 
+  /** Lists the releases that have no bookmarks, or the built checkout. */
+  static List<EarlierRelease> withoutBookmarks() {
+    return all().stream().limit(2).toList();
+  }
+
+  static String newestCommit() {
+    return COMMITS.getLast();
+  }
+
   /** Returns the release's jar, which by default is built from git history in that folder. */
   Path jar(Path folder) throws IOException, InterruptedException {
-    Path checkout = COMMITS.contains(source) ? build(folder) : Path.of(source).toAbsolutePath();
-    Path jar = checkout.resolve("clients/cli/target/blipmq/blipmq.jar");
+    Path jar = checkout(folder).resolve("clients/cli/target/blipmq/blipmq.jar");
     assertThat(jar).as("the earlier release; -D%s must name a built checkout", PROPERTY).exists();
     return jar;
+  }
+
+  /** Returns the release's built checkout; see {@link #jar}. */
+  Path checkout(Path folder) throws IOException, InterruptedException {
+    return COMMITS.contains(source) ? build(folder) : Path.of(source).toAbsolutePath();
   }
 
   private Path build(Path folder) throws IOException, InterruptedException {

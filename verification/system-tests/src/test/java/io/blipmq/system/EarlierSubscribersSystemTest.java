@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Subscribers without a group, where either the broker or the client is an earlier release. */
+/** Subscribers without a group, where either the broker or the client predates bookmarks. */
 @Tag("campaign")
 @Timeout(1200)
 final class EarlierSubscribersSystemTest {
@@ -30,7 +30,7 @@ final class EarlierSubscribersSystemTest {
   private final List<String> seen = new ArrayList<>();
 
   @ParameterizedTest
-  @MethodSource("io.blipmq.system.EarlierRelease#all")
+  @MethodSource("io.blipmq.system.EarlierRelease#withoutBookmarks")
   void workTogetherInBothDirections(EarlierRelease release, @TempDir Path folder) throws Exception {
     Path earlier = release.jar(folder);
     Path data = Files.createDirectory(folder.resolve("broker"));

@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs the tests of the Python and Node.js packages, which start brokers of their own. The tests of
- * each release run too: with today's packages, and with the released ones. The broker is today's.
+ * the newest release run too, and in a campaign those of every release: with today's packages, and
+ * with the released ones. The broker is today's.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class PackagesSystemTest {
@@ -133,6 +134,20 @@ final class PackagesSystemTest {
   @Tag("campaign")
   void everySubscriberResumesAfterManyFaults() throws Exception {
     runSubscribers();
+  }
+
+  @ParameterizedTest
+  @MethodSource("io.blipmq.system.EarlierRelease#all")
+  @Tag("campaign")
+  void everySubscriberReplaysAnEarlierJournal(EarlierRelease release) throws Exception {
+    runSubscribers("--journal-of=" + release.checkout(folder), "--cuts=10", "--failovers=0");
+  }
+
+  @Test
+  @Tag("campaign")
+  void everySubscriberOfThePreviousReleaseResumes() throws Exception {
+    Path previous = EarlierRelease.all().getLast().checkout(folder);
+    runSubscribers("--clients-of=" + previous, "--journal-of=" + previous);
   }
 
   @Test
@@ -258,7 +273,7 @@ final class PackagesSystemTest {
   }
 
   static List<Arguments> releases() throws IOException {
-    return recordings().stream()
+    return testedRecordings().stream()
         .flatMap(release -> Stream.of(Version.values()).map(it -> Arguments.of(release, it)))
         .filter(PackagesSystemTest::isSelected)
         .toList();
@@ -266,7 +281,7 @@ final class PackagesSystemTest {
 
   static List<Arguments> releasedSuites() throws IOException {
     List<Arguments> all = new ArrayList<>();
-    for (Path release : recordings()) {
+    for (Path release : testedRecordings()) {
       try (FileSystem zip = FileSystems.newFileSystem(release.resolve(RECORDING))) {
         for (Suite suite : Suite.values()) {
           if (!suite.modulesIn(zip.getPath("/")).isEmpty()) {
@@ -278,11 +293,17 @@ final class PackagesSystemTest {
     return all.stream().filter(PackagesSystemTest::isSelected).toList();
   }
 
-  /** The property selects runs by a regular expression, as in {@code f7ee9eb5.*CURRENT.*DJANGO}. */
+  /** The property selects runs by a regular expression, as in {@code ca2fbca7.*CURRENT.*DJANGO}. */
   private static boolean isSelected(Arguments run) {
     return Pattern.compile(System.getProperty("blipmq.released", ""))
         .matcher(Arrays.toString(run.get()))
         .find();
+  }
+
+  private static List<Path> testedRecordings() throws IOException {
+    return Boolean.getBoolean("blipmq.campaign")
+        ? recordings()
+        : List.of(RELEASES.resolve(EarlierRelease.newestCommit()));
   }
 
   static List<Path> recordings() throws IOException {
