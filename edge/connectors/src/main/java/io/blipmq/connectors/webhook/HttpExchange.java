@@ -14,8 +14,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -64,18 +67,25 @@ final class HttpExchange {
       SendBuffer buffer = SendBuffer.of(socket);
       try (Socket spoken =
           endpoint.isEncrypted() ? PemTls.handshake(tls.get(), socket, endpoint.host()) : socket) {
-        long beganNanos = System.nanoTime();
-        for (int at = 0; at < request.length; ) {
-          int count = Math.min(request.length - at, buffer.sliceBytes());
-          spoken.getOutputStream().write(request, at, count);
-          buffer.wrote(count);
-          at += count;
-          if (request.length > count && timer.cancel(false)) {
-            timer = Sockets.abortAfter(socket, timeLeft(deadlineNanos, beganNanos));
+        var uploading = new AtomicBoolean(true);
+        Future<Answer> answer = watch(spoken, socket, uploading);
+        try {
+          long beganNanos = System.nanoTime();
+          for (int at = 0; at < request.length; ) {
+            int count = Math.min(request.length - at, buffer.sliceBytes());
+            spoken.getOutputStream().write(request, at, count);
+            buffer.wrote(count);
+            at += count;
+            if (request.length > count && timer.cancel(false)) {
+              timer = Sockets.abortAfter(socket, timeLeft(deadlineNanos, beganNanos));
+            }
           }
+          spoken.getOutputStream().flush();
+        } catch (IOException e) {
+          // The server may have answered before it closed. If not, reading fails too.
         }
-        spoken.getOutputStream().flush();
-        return answer(spoken);
+        uploading.set(false);
+        return await(answer);
       }
     } catch (IOException e) {
       if (timer.isDone() || e instanceof SocketTimeoutException) {
@@ -84,6 +94,39 @@ final class HttpExchange {
       throw e;
     } finally {
       timer.cancel(false);
+    }
+  }
+
+  /**
+   * Reads the response during the upload, because a server may answer before it has read the body
+   * (RFC 9112, 9.5). After a success the upload goes on, since the server may still want the body.
+   */
+  private static Future<Answer> watch(Socket spoken, Socket plain, AtomicBoolean uploading) {
+    var reading =
+        new FutureTask<Answer>(() -> {
+          boolean accepted = false;
+          try {
+            Answer answer = answer(spoken);
+            accepted = answer.isSuccess();
+            return answer;
+          } finally {
+            if (!accepted && uploading.get()) {
+              Sockets.abort(plain);
+            }
+          }
+        });
+    Thread.ofVirtual().name("blipmq-webhook-response").start(reading);
+    return reading;
+  }
+
+  private static Answer await(Future<Answer> answer) throws IOException {
+    try {
+      return answer.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the request was interrupted", e);
     }
   }
 

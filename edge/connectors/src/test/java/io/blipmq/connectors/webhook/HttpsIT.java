@@ -43,7 +43,7 @@ final class HttpsIT {
   @Test
   void onlyTheServerOfThatNameIsSpokenTo() throws Exception {
     CertificateFiles files = CertificateFiles.make(folder, "hook.example", "EC");
-    SSLContext own = own("hook.example");
+    SSLContext own = own(folder, "hook.example");
     SSLSocketFactory known = own.getSocketFactory();
     SSLSocketFactory usual = (SSLSocketFactory) SSLSocketFactory.getDefault();
     HttpsServer server =
@@ -99,7 +99,7 @@ final class HttpsIT {
   }
 
   /** Has a certificate for that name and 127.0.0.1, and trusts it. */
-  private SSLContext own(String name) throws IOException, GeneralSecurityException {
+  static SSLContext own(Path folder, String name) throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance(folder.resolve(name + ".p12").toFile(), PASSWORD);
     KeyStore trusted = KeyStore.getInstance("PKCS12");
     trusted.load(null, null);
