@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 
@@ -42,6 +43,14 @@ public record Listener(
   /** Returns a listener for one protocol, without TLS. */
   public static Listener fixed(InetSocketAddress bind, String protocol) {
     return new Listener(bind, Optional.of(protocol), Encryption.NONE, false, false, false, false);
+  }
+
+  /** Returns whether its own address includes that port of ::1. */
+  public boolean coversIpv6Loopback(int port) {
+    return port != 0
+        && port == bind.getPort()
+        && bind.getAddress() instanceof Inet6Address address
+        && (address.isLoopbackAddress() || address.isAnyLocalAddress());
   }
 
   public Listener withEncryption(Encryption changed) {

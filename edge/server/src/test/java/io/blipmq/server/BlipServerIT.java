@@ -75,6 +75,32 @@ final class BlipServerIT {
   }
 
   @Test
+  void aListenerOnTheIpv6LoopbackReplacesTheAutomaticOne() throws Exception {
+    assumeTrue(canListen(NetUtil.LOCALHOST6), "this machine has no IPv6");
+    int port;
+    try (ServerSocket probe = new ServerSocket(0)) {
+      port = probe.getLocalPort();
+    }
+    Map<String, String> options =
+        Map.of(
+            "server.port",
+            "" + port,
+            "listener",
+            "redis://[::1]:" + port,
+            "server.trusted_proxies",
+            "127.0.0.1");
+    try (BlipServer server = start(options);
+        Socket six = new Socket(NetUtil.LOCALHOST6, port);
+        RawClient four = RawClient.greeted(server.port())) {
+      six.getOutputStream().write("*1\r\n$4\r\nPING\r\n".getBytes(UTF_8));
+      assertThat(six.getInputStream().readNBytes(5)).asString(UTF_8).isEqualTo("+PONG");
+      assertThat(four.ping().correlation()).isEqualTo(6);
+    }
+    assertThat(ServerConfig.load(Optional.empty(), Map.of(), options).gateway().trustedProxies())
+        .noneMatch(range -> range.contains(NetUtil.LOCALHOST6));
+  }
+
+  @Test
   void aTrustedProxyOnTheLoopbackMayComeOverIpv6() throws Exception {
     Map<String, String> options = Map.of("server.trusted_proxies", "127.0.0.1");
 

@@ -121,11 +121,12 @@ final class ConfigLoader {
 
   private GatewayConfig gateway() {
     List<Listener> listeners = new ArrayList<>();
-    Listener own =
-        Listener.auto(address(SERVER_BIND_ADDR))
-            .withAlsoIpv6Loopback(setting(SERVER_BIND_ADDR).isEmpty());
-    listeners.add(get(TLS_REQUIRED) ? own.withEncryption(Listener.Encryption.TLS) : own);
     get(LISTENERS).forEach(each -> listeners.add(listener(each)));
+    InetSocketAddress main = address(SERVER_BIND_ADDR);
+    boolean taken = listeners.stream().anyMatch(each -> each.coversIpv6Loopback(main.getPort()));
+    Listener own =
+        Listener.auto(main).withAlsoIpv6Loopback(setting(SERVER_BIND_ADDR).isEmpty() && !taken);
+    listeners.addFirst(get(TLS_REQUIRED) ? own.withEncryption(Listener.Encryption.TLS) : own);
     return new GatewayConfig(
             listeners,
             get(FANOUT_SHARDS),
