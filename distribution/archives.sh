@@ -117,8 +117,6 @@ for role in daemon command; do
     exit 1
   }
 done
-# For bin/blipmq, which sets that time again after an installer has changed it.
-stat --format %Y "$home/blipmq.jar" >"$home/jar-time"
 mv "$home" "$home-$platform"
 normalize "$home-$platform"
 pack "blipmq-$version-$platform.tar.gz" "$stage" "blipmq-$version-$platform"

@@ -117,6 +117,48 @@ cache() {
   echo "$home/$1-$java_version.aot"
 }
 
+# each_jar <command> ...: runs it on the jars of the start-up caches, in the same order everywhere
+each_jar() (
+  LC_ALL=C
+  cd "$home" && exec "$@" blipmq.jar lib/*.jar 2>/dev/null
+)
+
+# Notes which jars the start-up caches are made from.
+record_jars() {
+  each_jar cksum >"$home/jar-sums"
+  each_jar stat -c '%Y %s %n' >"$home/jar-times" || rm "$home/jar-times"
+}
+
+# Whether the jars are those of the start-up caches. Java 25.0.3 does not check that (JDK-8377932), and
+# would ignore a patched jar. The jars are read only if a time or a size has changed.
+jars_fit_cache() {
+  [ -r "$home/jar-sums" ] || return 0
+  if [ -r "$home/jar-times" ] && holds "$home/jar-times" "$(each_jar stat -c '%Y %s %n')"; then
+    return 0
+  fi
+  holds "$home/jar-sums" "$(each_jar cksum)" || return 1
+  restore_jar_times
+}
+
+# holds <file> <text>: whether they are equal. It starts no process, because it runs at every start.
+holds() {
+  text=''
+  while read -r line; do
+    text="${text:+$text
+}$line"
+  done <"$1"
+  [ "$text" = "$2" ]
+}
+
+# pip, npm and cp change the times of the jars, and a Java that checks them then refuses the caches.
+# This has no effect if another user owns the jars or they are read-only.
+restore_jar_times() {
+  [ -r "$home/jar-times" ] || return 0
+  while read -r seconds _ name; do
+    touch -c -m -d "@$seconds" "$home/$name" 2>/dev/null || return 0
+  done <"$home/jar-times"
+}
+
 # Sets memory_kib to the memory of the machine, or to the limit of the container or service if that is
 # less. Where the system does not tell, it assumes that there is plenty. Tests set system_root.
 read_memory() {
@@ -272,6 +314,11 @@ run() {
   aot=$(cache $role)
   # "cluster demo" starts brokers itself.
   set -- "-Dblipmq.command=$called" "-Dblipmq.daemon=$daemon_flags $g1_flags" -jar "$home/blipmq.jar" "$@"
+  if [ -s "$aot" ] && ! jars_fit_cache; then
+    [ $role != daemon ] || echo "blipmq: a jar in $home has changed; starting without the start-up cache" >&2
+    aot=''
+    set -- -Dblipmq.stale.cache=true "$@"
+  fi
   # Java refuses to start with a cache if the user has set an option for sharing classes.
   case $user_options in
     *-Xshare:* | *SharedArchiveFile* | *SharedClassListFile* | *DumpLoadedClassList*) ;;

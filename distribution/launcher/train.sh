@@ -13,6 +13,7 @@ find_java
 # The caches are for the launcher's own flags.
 unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
 rm -f "$home"/*.aot
+record_jars
 
 work=$(mktemp -d)
 daemon=''

@@ -44,7 +44,7 @@ repack() {
   tar --extract --file "$release/blipmq-$version$1.tar.gz" --directory "$work"
   # Neither format has symbolic links.
   cp -rL "$home"/{bin,blipmq.jar,cluster,lib,licenses,LICENSE} "$work/package"
-  [[ ! -d $home/runtime ]] || cp -rL "$home"/{runtime,jar-time,*.aot} "$work/package"
+  [[ ! -d $home/runtime ]] || cp -rL "$home"/{runtime,jar-sums,jar-times,*.aot} "$work/package"
 
   cp -r --link "$work/package" "$work/wheel/blipmq_server"
   cp "$root/distribution/server/__main__.py" "$work/wheel/blipmq_server"

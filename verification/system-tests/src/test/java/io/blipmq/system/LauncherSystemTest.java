@@ -246,6 +246,37 @@ final class LauncherSystemTest {
     assertThat(command.contains(" -XX:AOTCache=")).as(command).isEqualTo(used);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "original, 2000, true",
+    "0riginal, 2000, false",
+    "0riginal, 500, false",
+    "patched, 1000, false"
+  })
+  void theStartUpCacheIsUsedOnlyWithTheJarsThatMadeIt(String content, long seconds, boolean used)
+      throws Exception {
+    built(false);
+    for (String role : List.of("command", "daemon")) {
+      Files.setLastModifiedTime(
+          file(BUILD + role + "-25.aot", "a cache"),
+          Files.getLastModifiedTime(folder.resolve(BUILD + "built")));
+    }
+    Path jar =
+        Files.setLastModifiedTime(
+            file(BUILD + "lib/a.jar", "original"), FileTime.fromMillis(1_000_000));
+    var _ = run("sh", "-c", "home=" + BUILD + "; . distribution/launcher/launcher.sh; record_jars");
+    assertThat(run("./blipmq", "stats")).contains(" -XX:AOTCache=");
+
+    Files.setLastModifiedTime(
+        Files.writeString(jar, content), FileTime.fromMillis(seconds * 1_000));
+
+    assertThat(run("./blipmq", "stats").contains(" -XX:AOTCache=")).isEqualTo(used);
+    String start = run("./blipmq", "start");
+    assertThat(start.contains(" -XX:AOTCache=")).as(start).isEqualTo(used);
+    assertThat(start.contains("without the start-up cache")).as(start).isEqualTo(!used);
+    assertThat(Files.getLastModifiedTime(jar).toMillis() / 1_000).isEqualTo(used ? 1_000 : seconds);
+  }
+
   /** On a busy machine, compilers with a low priority would leave the broker interpreted. */
   @Test
   void theCompilersKeepTheirPriority() throws Exception {

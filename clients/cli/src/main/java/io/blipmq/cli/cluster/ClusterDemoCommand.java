@@ -132,7 +132,7 @@ public final class ClusterDemoCommand implements Callable<Integer> {
     if (classPath.endsWith("blipmq.jar") && !classPath.contains(File.pathSeparator)) {
       Path jar = Path.of(classPath).toAbsolutePath();
       Path cache = jar.resolveSibling("daemon-" + System.getProperty("java.version") + ".aot");
-      if (cache.toFile().length() > 0) {
+      if (cache.toFile().length() > 0 && !Boolean.getBoolean("blipmq.stale.cache")) {
         command.add("-XX:AOTCache=" + cache);
       }
       command.addAll(List.of("-jar", jar.toString()));
