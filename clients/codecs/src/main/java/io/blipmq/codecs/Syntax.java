@@ -7,6 +7,7 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.cfg.MapperBuilder;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.dataformat.cbor.CBORMapper;
 
 /**
@@ -21,9 +22,9 @@ record Syntax(String contentType, ObjectMapper mapper, boolean tokens) {
   static final String MESSAGE_PACK = "application/vnd.msgpack";
 
   private static final Syntax JSON =
-      new Syntax("application/json", strict(JsonMapper.builder()).build(), false);
+      new Syntax("application/json", standard(JsonMapper.builder()).build(), false);
   private static final Syntax CBOR =
-      new Syntax("application/cbor", strict(CBORMapper.builder()).build(), false);
+      new Syntax("application/cbor", standard(CBORMapper.builder()).build(), false);
   private static final Syntax MESSAGE_PACK_OF_JSON = new Syntax(MESSAGE_PACK, JSON.mapper(), true);
 
   /** Returns the syntax for a media type, with the standard mapper; empty if it is unsupported. */
@@ -36,9 +37,11 @@ record Syntax(String contentType, ObjectMapper mapper, boolean tokens) {
     };
   }
 
-  /** Ignores unknown properties, and refuses bytes after the value. */
-  private static <B extends MapperBuilder<?, B>> B strict(B builder) {
+  /** Reads immutable classes, ignores unknown properties, and refuses bytes after the value. */
+  private static <B extends MapperBuilder<?, B>> B standard(B builder) {
     return builder
+        .addModule(new DataClassModule())
+        .addModule(new SimpleModule().setDeserializerModifier(new FinalFields()))
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
   }

@@ -1,0 +1,93 @@
+package io.blipmq.codecs;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedField;
+import tools.jackson.databind.introspect.AnnotatedMethod;
+import tools.jackson.databind.introspect.AnnotationMap;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.util.SimpleBeanPropertyDefinition;
+
+/**
+ * Sets the final field behind a getter if no constructor parameter does. Jackson writes such a
+ * property but skips it when reading, so the object would silently keep its default value.
+ */
+@SuppressWarnings("serial") // the standard mappers are never serialized
+final class FinalFields extends ValueDeserializerModifier {
+  /** Kotlin calls the getter of {@code isPaid} the same, and adds a suffix for a value class. */
+  static boolean isGetterOf(AnnotatedMethod method, String field) {
+    String name = method.getName().replaceFirst("[-$].*", "");
+    String capitalized = Character.toUpperCase(field.charAt(0)) + field.substring(1);
+    return method.getParameterCount() == 0
+        && (name.equals("get" + capitalized)
+            || name.equals("is" + capitalized)
+            || (name.startsWith("is") && name.equals(field)));
+  }
+
+  @Override
+  public List<BeanPropertyDefinition> updateProperties(
+      DeserializationConfig config,
+      BeanDescription.Supplier bean,
+      List<BeanPropertyDefinition> properties) {
+    Class<?> type = bean.getBeanClass();
+    if (!DataClass.isKotlin(type) && !isBuiltWithoutArguments(bean.get())) {
+      return properties;
+    }
+    return properties.stream().map(each -> settable(config, bean.getClassInfo(), each)).toList();
+  }
+
+  private static boolean isBuiltWithoutArguments(BeanDescription bean) {
+    return bean.findDefaultConstructor() != null
+        && !bean.isRecordType()
+        && bean.findProperties().stream()
+            .noneMatch(BeanPropertyDefinition::hasConstructorParameter);
+  }
+
+  private static BeanPropertyDefinition settable(
+      DeserializationConfig config, AnnotatedClass type, BeanPropertyDefinition property) {
+    if (property.couldDeserialize() || !property.hasGetter()) {
+      return property;
+    }
+    AnnotatedMethod getter = property.getGetter();
+    for (AnnotatedField field : type.fields()) {
+      if (Modifier.isFinal(field.getModifiers())
+          && isGetterOf(getter, field.getName())
+          && field.getRawType().equals(getter.getRawType())
+          && holdsData(field)) {
+        AnnotationMap annotations =
+            AnnotationMap.of(
+                Stream.of(
+                        getter.getAnnotated().getAnnotations(),
+                        field.getAnnotated().getAnnotations())
+                    .flatMap(Arrays::stream)
+                    .toList());
+        JsonProperty declared = annotations.get(JsonProperty.class);
+        if (declared != null && declared.access() == JsonProperty.Access.READ_ONLY) {
+          return property;
+        }
+        return SimpleBeanPropertyDefinition.construct(
+            config, field.withAnnotations(annotations), property.getFullName());
+      }
+    }
+    return property;
+  }
+
+  /** Tells a value from a constant or a collaborator, which Jackson may be unable to read. */
+  private static boolean holdsData(AnnotatedField field) {
+    Class<?> owner = field.getDeclaringClass();
+    boolean passed =
+        Arrays.stream(owner.getDeclaredConstructors())
+            .anyMatch(each -> List.of(each.getParameterTypes()).contains(field.getRawType()));
+    return DataClass.isKotlin(owner)
+        ? passed || field.getType().isConcrete() || field.getType().isContainerType()
+        : passed
+            && owner.getModule().isOpen(owner.getPackageName(), BeanDescription.class.getModule());
+  }
+}
