@@ -5,6 +5,7 @@
 # run on the class path and on the module path, on each Java from 21 that is installed, and print
 # nothing but their own lines.
 # The application of docs/spring.md gets what it publishes, and the examples run from their jar.
+# Text and JSON work under Spring Boot 3.5 and 4, and the codecs read Kotlin classes.
 #
 #   verification/scripts/library.sh
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
@@ -46,6 +47,22 @@ dependencies() {
   block xml "$1" | sed '/<dependencyManagement>/,/<\/dependencyManagement>/d; /dependencies>/d'
 }
 
+# coordinates <group>:<artifact>[:<version>]
+coordinates() {
+  local group artifact version
+  IFS=: read -r group artifact version <<<"$1"
+  echo "<groupId>$group</groupId><artifactId>$artifact</artifactId>${version:+<version>$version</version>}"
+}
+
+dependency() {
+  echo "<dependency>$(coordinates "$1")</dependency>"
+}
+
+# version_of <library>: in this build
+version_of() {
+  sed -n "s|.*<$1.version>\(.*\)</.*|\1|p" "$root/pom.xml"
+}
+
 # plugin <name>: in the version of this build
 plugin() {
   echo "<plugin><artifactId>$1</artifactId>$(grep -A1 "<artifactId>$1<" "$root/pom.xml" | grep -m1 '<version>')</plugin>"
@@ -58,7 +75,8 @@ source_of() {
     sed "s/localhost:7878/127.0.0.1:$port/" >"$work/$1"
 }
 
-# project <name> <page> ...: a Maven project with the dependencies of these pages, and those in $more
+# project <name> <page> ...: a Maven project with the dependencies of these pages, and those in $more.
+# With $boot, its parent is that version of Spring Boot.
 project() {
   local name=$1
   shift
@@ -66,6 +84,7 @@ project() {
   cat >"$work/$name/pom.xml" <<END
 <project>
   <modelVersion>4.0.0</modelVersion>
+  ${boot:+<parent>$(coordinates "org.springframework.boot:spring-boot-starter-parent:$boot")<relativePath/></parent>}
   <groupId>shop</groupId>
   <artifactId>$name</artifactId>
   <version>1</version>
@@ -90,8 +109,7 @@ project() {
 END
 }
 
-more='<dependency><groupId>io.blipmq</groupId><artifactId>blipmq-client</artifactId></dependency>' \
-  project shop docs/library.md docs/testing.md
+more=$(dependency io.blipmq:blipmq-client) project shop docs/library.md docs/testing.md
 source_of shop/src/main/java/shop/Chat.java README.md
 source_of shop/src/main/java/shop/FirstJob.java docs/jobs.md
 source_of shop/src/main/java/shop/FirstBill.java docs/library.md
@@ -151,7 +169,49 @@ mkfifo "$work/spring.out"
 started+=($!)
 timeout 60 grep -q "^billed: one pair of shoes$" "$work/spring.out" ||
   fail "the listener of the Spring application got nothing"
+
+# boot_project <name> <version of Spring Boot> <more dependencies> [<option of Maven>]: builds and enters it
+boot_project() {
+  boot=$2 more="$(dependency io.blipmq:blipmq-server) $3" project "$1" docs/spring.md
+  cd "$work/$1" || exit
+  mkdir -p src/main/java/shop
+  cp "$root/verification/third-party-clients/BootShop.java" src/main/java/shop
+  maven compile dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=lib "${@:4}"
+}
+
+# boot_prints <text> <arguments of the application>
+boot_prints() {
+  timeout 120 "$java" -XX:TieredStopAtLevel=1 -cp "target/classes:lib/*" shop.BootShop "${@:2}" >"$work/boot.err" 2>&1 || true
+  grep -qF "$1" "$work/boot.err" || fail "the application in $PWD did not print '$1' with ${*:2}"
+}
+
+url=--blipmq.url=blip://127.0.0.1:$port
+json=--spring.profiles.active=json
+listen=--blipmq.listen=127.0.0.1:0
+both='received shoes and Order[cents=5]'
+jackson=$(block 'xml jackson' docs/spring.md)
+boot3=3.5.16
+
+boot_project boot4 "$(version_of spring-boot)" ''
+boot_prints "$both" "$url" $json
+boot_project boot3 $boot3 ''
+boot_prints 'received shoes' "$url"
+boot_prints "add the dependency com.fasterxml.jackson.core:jackson-annotations:$(grep -oE '[0-9][0-9.]+' <<<"$jackson") " "$url" $json
+boot_prints 'needs Netty 4.2' $listen
+boot_project boot3-json $boot3 "$jackson"
+boot_prints "$both" "$url" $json
+boot_project boot3-port $boot3 '' "-Dnetty.version=$(version_of netty)"
+boot_prints 'received shoes' $listen
 stop broker
+
+more="$(dependency io.blipmq:blipmq-codecs) $(dependency org.jetbrains.kotlin:kotlin-compiler:2.4.21)" project kotlin
+cd "$work/kotlin"
+maven dependency:copy-dependencies -DoutputDirectory=lib
+jars=$(printf '%s:' lib/{blipmq,jackson,kotlin-stdlib}-*.jar)
+"$java" -XX:TieredStopAtLevel=1 -cp 'lib/*' org.jetbrains.kotlin.cli.jvm.K2JVMCompiler -no-stdlib -no-reflect \
+  -jvm-target 21 -cp "$jars" -d classes "$root/verification/third-party-clients/KotlinClasses.kt" \
+  2>"$work/kotlin.err" || fail "the Kotlin classes do not compile"
+home=$JAVA_HOME run checked -cp "${jars}classes" KotlinClassesKt
 
 example=$(snippet examples/README.md examples.QuickStart | tail -n 1)
 expect "$example" "$(<"$root/examples/src/test/resources/io/blipmq/examples/QuickStart.txt")" \

@@ -19,6 +19,7 @@ import io.blipmq.wire.StatsReply;
 import io.blipmq.wire.TokenCall;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.security.SecureRandom;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +55,7 @@ final class RemoteBroker implements BlipMQ, ConnectionClaims {
 
   private RemoteBroker(ConnectOptions options, ClientConfig config, Optional<ClientTls> tls) {
     this.config = config;
-    loop = new SingleThreadIoEventLoop(null, this::thread, NioIoHandler.newFactory());
+    loop = newLoop(this::thread);
     clientSession = new ClientSession(loop, options, config, tls, new SecureRandom(), () -> claim);
     admin = new RemoteAdmin(clientSession);
   }
@@ -80,6 +82,19 @@ final class RemoteBroker implements BlipMQ, ConnectionClaims {
       if (!connected) {
         broker.close();
       }
+    }
+  }
+
+  /**
+   * Also works on Netty 4.1, which Spring Boot 3 selects. A group is only the second choice,
+   * because its end starts a thread that keeps the program alive for another second.
+   */
+  @SuppressWarnings("deprecation") // Netty 4.1 has no other way
+  private static EventLoop newLoop(ThreadFactory threads) {
+    try {
+      return new SingleThreadIoEventLoop(null, threads, NioIoHandler.newFactory());
+    } catch (NoClassDefFoundError olderNetty) {
+      return new NioEventLoopGroup(1, threads).next();
     }
   }
 

@@ -8,6 +8,9 @@ import java.util.Optional;
 
 /** Provides the codecs of this module to ServiceLoader. Applications do not use this class. */
 public final class StandardCodecs implements CodecProvider {
+  /** The version of its annotations that this build's Jackson needs. */
+  private static final String ANNOTATIONS_VERSION = "2.23";
+
   /** Creates the provider. Called by ServiceLoader. */
   public StandardCodecs() {}
 
@@ -16,7 +19,21 @@ public final class StandardCodecs implements CodecProvider {
     if (contentType.equals(BinaryCodec.CONTENT_TYPE)) {
       return Optional.of(BinaryCodec.of(type));
     }
-    return Syntax.of(contentType).map(syntax -> MappedCodec.of(syntax, type));
+    try {
+      return Syntax.of(contentType).map(syntax -> MappedCodec.of(syntax, type));
+    } catch (LinkageError mismatch) {
+      if (!(mismatch + " " + mismatch.getCause()).contains("jackson")) {
+        throw mismatch;
+      }
+      throw new IllegalStateException(
+          "the versions of Jackson's jars do not fit together, as under Spring Boot 3; add the"
+              + " dependency com.fasterxml.jackson.core:jackson-annotations:"
+              + ANNOTATIONS_VERSION
+              + " ("
+              + mismatch
+              + ")",
+          mismatch);
+    }
   }
 
   @Override

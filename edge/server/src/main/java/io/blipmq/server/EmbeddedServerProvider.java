@@ -30,6 +30,7 @@ public final class EmbeddedServerProvider implements BrokerProvider {
   }
 
   private static BlipMQ start(String listen, EmbeddedOptions options, BrokerSettings settings) {
+    requireNetty();
     try {
       ServerConfig config = EmbeddedConfig.load(listen, options, settings);
       Logger log = Logger.of(EmbeddedServerProvider.class);
@@ -45,6 +46,18 @@ public final class EmbeddedServerProvider implements BrokerProvider {
       throw new BlipException.InvalidRequest(String.join("\n", e.problems()));
     } catch (StartFailedException e) {
       throw translate(e);
+    }
+  }
+
+  private static void requireNetty() {
+    try {
+      Class.forName("io.netty.channel.IoHandler");
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException(
+          "an embedded broker with a port needs Netty 4.2, but this program has an older one, as"
+              + " under Spring Boot 3; set netty.version to a 4.2 release, or import that"
+              + " io.netty:netty-bom first",
+          e);
     }
   }
 
