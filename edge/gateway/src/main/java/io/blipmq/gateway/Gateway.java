@@ -420,8 +420,8 @@ public final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Stops accepting connections and publishes and tells clients so; deliveries in flight can still
-   * be settled. Idempotent.
+   * Stops accepting connections and tells clients so; deliveries in flight can still be settled.
+   * Publishes are refused, except over Redis and MQTT, where a refusal is final. Idempotent.
    */
   public void beginShutdown() {
     if (stopListening()) {

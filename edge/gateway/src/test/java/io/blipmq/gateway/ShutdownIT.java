@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -16,6 +17,8 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Going down gracefully. */
 final class ShutdownIT {
@@ -76,5 +79,135 @@ final class ShutdownIT {
           .isInstanceOf(IOException.class)
           .hasMessageContaining(String.valueOf(server.port()));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRedisWorkerPublishesAndThenSettles(boolean journaled) throws IOException {
+    try (RunningGateway server =
+            journaled ? RunningGateway.withLog(new KeptLog()) : RunningGateway.start();
+        RedisPeer streams = new RedisPeer(server.port());
+        RedisPeer lists = new RedisPeer(server.port())) {
+      String id = streams.is("XGROUP CREATE jobs g $ MKSTREAM", "+OK").call("XADD jobs * n 1");
+      assertThat(streams.call("XREADGROUP GROUP g one STREAMS jobs >")).contains(id);
+      lists.is("RPUSH letters a", ":1").is("BLMOVE letters sending LEFT RIGHT 0", "a");
+      server.gateway().beginShutdown();
+
+      assertThat(streams.call("XADD results * n 1")).matches("\\d+-0");
+      streams.is("XACK jobs g " + id, ":1");
+      assertThat(server.gateway().awaitSettled(Duration.ZERO)).isFalse();
+      lists.send("MULTI", "LREM sending 1 a", "RPUSH sent a", "EXEC");
+      assertThat(server.gateway().awaitSettled(Duration.ofSeconds(30))).isTrue();
+      server.gateway().close();
+
+      lists.expect("+OK", "+QUEUED", "+QUEUED", "[:1, :1]").closed();
+      streams.closed();
+    }
+  }
+
+  @Test
+  void redisWritesAreStoredButWaitingWorkersGetNoNewJobs() throws IOException {
+    try (RunningGateway server = RunningGateway.withLog(new KeptLog());
+        RedisPeer writer = new RedisPeer(server.port()).is("PING", "+PONG");
+        RedisPeer streams = new RedisPeer(server.port()).is("PING", "+PONG");
+        RedisPeer lists = new RedisPeer(server.port()).is("PING", "+PONG")) {
+      server.gateway().beginShutdown();
+
+      writer.is("PUBLISH room x", ":0").is("LPUSH letters a", ":1");
+      writer.is("XGROUP CREATE jobs g $ MKSTREAM", "+OK");
+      assertThat(writer.call("XADD jobs * n 1")).matches("\\d+-0");
+      streams.send("XREADGROUP GROUP g one BLOCK 0 STREAMS jobs >");
+      lists.send("BLMOVE letters sending LEFT RIGHT 0");
+      await().until(() -> writer.call("INFO").contains("blocked_clients:2"));
+
+      assertThat(server.gateway().awaitSettled(Duration.ZERO)).isTrue();
+      server.gateway().close();
+      streams.closed();
+      lists.closed();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"LPUSH letters a", "XADD events * n 1"})
+  void aRedisPushThatNoJournalWouldKeepStaysUnanswered(String push) throws IOException {
+    try (RunningGateway server = RunningGateway.start();
+        RedisPeer writer = new RedisPeer(server.port()).is("PING", "+PONG")) {
+      server.gateway().beginShutdown();
+
+      writer.send("PUBLISH room x", push).expect(":0");
+      server.gateway().close();
+      writer.closed();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anMqttWorkerPublishesAndThenSettles(boolean five) {
+    try (RunningGateway server = RunningGateway.start();
+        MqttPeer idle = MqttPeer.five(server.port(), "idle");
+        MqttPeer worker =
+            five ? MqttPeer.five(server.port(), "w") : MqttPeer.three(server.port(), "w", true)) {
+      worker.subscribe("$share/g/jobs", "01");
+      idle.publish("jobs", "one");
+      worker.message(0x32, "jobs", 1, "one");
+      server.gateway().beginShutdown();
+      expectShutdown(idle);
+
+      worker.publish(2, "results", 7, "", "done").expect(0x40, five ? "000710" : "0007");
+      worker.send("82", "0002" + (five ? "00" : "") + MqttPeer.text("late") + "01").nothing();
+      assertThat(server.gateway().awaitSettled(Duration.ZERO)).isFalse();
+      worker.send("40", "0001");
+
+      if (five) {
+        expectShutdown(worker);
+      }
+      worker.closed();
+      assertThat(server.gateway().awaitSettled(Duration.ofSeconds(30))).isTrue();
+    }
+  }
+
+  @Test
+  void anMqttClientThatNeverSettlesIsToldAtTheEnd() {
+    try (RunningGateway server = RunningGateway.start();
+        MqttPeer sender = MqttPeer.five(server.port(), "sender");
+        MqttPeer worker = MqttPeer.five(server.port(), "w").subscribe("jobs", "01")) {
+      sender.publish("jobs", "one");
+      worker.message(0x32, "jobs", 1, "one");
+
+      server.gateway().close();
+
+      expectShutdown(worker);
+    }
+  }
+
+  /** MQTT.js never connects again after a refusing CONNACK. */
+  @Test
+  void aLateMqttConnectStaysUnanswered() {
+    try (RunningGateway server = RunningGateway.start();
+        MqttPeer late = MqttPeer.silent(server.port())) {
+      await().until(() -> server.gateway().stats().connections() == 1);
+      server.gateway().beginShutdown();
+
+      late.send("10", MqttPeer.connect("late", 2, "")).closed();
+    }
+  }
+
+  @Test
+  void aWriteThatAStoppingEngineRefusesStaysUnanswered() throws IOException {
+    try (RunningGateway server = RunningGateway.start();
+        RedisPeer redis = new RedisPeer(server.port());
+        MqttPeer mqtt = MqttPeer.five(server.port(), "a")) {
+      server.broker().beginShutdown();
+
+      redis.send("LPUSH letters a").closed();
+      expectShutdown(mqtt.publish(2, "t", 7, "", "late"));
+    }
+  }
+
+  private static void expectShutdown(MqttPeer peer) {
+    MqttPeer.Packet last = peer.next();
+    assertThat(last.first()).as("DISCONNECT, not %s", last).isEqualTo(0xe0);
+    assertThat(last.body()).startsWith("8b");
+    peer.closed();
   }
 }

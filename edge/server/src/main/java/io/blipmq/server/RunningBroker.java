@@ -238,7 +238,7 @@ final class RunningBroker implements BlipServer.Serving {
     boolean others = gateway.stats().connections() > 0 || !connectors.stats().isEmpty();
     gateway.beginShutdown();
     endConnectors();
-    broker.beginShutdown();
+    broker.beginDrain();
     boolean settled = gateway.awaitSettled(others ? config.shutdownTimeout() : Duration.ZERO);
     gateway.close();
     broker.close();

@@ -92,6 +92,7 @@ public final class Broker implements AutoCloseable {
   private final Optional<RetryingLog> state;
   private final Instant opened;
   private volatile boolean abandoned;
+  private volatile boolean draining;
 
   /** How many records and messages were replayed from the journal at startup, and in what time. */
   public record Recovered(long records, long messages, Duration took) {}
@@ -602,6 +603,21 @@ public final class Broker implements AutoCloseable {
   /** Runs the timers that are due; for tests with a manual environment. */
   public void runTimers() {
     timers.wheel().advance(services.nanos());
+  }
+
+  /**
+   * Refuses the publishes of embedded clients from now on. The engine still accepts those that a
+   * protocol lets through, so that its workers can finish their jobs.
+   */
+  public void beginDrain() {
+    draining = true;
+  }
+
+  /** Throws {@link BlipException.ShuttingDown} after {@link #beginDrain}. */
+  public void refuseIfDraining() {
+    if (draining) {
+      throw new BlipException.ShuttingDown("the broker is shutting down; connect again later");
+    }
   }
 
   /** Refuses publishes from now on; deliveries continue and can be settled. */

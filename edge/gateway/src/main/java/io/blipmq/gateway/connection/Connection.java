@@ -55,6 +55,14 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   /** Called when the server begins to shut down. The server closes the connection later. */
   protected void goingDown() {}
 
+  /**
+   * Called just before a server that shuts down closes the connection. The server briefly waits for
+   * {@code done}, so that a protocol can write its last answers.
+   */
+  protected void finish(Runnable done) {
+    done.run();
+  }
+
   // ---- components
 
   public final GatewayServices services() {

@@ -5,11 +5,14 @@ import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.netty.util.concurrent.Promise;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The connections of all listeners, the oldest first. Any thread. */
@@ -137,8 +140,28 @@ public final class Connections {
     last.newCloseFuture().awaitUninterruptibly(limit.toMillis());
   }
 
+  /** Lets the connections write their last answers and closes them, each step within the limit. */
   public void close(Duration limit) {
+    var finished =
+        channels().stream().map(Connections::finish).toArray(CompletableFuture<?>[]::new);
+    Promise<Boolean> all = ImmediateEventExecutor.INSTANCE.newPromise();
+    var ignored = CompletableFuture.allOf(finished).thenRun(() -> all.setSuccess(true));
+    all.awaitUninterruptibly(limit.toMillis());
     group().close().awaitUninterruptibly(limit.toMillis());
+  }
+
+  private static CompletableFuture<Void> finish(Channel channel) {
+    var done = new CompletableFuture<Void>();
+    ChannelExecutor.of(channel)
+        .execute(() -> {
+          Connection connection = channel.pipeline().get(Connection.class);
+          if (connection == null) {
+            done.complete(null);
+          } else {
+            connection.finish(() -> done.complete(null));
+          }
+        });
+    return done;
   }
 
   private ChannelGroup group() {

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * @param buffers the memory limit for connections' buffers
  * @param connections all connections of the gateway
  * @param serverName the name that the server reports to clients
- * @param goingDown true once new publishes and subscriptions are refused
+ * @param goingDown true once the server has begun to shut down
  */
 public record GatewayServices(
     Supplier<Broker> startedBroker,

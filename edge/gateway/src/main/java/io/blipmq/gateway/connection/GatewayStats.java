@@ -21,6 +21,7 @@ public final class GatewayStats {
   private final LongAdder refusedUnanswered = new LongAdder();
 
   private final RecentCount wrongKeys = new RecentCount(System::nanoTime);
+  private final RecentCount unknownAliases = new RecentCount(System::nanoTime);
   private final ConnectionLog log = new ConnectionLog();
   private final Incidents incidents = new Incidents(System::nanoTime);
 
@@ -61,6 +62,11 @@ public final class GatewayStats {
   /** API keys that were not valid. */
   public long authenticationFailures() {
     return authenticationFailures.sum();
+  }
+
+  /** MQTT publishes with an unknown topic alias in the last ten minutes. */
+  long unknownAliasesLately() {
+    return unknownAliases.sum();
   }
 
   /** Invalid API keys in the last ten minutes. */
@@ -159,6 +165,11 @@ public final class GatewayStats {
   public void countAuthenticationFailure() {
     authenticationFailures.increment();
     wrongKeys.add();
+  }
+
+  /** Counts an MQTT publish with a topic alias that its connection does not have. */
+  public void countUnknownAlias() {
+    unknownAliases.add();
   }
 
   /** Counts a denied request. */

@@ -21,6 +21,20 @@ public record IncidentCheck(GatewayStats stats) implements Check {
 
   @Override
   public void run(Consumer<Finding> found) {
+    long aliases = stats.unknownAliasesLately();
+    if (aliases >= FEW) {
+      found.accept(
+          new Finding(
+              "mqtt-alias-unknown",
+              Severity.WARNING,
+              "An MQTT client keeps sending an unknown topic alias",
+              "It happened "
+                  + Amounts.count(aliases, "time")
+                  + " in the last ten minutes. Paho's Java client resends the aliases of its"
+                  + " previous connection, and is disconnected each time.",
+              "Set mqtt.max_topic_aliases = 0 and restart the broker. Then restart the client;"
+                  + " the log names it."));
+    }
     for (Incidents.Count count : stats.incidents().counts()) {
       Cause cause = count.cause();
       boolean serious =

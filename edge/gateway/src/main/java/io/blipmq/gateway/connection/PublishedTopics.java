@@ -43,6 +43,11 @@ public final class PublishedTopics {
    */
   public BrokerTopic topic(String name, Access access) {
     services.refuseIfGoingDown();
+    return topicEvenInShutdown(name, access);
+  }
+
+  /** Like {@link #topic}, for a protocol whose clients never resend a refused publish. */
+  public BrokerTopic topicEvenInShutdown(String name, Access access) {
     BrokerTopic known = last;
     if (known == null
         || known.deleted()

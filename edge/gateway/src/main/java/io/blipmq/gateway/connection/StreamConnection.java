@@ -44,6 +44,8 @@ public abstract class StreamConnection extends Connection {
   private boolean loginOverdue;
   private boolean paused;
   private boolean closing;
+  private boolean finishing;
+  private Runnable finished = () -> {};
   private String lastText = "";
   private @Nullable String lastName;
 
@@ -82,6 +84,17 @@ public abstract class StreamConnection extends Connection {
     return true;
   }
 
+  /** Returns whether a shutdown should wait for answers to commands that have begun. */
+  protected boolean owesAnswers() {
+    return false;
+  }
+
+  /** Closes the connection because the server shuts down. May be overridden to say so. */
+  protected void closeForShutdown() {
+    client().closing(Cause.SHUTDOWN, "");
+    closeNow();
+  }
+
   // ---- components
 
   public final OutboundBuffer outbound() {
@@ -102,6 +115,7 @@ public abstract class StreamConnection extends Connection {
   public final boolean mayTake() {
     return !isClosing()
         && !paused
+        && !finishing
         && passwordCheck == null
         && !awaitsAnswer()
         && !outbound.overfull();
@@ -138,6 +152,9 @@ public abstract class StreamConnection extends Connection {
     if (!isClosing()) {
       writeDue();
       outbound.flush();
+      if (finishing && !owesAnswers()) {
+        closeForShutdown();
+      }
     }
   }
 
@@ -345,6 +362,24 @@ public abstract class StreamConnection extends Connection {
         context().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
   }
 
+  /**
+   * Takes no further command, and closes for a shutdown once no answers are owed. A client that
+   * resends its unanswered commands then repeats none that has run.
+   */
+  protected final void closeWhenAnswered() {
+    finishing = true;
+  }
+
+  @Override
+  protected final void finish(Runnable done) {
+    finished = done;
+    closeWhenAnswered();
+    write();
+    if (isClosing()) {
+      done.run();
+    }
+  }
+
   /** Closes the connection because a subscription has ended and the protocol cannot say so. */
   public final void subscriptionEnded(BlipException reason) {
     client().closing(Cause.of(reason.code()), String.valueOf(reason.getMessage()));
@@ -383,6 +418,7 @@ public abstract class StreamConnection extends Connection {
     inbound.release();
     outbound.discard();
     scheduler.removeAll();
+    finished.run();
   }
 
   @Override

@@ -73,7 +73,7 @@ record ConnectAdmission(
   private static void refuseIfGoingDown(GatewayServices services) {
     if (services.goingDown().get()) {
       throw MalformedPacketException.of(
-          ReasonCode.SERVER_UNAVAILABLE, GatewayServices.SHUTTING_DOWN);
+          ReasonCode.SERVER_SHUTTING_DOWN, GatewayServices.SHUTTING_DOWN);
     }
   }
 
@@ -156,7 +156,12 @@ record ConnectAdmission(
     }
   }
 
-  void acknowledge(ByteBuf out, ClientPacket.Connect connect, boolean present, int maxPacketBytes) {
+  void acknowledge(
+      ByteBuf out,
+      ClientPacket.Connect connect,
+      boolean present,
+      int maxPacketBytes,
+      int maxTopicAliases) {
     boolean keepAliveImposed = keepAliveSeconds != connect.keepAliveSeconds();
     PacketEncoder.connack(
         out,
@@ -167,7 +172,7 @@ record ConnectAdmission(
             keepAliveImposed ? keepAliveSeconds : -1,
             assigned ? clientId : null,
             PublishFlow.RECEIVE_MAXIMUM,
-            PublishFlow.TOPIC_ALIAS_MAXIMUM,
+            maxTopicAliases,
             maxPacketBytes));
   }
 

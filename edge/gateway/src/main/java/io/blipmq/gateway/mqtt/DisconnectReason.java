@@ -25,6 +25,10 @@ final class DisconnectReason {
       ClientPacket.@Nullable Connect connect,
       boolean acknowledged,
       Reason reason) {
+    if (!acknowledged && reason.code() == ReasonCode.SERVER_SHUTTING_DOWN) {
+      // Some clients never connect again after a refusal.
+      return;
+    }
     String told = connect == null ? "" : ConnectAdmission.terms(connect).told(reason.text());
     boolean five = version == PacketDescriptor.VERSION_5;
     if (acknowledged) {
@@ -40,11 +44,7 @@ final class DisconnectReason {
 
   /** Replaces a reason code that only DISCONNECT may carry [MQTT-3.2.2-8]. */
   private static int ofConnack(int reason) {
-    return switch (reason) {
-      case ReasonCode.SERVER_SHUTTING_DOWN, ReasonCode.SESSION_TAKEN_OVER ->
-          ReasonCode.SERVER_UNAVAILABLE;
-      default -> reason;
-    };
+    return reason == ReasonCode.SESSION_TAKEN_OVER ? ReasonCode.SERVER_UNAVAILABLE : reason;
   }
 
   /** Whether the client's maximum packet size can hold a refusing CONNACK [MQTT-3.1.2-24]. */

@@ -110,6 +110,9 @@ final class MqttConnection extends StreamConnection {
   protected void writeDue() {
     if (open != null) {
       open.mailRead();
+      if (services().goingDown().get() && !open.deliveries().acknowledgements().awaitsAny()) {
+        closeWhenAnswered();
+      }
     }
   }
 
@@ -222,7 +225,12 @@ final class MqttConnection extends StreamConnection {
     }
     // From here on nothing can fail [MQTT-3.14.0-1].
     acknowledged = true;
-    admitted.acknowledge(outbound().buffer(), opening, present, maxPacketBytes());
+    admitted.acknowledge(
+        outbound().buffer(),
+        opening,
+        present,
+        maxPacketBytes(),
+        mqttContext.config().maxTopicAliases());
     opened.deliveries().acknowledgements().resume();
   }
 
@@ -290,8 +298,25 @@ final class MqttConnection extends StreamConnection {
     close(Reasons.cause(reason), text);
   }
 
+  /**
+   * A client with unacknowledged messages stays until it has settled them; see {@link #writeDue}.
+   */
   @Override
   protected void goingDown() {
+    if (open == null) {
+      closeForShutdown();
+    } else {
+      mailRead();
+    }
+  }
+
+  @Override
+  protected boolean owesAnswers() {
+    return !answers().isEmpty();
+  }
+
+  @Override
+  protected void closeForShutdown() {
     leave(ReasonCode.SERVER_SHUTTING_DOWN, "connect again later");
   }
 

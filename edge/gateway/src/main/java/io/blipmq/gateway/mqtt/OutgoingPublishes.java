@@ -52,6 +52,11 @@ final class OutgoingPublishes {
     this.sendWindow = new SendWindow(peer);
   }
 
+  /** Returns whether the client has messages to acknowledge. */
+  boolean awaitsAny() {
+    return awaited > 0;
+  }
+
   /** Returns whether the {@link SendWindow} is full [MQTT-3.3.4-9]. */
   boolean isFull() {
     return awaited >= sendWindow.size() || session.window.isFull();

@@ -38,8 +38,6 @@ final class PublishFlow {
    */
   static final int RECEIVE_MAXIMUM = 200;
 
-  static final int TOPIC_ALIAS_MAXIMUM = 10;
-
   private final Peer peer;
   private final Session session;
   private final PublishAnswers answers;
@@ -142,7 +140,7 @@ final class PublishFlow {
   private void handOver(
       ClientPacket.Publish publish, String topic, Session.@Nullable Incoming incoming) {
     try {
-      BrokerTopic target = peer.connection().published().topic(topic, peer.access());
+      BrokerTopic target = peer.connection().published().topicEvenInShutdown(topic, peer.access());
       // A retained message may later match a No Local subscription that does not exist yet.
       boolean noLocal = publish.retain() || session.subscriptions.anyNoLocal();
       Message message =
@@ -205,14 +203,16 @@ final class PublishFlow {
     if (alias == Properties.ABSENT) {
       return publish.topic();
     }
-    if (alias > TOPIC_ALIAS_MAXIMUM) {
+    int max = peer.hub().config().maxTopicAliases();
+    if (alias > max) {
+      peer.services().stats().countUnknownAlias();
       throw MalformedPacketException.of(
           ReasonCode.TOPIC_ALIAS_INVALID,
-          "topic alias " + alias + "; this server accepts at most " + TOPIC_ALIAS_MAXIMUM);
+          "topic alias " + alias + "; this server accepts at most " + max);
     }
     @Nullable String[] known = aliases;
     if (known == null) {
-      known = new @Nullable String[TOPIC_ALIAS_MAXIMUM];
+      known = new @Nullable String[max];
       aliases = known;
     }
     if (!publish.topic().isEmpty()) {
@@ -221,6 +221,7 @@ final class PublishFlow {
     }
     String topic = known[alias - 1];
     if (topic == null) {
+      peer.services().stats().countUnknownAlias();
       throw MalformedPacketException.protocolError("topic alias " + alias + " is not defined");
     }
     return topic;
@@ -273,6 +274,12 @@ final class PublishFlow {
               .incidents()
               .log(DetailEvent.PUBLISH_REFUSED, session.clientId, text());
         }
+        return;
+      }
+      if (refusal == ErrorCode.SHUTTING_DOWN || refusal == ErrorCode.NOT_LEADER) {
+        // A refusal would forbid the client to resend the message [MQTT-4.4.0-2].
+        answers.stop();
+        peer.connection().fail(ReasonCode.SERVER_SHUTTING_DOWN, BlipException.of(refusal, text()));
         return;
       }
       int accepted = unheard ? ReasonCode.NO_MATCHING_SUBSCRIBERS : ReasonCode.SUCCESS;

@@ -34,6 +34,10 @@ final class SubscribeFlow {
   }
 
   void subscribe(ClientPacket.Subscribe packet) {
+    if (peer.services().goingDown().get()) {
+      // It stays unanswered, as in a crash, because clients take a refusal as final.
+      return;
+    }
     checkAnswer(packet.filters().size());
     Reply reply = new Reply(PacketDescriptor.SUBACK, packet.packetId(), packet.filters().size());
     for (ClientPacket.Filter filter : packet.filters()) {
@@ -96,7 +100,6 @@ final class SubscribeFlow {
     if (isNew) {
       peer.services().refuseIfFull(session.subscriptions.size());
     }
-    peer.services().refuseIfGoingDown();
     if (isNew) {
       deliveries.add(granted);
       peer.hub().systemTopics().listen(granted);

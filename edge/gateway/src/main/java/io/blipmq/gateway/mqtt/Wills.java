@@ -173,6 +173,7 @@ final class Wills {
     Message message = will.toBuilder().headers(headers).createdMillis(0).build();
     PublishListener listener = new Published(clientId, topic, will);
     try {
+      services.refuseIfGoingDown();
       var checked = RemoteCaller.detached(services, access(clientId, will));
       var target = checked.topicToPublish(topic);
       if (MessageMapping.retain(message)) {

@@ -23,6 +23,7 @@ final class Blocking extends Mailbox.Letter {
   private @Nullable PendingReply reply;
   private @Nullable Future<?> timer;
   private boolean expired;
+  private boolean deferred;
   private boolean counted;
   private int retries;
 
@@ -41,6 +42,8 @@ final class Blocking extends Mailbox.Letter {
     expired = timeoutMillis == Wait.NO_BLOCKING;
     retries = 0;
     begun.wakeWith(waker);
+    // A shutdown waits for running jobs, so a new one is handed out as late as the command allows.
+    deferred = connection.services().goingDown().get() && begun.takesJobs();
     Reply result = attempt(begun);
     if (result != null) {
       end();
@@ -83,6 +86,9 @@ final class Blocking extends Mailbox.Letter {
   }
 
   private @Nullable Reply attempt(Wait current) {
+    if (deferred && !expired) {
+      return null;
+    }
     try {
       Reply result = current.attempt(expired);
       return result != null || retries < MAX_RETRIES

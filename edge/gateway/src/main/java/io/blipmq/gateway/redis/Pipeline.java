@@ -73,7 +73,12 @@ final class Pipeline {
   }
 
   boolean isIdle() {
-    return waiting.isEmpty() && unanswered.isEmpty() && execution == null;
+    return waiting.isEmpty() && !isRunning();
+  }
+
+  /** Returns whether a command has started and has no reply yet. */
+  boolean isRunning() {
+    return !unanswered.isEmpty() || execution != null;
   }
 
   /** Returns whether a transaction is between its EXEC and its last reply. */
@@ -134,6 +139,9 @@ final class Pipeline {
   }
 
   private boolean mayStart(Request request) {
+    if (connection.holdsPushes() && execution == null && Transaction.isPush(request)) {
+      return false;
+    }
     return unanswered.isEmpty()
         || (!exclusive
             && isPipelined(request)

@@ -73,6 +73,9 @@ final class RedisConnection extends StreamConnection implements Client {
   private boolean advancing;
   private int database;
 
+  /** Whether it has asked for jobs that it must settle. */
+  private boolean worker;
+
   // Most requests name the same command and key as the one before.
   private byte[] lastName = {};
   private @Nullable Command lastCommand;
@@ -209,6 +212,28 @@ final class RedisConnection extends StreamConnection implements Client {
     return isClosing() ? pipeline.isWithinExec() : !outbound().overfull();
   }
 
+  /**
+   * Returns whether pushes stay unanswered, so that the client resends them after the restart. A
+   * broker that stops without a journal would lose them. A worker may push, to finish its job.
+   */
+  boolean holdsPushes() {
+    return services().goingDown().get()
+        && !worker
+        && pendingPushes != null
+        && !services().broker().journaled();
+  }
+
+  @Override
+  protected boolean owesAnswers() {
+    return advancing || (!blocking.isBlocked() && pipeline.isRunning());
+  }
+
+  @Override
+  protected void closeForShutdown() {
+    flushReplies();
+    close(Cause.SHUTDOWN, "");
+  }
+
   /** Returns whether it is closing, and has no transaction to finish. */
   boolean isAbandoned() {
     return isClosing() && !pipeline.isWithinExec();
@@ -216,6 +241,11 @@ final class RedisConnection extends StreamConnection implements Client {
 
   void write(Reply reply) {
     if (isClosing()) {
+      return;
+    }
+    if (reply instanceof RedisError error && error.code() == ErrorCode.SHUTTING_DOWN) {
+      // Clients resend an unanswered command, but an error is final.
+      closeForShutdown();
       return;
     }
     reply.write(out);
@@ -341,7 +371,7 @@ final class RedisConnection extends StreamConnection implements Client {
 
   @Override
   public BrokerTopic topicToPublish(String topic) {
-    return published().topic(topic, access());
+    return published().topicEvenInShutdown(topic, access());
   }
 
   @Override
@@ -366,6 +396,7 @@ final class RedisConnection extends StreamConnection implements Client {
 
   @Override
   public Reply block(Wait wait, long timeoutMillis) {
+    worker = worker || wait.takesJobs();
     return blocking.begin(wait, pipeline.isWithinExec() ? Wait.NO_BLOCKING : timeoutMillis);
   }
 

@@ -15,6 +15,7 @@ import java.time.Duration;
  * @param maxKeepAlive the longest keep alive of an MQTT 5 client; zero for no limit
  * @param paceShared whether a slow member of a shared subscription gets few messages at a time
  * @param strictPacing whether a paced member gets no further messages while it is silent
+ * @param maxTopicAliases how many topic aliases an MQTT 5 client may use for its publishes
  */
 public record MqttConfig(
     int maxSessions,
@@ -24,7 +25,8 @@ public record MqttConfig(
     boolean queueQos0,
     Duration maxKeepAlive,
     boolean paceShared,
-    boolean strictPacing) {
+    boolean strictPacing,
+    int maxTopicAliases) {
   /** Creates a configuration with these limits, and the defaults for the rest. */
   public MqttConfig(
       int maxSessions, Duration maxSessionExpiry, long maxQueuedMessages, Duration willGrace) {
@@ -36,7 +38,8 @@ public record MqttConfig(
         false,
         Duration.ZERO,
         true,
-        false);
+        false,
+        10);
   }
 
   /** The documented defaults. */
@@ -53,7 +56,8 @@ public record MqttConfig(
         queue,
         maxKeepAlive,
         paceShared,
-        strictPacing);
+        strictPacing,
+        maxTopicAliases);
   }
 
   public MqttConfig withMaxKeepAlive(Duration max) {
@@ -65,7 +69,8 @@ public record MqttConfig(
         queueQos0,
         max,
         paceShared,
-        strictPacing);
+        strictPacing,
+        maxTopicAliases);
   }
 
   public MqttConfig withPaceShared(boolean pace) {
@@ -77,7 +82,8 @@ public record MqttConfig(
         queueQos0,
         maxKeepAlive,
         pace,
-        strictPacing);
+        strictPacing,
+        maxTopicAliases);
   }
 
   public MqttConfig withStrictPacing(boolean strict) {
@@ -89,6 +95,20 @@ public record MqttConfig(
         queueQos0,
         maxKeepAlive,
         paceShared,
-        strict);
+        strict,
+        maxTopicAliases);
+  }
+
+  public MqttConfig withMaxTopicAliases(int max) {
+    return new MqttConfig(
+        maxSessions,
+        maxSessionExpiry,
+        maxQueuedMessages,
+        willGrace,
+        queueQos0,
+        maxKeepAlive,
+        paceShared,
+        strictPacing,
+        max);
   }
 }

@@ -26,6 +26,11 @@ public abstract class Wait {
    */
   public abstract @Nullable Reply attempt(boolean expired);
 
+  /** Returns whether it takes new messages that the client must settle later. */
+  public boolean takesJobs() {
+    return false;
+  }
+
   /** Releases what the wait holds. Called once: after its reply, a failure or a disconnect. */
   public abstract void ended();
 

@@ -59,4 +59,9 @@ final class Move extends ListWait {
   public Reply nothing() {
     return blocked ? Reply.NULL_ARRAY : Reply.NULL;
   }
+
+  @Override
+  public boolean takesJobs() {
+    return true;
+  }
 }

@@ -113,7 +113,6 @@ record GroupCommands(StreamCommands streams) {
     String name = GroupNames.name(args.bytes(3));
     // Refuses a name that is too long, before anything is created.
     var ignored = SubscribeOptions.group(name);
-    streams.context().services().refuseIfGoingDown();
     Stream stream =
         streams.engine().openForGroup(client.caller(), client.key(args.bytes(2)).topic());
     PendingReply reply = client.pending();

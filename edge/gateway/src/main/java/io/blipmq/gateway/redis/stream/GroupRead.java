@@ -155,4 +155,9 @@ final class GroupRead extends Wait {
   public void ended() {
     waiters.values().forEach(LeaseWaiter::close);
   }
+
+  @Override
+  public boolean takesJobs() {
+    return sources.stream().allMatch(source -> source.after() == null);
+  }
 }
