@@ -2,11 +2,11 @@ package io.blipmq.system;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 
 /** A real mosquitto on a free port of the loopback. */
@@ -15,13 +15,17 @@ record Mosquitto(int port, Running process) implements AutoCloseable {
 
   /** Starts it with these further lines of configuration, and waits until it serves. */
   static Mosquitto start(Path folder, String configuration) throws IOException {
+    return start(folder, configuration, Ports::reserve);
+  }
+
+  static Mosquitto start(Path folder, String configuration, IntSupplier ports) throws IOException {
     var program =
         Stream.of("mosquitto", "/usr/sbin/mosquitto")
             .filter(name -> Programs.exists(name, "-h"))
             .findFirst();
     assumeTrue(program.isPresent(), "no mosquitto: apt install mosquitto");
     for (int attempt = 1; ; attempt++) {
-      int port = freePort();
+      int port = ports.getAsInt();
       String head =
           """
           user %s
@@ -42,12 +46,6 @@ record Mosquitto(int port, Running process) implements AutoCloseable {
           throw e;
         }
       }
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket free = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      return free.getLocalPort();
     }
   }
 

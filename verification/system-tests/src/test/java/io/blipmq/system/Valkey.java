@@ -10,10 +10,13 @@ import java.nio.file.Path;
 record Valkey(int port, Running process) implements AutoCloseable {
   /** Starts it, and waits until it serves. */
   static Valkey start(Path folder) throws IOException {
+    return start(folder, Ports.reserve());
+  }
+
+  static Valkey start(Path folder, int port) throws IOException {
     assumeTrue(
         Programs.runs("valkey-server", "--version"),
         "no valkey-server: run verification/scripts/clients.sh");
-    int port = Ports.reserve();
     // It looks at the timeouts of blocked clients `hz` times a second.
     String[] options = {"--bind", "127.0.0.1", "--save", "", "--hz", "500"};
     String[] command = {"valkey-server", "--port", "" + port, "--dir", folder.toString()};

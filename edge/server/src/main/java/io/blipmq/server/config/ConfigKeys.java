@@ -531,6 +531,13 @@ final class ConfigKeys {
           integer(0, 65_535_000),
           0,
           "The maximum keep-alive interval of MQTT 5 clients. 0 means no limit.");
+  static final ConfigKey<Integer> MQTT_MAX_TOPIC_ALIASES =
+      key(
+          "mqtt.max_topic_aliases",
+          integer(0, 64),
+          10,
+          "How many topic aliases an MQTT 5 client may use for its publishes. Set 0 for Paho's"
+              + " Java client, which resends stale aliases after a reconnect.");
 
   static final ConfigKey<Integer> REDIS_ACK_DEADLINE_MS =
       key(

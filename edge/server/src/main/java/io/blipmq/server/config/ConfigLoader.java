@@ -148,6 +148,7 @@ final class ConfigLoader {
                 .withQueueQos0(get(MQTT_QUEUE_QOS0_MESSAGES))
                 .withPaceShared(get(ConfigKeys.MQTT_PACE_SHARED))
                 .withStrictPacing(get(ConfigKeys.MQTT_STRICT_PACING))
+                .withMaxTopicAliases(get(ConfigKeys.MQTT_MAX_TOPIC_ALIASES))
                 .withMaxKeepAlive(millis(MQTT_MAX_KEEP_ALIVE_MS)),
             tls())
         .withTrustedProxies(trustedProxies(own))
