@@ -2,6 +2,7 @@ package io.blipmq.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
@@ -59,6 +60,24 @@ final class EmbeddedServerIT {
       assertThat(get(broker, "/healthz", "").statusCode()).isEqualTo(401);
       assertThat(get(broker, "/readyz", "").statusCode()).isEqualTo(200);
       assertThat(get(broker, "/console/", "").statusCode()).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void theProgramCannotPublishWhileClosingWaitsForAJob() throws Exception {
+    BrokerSettings patient = PORT.withServerSetting("server.shutdown_timeout_ms", "1m");
+    BlipMQ broker = BlipMQ.open(EmbeddedOptions.inMemory(), patient);
+    Consumer billing = broker.subscribe("orders", "billing");
+    broker.publish("orders", "shoes");
+    var order = billing.receive();
+    try (var _ = RawClient.greeted(broker.port().orElseThrow())) {
+      Thread closing = Thread.startVirtualThread(broker::close);
+      await()
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> broker.publish("news", "late"))
+                  .isInstanceOf(BlipException.ShuttingDown.class));
+      billing.ack(order);
+      closing.join();
     }
   }
 

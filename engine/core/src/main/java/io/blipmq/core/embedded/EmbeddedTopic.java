@@ -123,6 +123,7 @@ final class EmbeddedTopic implements Topic {
   }
 
   private BrokerTopic handle() {
+    broker.refuseIfDraining();
     BrokerTopic topic = known;
     if (topic == null || topic.deleted()) {
       topic = broker.topic(name);

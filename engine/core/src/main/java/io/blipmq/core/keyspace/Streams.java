@@ -184,18 +184,15 @@ public final class Streams {
    * Returns the topic that takes a key's entries.
    *
    * @param creates whether a missing stream is created; if not, the result for it is null
-   * @param beforeCreating may throw to refuse a new stream
    * @throws Postponed if the command must run again later
    */
-  public @Nullable BrokerTopic toAppend(
-      Publisher publisher, String key, boolean creates, Runnable beforeCreating) {
+  public @Nullable BrokerTopic toAppend(Publisher publisher, String key, boolean creates) {
     keys.expirations.expireIfDue(key);
     if (!holds(key)) {
       publisher.checkPublish(key);
       if (!creates && find(key) == null) {
         return null;
       }
-      beforeCreating.run();
       create(key);
     }
     // If the topic was deleted meanwhile, this creates it again.

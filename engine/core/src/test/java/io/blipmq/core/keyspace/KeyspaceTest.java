@@ -124,7 +124,7 @@ final class KeyspaceTest {
   }
 
   private void fillStream(String key) {
-    keys.streams().toAppend(worker, key, true, () -> {});
+    keys.streams().toAppend(worker, key, true);
     List.of("a", "b", "c").forEach(text -> engine.publish(key, text));
   }
 
@@ -142,7 +142,7 @@ final class KeyspaceTest {
         () -> keys.streams().find(stranger, "s"),
         () -> keys.streams().findGroup(stranger, "s", "g"),
         () -> keys.streams().watch(stranger, "new", () -> {}),
-        () -> keys.streams().toAppend(stranger, "new", true, () -> {}),
+        () -> keys.streams().toAppend(stranger, "new", true),
         () -> keys.streams().openForGroup(stranger, "new"),
         () -> keys.streams().eraser(stranger, "s"));
     assertThat(keys.keys(stranger)).isEmpty();

@@ -113,7 +113,7 @@ public final class StreamWorkload extends KeyWorkload {
   private void append() {
     if (!exists) {
       // Without a retention, entries are history, which may go at any time.
-      streams().toAppend(this, key(), true, () -> {});
+      streams().toAppend(this, key(), true);
       world
           .broker()
           .admin()
@@ -125,8 +125,7 @@ public final class StreamWorkload extends KeyWorkload {
     Message value = newValue();
     values.add(value.text());
     long offset =
-        world.publish(
-            streams().toAppend(this, key(), true, () -> {}), value, Durability.MEMORY, _ -> {});
+        world.publish(streams().toAppend(this, key(), true), value, Durability.MEMORY, _ -> {});
     StreamId id = entriesFrom(offset).getFirst().id();
     world.check(id.isAfter(last), "the ID %s follows %s", id, last);
     ids.put(value.text(), id);

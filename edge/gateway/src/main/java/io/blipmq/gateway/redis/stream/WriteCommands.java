@@ -30,7 +30,7 @@ record WriteCommands(StreamCommands streams) {
               + args.shown(trim.end()));
     }
     String key = client.key(args.bytes(1)).topic();
-    BrokerTopic topic = streams.engine().toAppend(client, key, trim.creates(), () -> {});
+    BrokerTopic topic = streams.engine().toAppend(client, key, trim.creates());
     if (topic == null) {
       return Reply.NULL;
     }
