@@ -283,8 +283,10 @@ public interface Admin extends Topics {
    * Copies the journal of the running broker to a local folder. The backup contains everything that
    * was confirmed when the call began, and a broker can be started from it. If the folder holds an
    * earlier or interrupted backup, only the missing data is copied, and the earlier backup remains
-   * valid until the new one is complete. Requires the {@code manage} permission and the permission
-   * to subscribe to {@code #}.
+   * valid until the new one is complete. If the journal is damaged or does not continue that
+   * backup, the result has a {@linkplain Backup#warning warning}, and the good copy is {@linkplain
+   * Backup#setAside set aside}. Requires the {@code manage} permission and the permission to
+   * subscribe to {@code #}.
    *
    * @param folder the destination, which is created if necessary
    * @throws BlipException.InvalidRequest if the broker has no journal

@@ -3,6 +3,7 @@ package io.blipmq.journal;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
+import io.blipmq.api.internal.JournalMarker;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.EventLoopThread;
 import io.blipmq.core.port.LogNeeds;
@@ -17,6 +18,7 @@ import io.blipmq.journal.disk.DiskFailures;
 import io.blipmq.journal.disk.FileDisk;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.RecordEncoder;
+import io.blipmq.journal.recovery.CleanEnd;
 import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.recovery.JournalHealth;
 import io.blipmq.journal.recovery.RecoveryPolicy;
@@ -25,8 +27,10 @@ import io.blipmq.journal.recovery.TopicNames;
 import io.blipmq.journal.segment.Checkpoints;
 import io.blipmq.journal.segment.LogEnd;
 import io.blipmq.journal.segment.LogSegments;
+import io.blipmq.journal.segment.Markers;
 import io.blipmq.journal.segment.StoredSegment;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -57,6 +61,8 @@ public final class Journal implements MessageLog {
   private final Reclaimer reclaimer;
   private final Compactor compactor;
   private final Scrubber scrubber;
+  private final Identity identity;
+  private final DefinitionSaver definitions;
   private final SpaceLimit space;
   private final Runnable writeHere;
 
@@ -104,7 +110,10 @@ public final class Journal implements MessageLog {
     writeHere = writer::writeHere;
     reading = new ReadingThread(threaded);
     pageReads = new PageReads(config, context, reading);
-    snapshots = new Snapshots(context, writer, config.nanos());
+    // A stepped journal must be repeatable.
+    identity = new Identity(disk, threaded ? () -> new SecureRandom().nextLong() : config.nanos());
+    definitions = new DefinitionSaver(context, identity, reading, config.nanos());
+    snapshots = new Snapshots(context, writer, identity, config.nanos());
     var remover =
         new SegmentRemover(context, pageReads.indexes(), space, snapshots, this::syncFailed);
     compactor = new Compactor(context, pageReads.indexes(), remover, reading, config.nanos());
@@ -193,6 +202,12 @@ public final class Journal implements MessageLog {
                   reader)
               .run();
       segments.resume(end);
+      CleanEnd.check(context.disk(), end, context.health());
+      definitions.resume(end.nextId());
+      if (end.nextId() == 1) {
+        // Whatever the folder held is gone, and another journal begins.
+        Markers.clear(context.disk(), JournalMarker.IDENTITY);
+      }
       LOG.debug(
           "event=journal_open folder={} policy={} bytes={} next_record={} millis={}",
           context.disk().place(),
@@ -266,6 +281,17 @@ public final class Journal implements MessageLog {
   public void reclaim(LogNeeds needs) {
     reclaimer.submit(needs);
     scrubber.tick();
+    definitions.tick();
+  }
+
+  /**
+   * Sets the journal's identity. The nodes of a cluster share one, so that any of them can update a
+   * backup. Any thread; does not block.
+   */
+  public void identifyAs(long number) {
+    if (identity.assign(number)) {
+      definitions.invalidate();
+    }
   }
 
   /**
@@ -348,6 +374,9 @@ public final class Journal implements MessageLog {
     // The writer unlocks the folder when it ends, so no file may be replaced after that.
     reading.close();
     compactor.close();
+    if (before == State.RUNNING) {
+      definitions.save();
+    }
     context.queue().close();
     if (before == State.OPENED) {
       closeUnused();

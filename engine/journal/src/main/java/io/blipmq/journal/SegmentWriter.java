@@ -6,6 +6,7 @@ import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.RecordEncoder;
 import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.recovery.CleanEnd;
 import io.blipmq.journal.recovery.TopicNames;
 import io.blipmq.journal.segment.Checkpoints;
 import io.blipmq.journal.segment.IndexBuilder;
@@ -361,6 +362,7 @@ final class SegmentWriter {
       log.grew(active.end(), active.size());
       syncer.sync();
     }
+    CleanEnd.record(disk, syncMark == nextId - 1 ? nextId - 2 : nextId - 1);
   }
 
   private static ByteBuffer direct(int bytes) {

@@ -1,6 +1,7 @@
 package io.blipmq.journal;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.JournalMarker;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogSnapshot.StoredFile;
@@ -28,6 +29,7 @@ final class Snapshots {
   private final Disk disk;
   private final LogSegments log;
   private final JournalWriter writer;
+  private final Identity identity;
   private final LongSupplier nanos;
 
   /** The cached checksums. Guarded by this. */
@@ -36,7 +38,8 @@ final class Snapshots {
   /** Guarded by this. */
   private final List<Snapshot> open = new ArrayList<>();
 
-  Snapshots(JournalContext context, JournalWriter writer, LongSupplier nanos) {
+  Snapshots(JournalContext context, JournalWriter writer, Identity identity, LongSupplier nanos) {
+    this.identity = identity;
     disk = context.disk();
     log = context.log();
     this.writer = writer;
@@ -53,10 +56,13 @@ final class Snapshots {
               .formatted(MAX_OPEN));
     }
     List<StoredFile> files = new ArrayList<>(writer.betweenWrites(log::confirmedFiles));
+    if (!files.isEmpty()) {
+      storeIdentity();
+    }
     try {
       // Without these marker files, recovery would report reclaimed segments as lost.
       disk.names().stream()
-          .filter(Reclaimed::isNote)
+          .filter(name -> Reclaimed.isNote(name) && !JournalMarker.CLEAN_END.matches(name))
           .forEach(name -> files.add(new StoredFile(name, 0)));
     } catch (IOException e) {
       throw DiskFailures.notRead(disk, e);
@@ -65,6 +71,18 @@ final class Snapshots {
     var snapshot = new Snapshot(disk, nanos, files, digests);
     open.add(snapshot);
     return snapshot;
+  }
+
+  /** Only logs a failure, because a disk that cannot be written needs its backup most. */
+  private void storeIdentity() {
+    try {
+      identity.store();
+    } catch (IOException e) {
+      LOG.warn(
+          "event=journal_identity_not_stored folder={} reason=\"{}\"",
+          disk.place(),
+          e.getMessage());
+    }
   }
 
   /**

@@ -8,9 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.DropStats;
+import io.blipmq.api.internal.JournalMarker;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.journal.BrokerOnDisk.Got;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
+import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.tool.Inspection;
 import io.blipmq.journal.tool.Progress;
 import io.blipmq.journal.tool.Repair;
@@ -150,6 +153,11 @@ final class DamageTableTest {
     BrokerOnDisk at = journal.start(SALVAGE);
     if (isTornTail(target, place, harm)) {
       assertDelivers(at, journal.lost(), false);
+      assertNamesTheEnd(at);
+      // After a crash, the same files are only a torn tail.
+      journal.files.keySet().removeIf(JournalMarker.CLEAN_END::matches);
+      at = journal.start(SALVAGE);
+      assertDelivers(at, journal.lost(), false);
       assertThat(at.journal().health().reason()).isEmpty();
       assertThat(at.logged())
           .singleElement()
@@ -179,7 +187,11 @@ final class DamageTableTest {
     at.restart();
     boolean named = !isTornTail(target, place, harm);
     assertDelivers(at, journal.lost(), named);
-    assertNames(at, named ? journal.lost() : Map.of());
+    if (named) {
+      assertNames(at, journal.lost());
+    } else {
+      assertNamesTheEnd(at);
+    }
   }
 
   @ParameterizedTest
@@ -191,6 +203,7 @@ final class DamageTableTest {
     Map<String, SortedSet<Long>> lost = journal.lost();
     Inspection found = repair(folder);
     assertThat(found.isDamaged()).isEqualTo(isDamage(target, place, harm));
+    assertThat(found.hasLoss()).isEqualTo(target.file.apply(written).endsWith(".wal"));
     assertThat(found.lost())
         .map(one -> text(one.topic(), one.from(), one.to()))
         .containsExactlyInAnyOrderElementsOf(texts(named ? lost : Map.of()));
@@ -307,6 +320,14 @@ final class DamageTableTest {
             .isEqualTo("the journal could not read it");
       }
     }
+  }
+
+  private void assertNamesTheEnd(BrokerOnDisk at) {
+    long records = journal.hit(journal.segments().getLast()).size();
+    assertThat(at.journal().damages()).extracting(Damage::lostRecords).containsExactly(records);
+    assertThat(at.journal().health().reason()).startsWith("damage was found");
+    assertThat(named(at.logged()))
+        .containsExactly("the last " + Plural.plain(records, "record") + " before a clean stop");
   }
 
   private static void assertNames(BrokerOnDisk at, Map<String, SortedSet<Long>> lost) {

@@ -1,8 +1,10 @@
 package io.blipmq.cli.storage;
 
+import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.internal.BackupDownload;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.ProgressLine;
 import io.blipmq.cli.shell.CommandException;
@@ -15,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code blipmq backup}: a copy of a running broker's journal. */
@@ -28,6 +31,9 @@ import picocli.CommandLine.Parameters;
       "a broker can start from it. If the folder holds an earlier backup, only new data",
       "is downloaded, and the earlier backup stays valid until the new one is complete.",
       "To resume after an interruption, run the same command again.",
+      "",
+      "If the broker has another journal, or has lost records, the earlier backup moves",
+      "to a subfolder named kept-..., and the command prints a warning.",
       "",
       "The API key needs permission to manage the broker and to read all topics (#).",
       "",
@@ -48,6 +54,11 @@ public final class BackupCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "<folder>", description = "Where to put the backup.")
   private Path folder = Path.of("");
 
+  @Option(
+      names = "--strict",
+      description = "Fail if the journal is damaged or does not continue the earlier backup.")
+  private boolean strict;
+
   public BackupCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
   }
@@ -56,7 +67,7 @@ public final class BackupCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     BackupDownload download;
     try (ProgressLine progress = new ProgressLine(blipmq, "backing up to " + folder)) {
-      download = new BackupDownload(now -> progress.at(now.done(), now.total()));
+      download = new BackupDownload(now -> progress.at(now.done(), now.total()), strict);
       load(download);
     }
     report(download);
@@ -68,6 +79,12 @@ public final class BackupCommand implements Callable<Integer> {
       while (!isDone(download)) {
         blipmq.tell("the backup was interrupted; resuming");
       }
+    } catch (BackupDownload.RefusedException e) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "%s; %s was not updated. To update it and keep any earlier backup, omit --strict"
+              .formatted(e.getMessage(), folder),
+          e);
     } catch (BlipException | IOException e) {
       if (download.total() == 0) {
         throw e;
@@ -113,7 +130,7 @@ public final class BackupCommand implements Callable<Integer> {
   }
 
   private void report(BackupDownload download) throws IOException {
-    blipmq.done(
+    JsonWriter json =
         new JsonWriter()
             .beginObject()
             .name("folder")
@@ -121,7 +138,17 @@ public final class BackupCommand implements Callable<Integer> {
             .name("bytes")
             .value(download.total())
             .name("loaded")
-            .value(download.loaded()),
+            .value(download.loaded());
+    Backup backup = download.result();
+    backup.setAside().ifPresent(kept -> json.name("set_aside").value(kept.toString()));
+    backup
+        .warning()
+        .ifPresent(warning -> {
+          json.name("warning").value(warning);
+          blipmq.shell().err().println("blipmq: warning: " + Printable.of(warning));
+        });
+    blipmq.done(
+        json,
         String.format(
             Locale.ROOT,
             "backed up %,d bytes to %s, %,d of them new",

@@ -40,7 +40,7 @@ final class RepairReport {
     var text = new StringBuilder();
     text.append(segment).append(" at ").append(finding.from()).append(": ");
     text.append(finding.kind().text());
-    if (finding.kind().isDamage()) {
+    if (finding.kind().isLoss()) {
       text.append(" (").append(finding.lost()).append(')');
     }
     text.append(": ").append(applied ? "did " : "would ").append(step.action().text());

@@ -52,6 +52,10 @@ final class WalReport {
           segment.damages());
     }
     write(table.text());
+    setAsideAndTotals(inspection);
+  }
+
+  private void setAsideAndTotals(Inspection inspection) throws IOException {
     for (Damage damage : inspection.setAside()) {
       line(String.format(Locale.ROOT, "set aside: %s (%s)", damage.file(), damage.lost()));
     }
@@ -90,7 +94,7 @@ final class WalReport {
       setAsideAsJson(inspection.setAside());
       totalsAsJson(inspection);
     } else {
-      totals(inspection);
+      setAsideAndTotals(inspection);
     }
   }
 
@@ -104,7 +108,7 @@ final class WalReport {
   }
 
   private void verified(SegmentSummary segment, List<Finding> findings) throws IOException {
-    boolean damaged = findings.stream().anyMatch(finding -> finding.kind().isDamage());
+    boolean damaged = findings.stream().anyMatch(finding -> finding.kind().isLoss());
     line(
         String.format(
             Locale.ROOT,
@@ -133,7 +137,7 @@ final class WalReport {
               Plural.plain(finding.to() - finding.from(), "byte")));
     }
     text.append(finding.kind().text());
-    if (finding.kind().isDamage()) {
+    if (finding.kind().isLoss()) {
       text.append("; ").append(finding.lost());
     } else if (finding.lostRecords() > 0) {
       text.append(

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code blipmq wal verify}: checks a journal for damage. */
 @Command(
@@ -21,6 +22,7 @@ import picocli.CommandLine.Mixin;
       "Changes nothing. If the journal is damaged, it exits with 1 and reports where,",
       "and which records, topics and offsets are lost, as far as it can tell. An",
       "incomplete write that a crash left at the end is reported, but is not damage.",
+      "Nor is an end that was lost after a clean stop, unless you add --fail-on-loss.",
       "",
       "Examples:",
       "  blipmq wal verify blipmq.wal",
@@ -30,6 +32,11 @@ public final class WalVerifyCommand implements Callable<Integer> {
   private final Blipmq blipmq;
 
   @Mixin private WalFolder folder = new WalFolder();
+
+  @Option(
+      names = "--fail-on-loss",
+      description = "Also fail if the end is lost, or lost records were set aside earlier.")
+  private boolean failOnLoss;
 
   public WalVerifyCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
@@ -53,6 +60,12 @@ public final class WalVerifyCommand implements Callable<Integer> {
                     places,
                     places == 1 ? "place" : "places",
                     ShellCommand.of("blipmq wal repair").argument(folder.path().toString())));
+      }
+      if (failOnLoss && inspection.hasLoss()) {
+        throw new CommandException(
+            ExitCode.FAILED,
+            "the journal in %s has lost records; restore the folder from a backup"
+                .formatted(folder.path()));
       }
     }
     return ExitCode.OK;

@@ -52,6 +52,34 @@ final class BackupCommandTest {
     }
   }
 
+  @Test
+  void warnsOfAnotherJournalOrRefusesIt() throws Exception {
+    String backup = folder.resolve("backup").toString();
+    try (BlipMQ earlier = BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("earlier")))) {
+      earlier.topic("saved").publish("x");
+      assertThat(earlier.admin().backup(Path.of(backup)).warning()).isEmpty();
+    }
+    Broker broker =
+        Broker.open(BrokerConfig.defaults(64 << 20), Optional.of(journal()), Environment.system());
+    var anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    try (BlipMQ blip = new EmbeddedBroker(broker);
+        Gateway gateway =
+            Gateway.start(
+                GatewayConfig.on(anyPort).withEventLoops(1), broker, Authenticator.OPEN)) {
+      blip.topic("saved").publish("x");
+      String address = "--addr=127.0.0.1:" + gateway.port();
+
+      Run strict = Run.connecting(BlipMQ::connect);
+      assertThat(strict.exit("backup", backup, address, "--strict")).isEqualTo(ExitCode.FAILED);
+      assertThat(strict.errText()).contains("another journal", "was not updated");
+
+      Run usual = Run.connecting(BlipMQ::connect);
+      assertThat(usual.exit("backup", backup, address, "--json")).isEqualTo(ExitCode.OK);
+      assertThat(usual.errText()).contains("warning: the broker has another journal");
+      assertThat(usual.outText()).contains("\"set_aside\":", "kept-");
+    }
+  }
+
   private int backUp(Gateway gateway, int endedBackups) {
     toEnd.set(endedBackups);
     return Run.connecting(BlipMQ::connect)

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -137,6 +138,26 @@ final class WalCommandsTest {
 
     assertThat(run.outText()).contains("00000000000000000001.wal  ").contains("records  ok\n");
     assertThat(run.errText()).isEmpty();
+  }
+
+  @Test
+  void verifyReportsALostEndButFailsOnlyIfAsked() throws Exception {
+    wal(ExitCode.OK, "verify", "--fail-on-loss");
+    byte[] bytes = Files.readAllBytes(segment());
+    Files.write(segment(), Arrays.copyOf(bytes, bytes.length / 2));
+
+    assertThat(wal(ExitCode.OK, "verify").outText())
+        .contains("ends earlier than it did at its last clean stop", " to 13 are lost");
+    wal(ExitCode.FAILED, "verify", "--fail-on-loss");
+
+    wal(ExitCode.OK, "repair", "--apply");
+    assertThat(wal(ExitCode.OK, "verify").outText())
+        .contains("set aside: damaged-")
+        .doesNotContain("ends earlier");
+    wal(ExitCode.FAILED, "verify", "--fail-on-loss");
+    try (Journal journal = open()) {
+      assertThat(journal.damages()).hasSize(1);
+    }
   }
 
   @Test

@@ -1,14 +1,18 @@
 package io.blipmq.api.internal;
 
+import io.blipmq.api.Backup;
+import io.blipmq.api.spi.Logger;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -17,17 +21,42 @@ import java.util.function.Supplier;
 
 /**
  * Downloads a broker's backup into a folder. It skips the data that an earlier or interrupted
- * backup left there. Not thread-safe.
+ * backup left there. It checks the records, and sets the earlier backup aside if the new one may
+ * have lost any of them. Not thread-safe.
  */
 public final class BackupDownload {
+  private static final Logger LOG = Logger.of(BackupDownload.class);
+
   private final Consumer<BackupDownload> progress;
+  private final boolean strict;
+  private Optional<String> warning = Optional.empty();
+  private Optional<Path> setAside = Optional.empty();
   private long loaded;
   private long done;
   private long total;
 
-  /** Creates a download that calls {@code progress} whenever {@link #done} changes. */
-  public BackupDownload(Consumer<BackupDownload> progress) {
+  /** Thrown by a strict download, which has left the earlier backup as it was. */
+  public static final class RefusedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    RefusedException(String reason) {
+      super(reason);
+    }
+  }
+
+  /**
+   * Creates a download that calls {@code progress} whenever {@link #done} changes.
+   *
+   * @param strict whether to refuse a backup that would end with a warning
+   */
+  public BackupDownload(Consumer<BackupDownload> progress, boolean strict) {
     this.progress = progress;
+    this.strict = strict;
+  }
+
+  /** Returns the result of a finished download. */
+  public Backup result() {
+    return Backup.of(total, loaded, warning, setAside);
   }
 
   /** Returns the number of bytes downloaded, in all runs. */
@@ -47,12 +76,14 @@ public final class BackupDownload {
 
   /** Makes a backup in a folder; throws {@link UncheckedIOException} if the folder fails. */
   public static BackupDownload copy(BackupSource source, Path folder) {
-    BackupDownload download = new BackupDownload(ignored -> {});
+    BackupDownload download = new BackupDownload(ignored -> {}, false);
     try {
       download.run(source, () -> open(folder));
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }
+    download.warning.ifPresent(
+        text -> LOG.warn("event=backup_suspect folder={} reason=\"{}\"", folder, text));
     return download;
   }
 
@@ -138,8 +169,34 @@ public final class BackupDownload {
       done = before + file.getValue();
       progress.accept(this);
     }
+    long lastId = check(sums.keySet(), target).lastId();
+    if (lastId > 0) {
+      // A backup is synced to its end, like a journal after a clean stop.
+      String marker = JournalMarker.CLEAN_END.file(lastId);
+      sums.put(marker, IncomingJournal.sha256(Files.write(target.incoming(marker), new byte[0])));
+    }
     target.complete(sums);
     target.deleteReplaced();
+  }
+
+  /** Checks the downloaded journal, and keeps the earlier backup if that may be the better one. */
+  private BackupContent check(Set<String> names, IncomingJournal target) throws IOException {
+    Map<Path, RecordCheck> checked = new HashMap<>();
+    var earlier =
+        BackupContent.read(target.names().stream().map(target::current).toList(), checked);
+    var now = BackupContent.read(names.stream().map(target::arrivedOrCurrent).toList(), checked);
+    Optional<String> reason = now.reasonToKeep(earlier);
+    warning = reason.or(now::damage);
+    if (strict && warning.isPresent()) {
+      target.discardIncoming();
+      throw new RefusedException(warning.get());
+    }
+    if (reason.isPresent()) {
+      Path kept = target.keepCurrent(names);
+      setAside = Optional.of(kept);
+      warning = Optional.of(reason.get() + "; the earlier backup was set aside in " + kept);
+    }
+    return now;
   }
 
   /** Downloads a file unless the folder has it, and returns its checksum. */

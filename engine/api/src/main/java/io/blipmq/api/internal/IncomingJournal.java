@@ -8,10 +8,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -25,6 +28,7 @@ import java.util.stream.Stream;
  *   folder/ *.wal, …      the current journal, which a broker can start with
  *           incoming/     the files that have arrived
  *           replaced/     where the files go that the new journal does not have
+ *           kept-…/       of a backup: an earlier one that was set aside
  *           incomplete    an empty file: no broker may start here
  *           SHA256SUMS    of a backup: its files, as sha256sum -c reads them
  * </pre>
@@ -201,6 +205,56 @@ public final class IncomingJournal implements AutoCloseable {
     finishSwitch();
   }
 
+  /** Returns the path of a file of the new journal, before {@link #complete}. */
+  Path arrivedOrCurrent(String name) {
+    return Files.exists(incoming.resolve(name)) ? incoming.resolve(name) : current(name);
+  }
+
+  /**
+   * Durably copies the current backup to a subfolder that nothing changes or deletes, and returns
+   * it. The name depends only on that backup, so an update that is interrupted and repeated makes
+   * one copy.
+   *
+   * @param arriving the names of the new journal's files
+   */
+  Path keepCurrent(Set<String> arriving) throws IOException {
+    Path sums = folder.resolve(SUMS);
+    LocalDate made =
+        LocalDate.ofInstant(Files.getLastModifiedTime(sums).toInstant(), ZoneOffset.UTC);
+    Path kept = folder.resolve("kept-" + made + "-" + sha256(sums).substring(0, 12));
+    if (!Files.exists(kept)) {
+      Path unfinished = folder.resolve("keeping");
+      deleteFolder(unfinished, Pattern.compile(NAME + "|" + SUMS));
+      Files.createDirectory(unfinished);
+      for (String name : names()) {
+        // A file that stays gets a real copy, so that one bad sector cannot spoil both backups.
+        boolean leaves = !arriving.contains(name) || Files.exists(incoming.resolve(name));
+        if (!leaves || !link(current(name), unfinished.resolve(name))) {
+          JournalFiles.sync(Files.copy(current(name), unfinished.resolve(name)));
+        }
+      }
+      JournalFiles.sync(Files.copy(sums, unfinished.resolve(SUMS)));
+      JournalFiles.syncFolder(unfinished);
+      JournalFiles.move(unfinished, kept);
+    }
+    JournalFiles.syncFolder(folder);
+    return kept;
+  }
+
+  private static boolean link(Path file, Path link) {
+    try {
+      Files.createLink(link, file);
+      return true;
+    } catch (IOException | UnsupportedOperationException noHardLinks) {
+      return false;
+    }
+  }
+
+  /** Deletes the files that have arrived. */
+  void discardIncoming() throws IOException {
+    deleteFolder(incoming, Pattern.compile(NAME + "|" + SUMS + ".*"));
+  }
+
   /** Lets a broker start without the partly arrived journal, whose files stay. */
   public void postpone() throws IOException {
     JournalFiles.delete(folder.resolve(INCOMPLETE));
@@ -213,11 +267,15 @@ public final class IncomingJournal implements AutoCloseable {
 
   /** Deletes the replaced files. */
   public void deleteReplaced() throws IOException {
-    if (Files.exists(replaced)) {
-      for (String name : names(replaced, OLD)) {
-        JournalFiles.delete(replaced.resolve(name));
+    deleteFolder(replaced, OLD);
+  }
+
+  private static void deleteFolder(Path folder, Pattern files) throws IOException {
+    if (Files.exists(folder)) {
+      for (String name : names(folder, files)) {
+        JournalFiles.delete(folder.resolve(name));
       }
-      JournalFiles.delete(replaced);
+      JournalFiles.delete(folder);
     }
   }
 

@@ -26,8 +26,9 @@ public final class JournalFiles {
   /** The names of segments, indexes and the marker files of deleted segments. */
   static final Pattern NAME = Pattern.compile("\\d{20}\\.(wal|idx|reclaimed)");
 
-  /** Those names, and the names of the files that save damaged or unsynced bytes. */
-  static final Pattern ANY_NAME = Pattern.compile(NAME + "|(damaged|unsynced)-.*\\.bytes");
+  /** Those names, and the names of the files with damaged or unsynced bytes or definitions. */
+  static final Pattern ANY_NAME =
+      Pattern.compile(NAME + "|(damaged|unsynced)-.*\\.bytes|definitions");
 
   private static final int MAX_ATTEMPTS = 500;
   private static final long PAUSE_NANOS = 10_000_000;

@@ -31,7 +31,10 @@ public final class RecordCheck {
   private static final int CRC_OFFSET = 12;
   private static final int FILE_SIZE_OFFSET = 28;
   private static final int APPLIED_INDEX_OFFSET = 26;
+  private static final int APPLIED_COUNT_OFFSET = 34;
+  private static final byte SYNCED = 13;
   private static final byte GAP = 14;
+  private static final byte SEGMENTS = 24;
   private static final byte APPLIED = 29;
   private static final int MAX_GAPS = 1_000;
 
@@ -46,7 +49,7 @@ public final class RecordCheck {
 
   /** The first bytes of the header or record that is being read. */
   private final ByteBuffer head =
-      ByteBuffer.allocate(APPLIED_INDEX_OFFSET + Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+      ByteBuffer.allocate(APPLIED_COUNT_OFFSET + Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
   private final CRC32 crc = new CRC32();
   private final List<Long> gaps = new ArrayList<>();
@@ -54,7 +57,9 @@ public final class RecordCheck {
   private int missingBytes = SEGMENT_HEADER_BYTES;
   private long end;
   private long nextId;
+  private long lastDataId;
   private long appliedIndex;
+  private long recordsLeftOfEntry;
   private boolean afterGap;
   private boolean compacted;
   private int compactedBytes;
@@ -149,8 +154,12 @@ public final class RecordCheck {
       gaps.add(end);
     } else if (type == APPLIED && !head.hasRemaining()) {
       appliedIndex = head.getLong(APPLIED_INDEX_OFFSET);
+      recordsLeftOfEntry = head.getInt(APPLIED_COUNT_OFFSET);
+    } else if (type != SYNCED && type != SEGMENTS) {
+      recordsLeftOfEntry--;
     }
     nextId = head.getLong(0) + 1;
+    lastDataId = type == SYNCED ? lastDataId : nextId - 1;
     return advance((long) RECORD_HEADER_BYTES + head.getInt(LENGTH_OFFSET));
   }
 
@@ -201,12 +210,17 @@ public final class RecordCheck {
     return List.copyOf(gaps);
   }
 
+  /** Returns the id of the last valid record other than a sync mark; 0 if there is none. */
+  long lastDataId() {
+    return lastDataId;
+  }
+
   boolean isCompacted() {
     return compacted;
   }
 
-  /** Returns the index of the last Raft entry in the segment; 0 if it has none. */
+  /** Returns the index of the Raft entry with which the segment ends; 0 if it ends otherwise. */
   long appliedIndex() {
-    return appliedIndex;
+    return recordsLeftOfEntry < 0 ? 0 : appliedIndex;
   }
 }

@@ -8,11 +8,14 @@ import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.MalformedRecordException;
 import io.blipmq.journal.format.NewerRecordException;
+import io.blipmq.journal.format.RecordCodec;
 import io.blipmq.journal.format.RecordDecoder;
 import io.blipmq.journal.format.RecordDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.Checkpoints;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.DefinitionCopy;
+import io.blipmq.journal.segment.Definitions;
 import io.blipmq.journal.segment.IndexBuilder;
 import io.blipmq.journal.segment.IndexWriter;
 import io.blipmq.journal.segment.LogEnd;
@@ -34,6 +37,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
+// style: one pass over the log, whose steps share their position in it
 /**
  * Replays the log at startup: passes every record to the reader, in order, and finds where appends
  * continue.
@@ -63,6 +67,8 @@ public final class Replay {
   private final Losses losses;
   private final Salvage salvage;
   private final SegmentReader reading = new SegmentReader();
+
+  private DefinitionCopy copy = new DefinitionCopy(List.of(), 0);
 
   /** The id that comes next; 0 before the first segment. */
   private long nextId;
@@ -144,6 +150,7 @@ public final class Replay {
       checkpoints.list(older.check(ids.subList(start, ids.size())));
     }
     IndexWriter.discardOrphans(disk);
+    copy = new DefinitionCopy(DefinitionCopy.read(disk), start < 0 ? 0 : ids.get(start));
     boolean whole = start >= 0 || ids.isEmpty() || hasBeginning(ids);
     for (int i = Math.max(0, start); i < ids.size() && whole; i++) {
       if (i + 1 < ids.size()) {
@@ -460,17 +467,17 @@ public final class Replay {
     if (afterGap) {
       messages.stageGap(id, at);
       lose(name, at, id);
+    } else {
+      for (Definitions.Entry lost : copy.missingBefore(id)) {
+        deliver(name, lost.record(), lost.id(), RecordCodec.bytes(lost.record()));
+      }
     }
     if (afterGap || type == RecordDescriptor.SYNCED || type == RecordDescriptor.SEGMENTS) {
       return;
     }
     payload.position(payload.position() + RecordDescriptor.HEADER_BYTES);
     try {
-      LogRecord record = RecordDecoder.decode(payload);
-      checkpoints.note(record, id, bytes, SegmentDescriptor.firstId(name).orElseThrow());
-      names.see(record);
-      losses.see(record);
-      reader.read(record, bytes);
+      deliver(name, RecordDecoder.decode(payload), id, bytes);
     } catch (MalformedRecordException e) {
       nextId = id;
       salvageStretch(name, at, at + bytes, 1);
@@ -481,6 +488,13 @@ public final class Replay {
                   + " support; upgrade BlipMQ")
               .formatted(id, at, name, disk.place(), e.getMessage()));
     }
+  }
+
+  private void deliver(String name, LogRecord record, long id, long bytes) {
+    checkpoints.note(record, id, bytes, SegmentDescriptor.firstId(name).orElseThrow());
+    names.see(record);
+    losses.see(record);
+    reader.read(record, bytes);
   }
 
   private void salvageStretch(String name, long from, long to, long lost) throws IOException {

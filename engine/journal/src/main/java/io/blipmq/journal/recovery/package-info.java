@@ -7,6 +7,7 @@
  *      where to begin     ├─▶ OlderSegments: those that the checkpoint lists are there
  *                         ├─▶ EmptySegments: a torn tail, or a journal that is gone
  *                         ├─▶ Losses: what the damage has cost
+ *                         ├─▶ CleanEnd: afterwards, nothing of the last clean stop is missing
  *                         ├─▶ Salvage: damage is set aside
  *                         └─▶ UnsyncedTail: cut off, as far as SyncMarks say that it was not synced
  * </pre>

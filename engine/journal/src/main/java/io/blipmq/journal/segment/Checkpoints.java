@@ -33,6 +33,8 @@ public final class Checkpoints {
   private long markedOpenBytes;
   private volatile long sinceBytes;
   private long markedSinceBytes;
+  private Definitions definitions = Definitions.NONE;
+  private volatile Definitions markedDefinitions = Definitions.NONE;
 
   /** Registers a checkpoint from before the start of the replay. */
   public void found(Complete checkpoint) {
@@ -50,6 +52,7 @@ public final class Checkpoints {
         || (record instanceof LogRecord.Delay delay && delay.offset() != 0)
         || record instanceof LogRecord.Applied)) {
       openBytes += bytes;
+      definitions = definitions.with(record, id, bytes);
     }
   }
 
@@ -79,6 +82,7 @@ public final class Checkpoints {
       }
       state = new State(false, 0, 0, List.copyOf(complete), now.listed());
       sinceBytes = 0;
+      definitions = Definitions.NONE;
     }
   }
 
@@ -93,6 +97,9 @@ public final class Checkpoints {
     marked = state;
     markedOpenBytes = openBytes;
     markedSinceBytes = sinceBytes;
+    if (!markedDefinitions.equals(definitions)) {
+      markedDefinitions = definitions;
+    }
   }
 
   /** Undoes the changes since the mark. */
@@ -100,6 +107,12 @@ public final class Checkpoints {
     state = marked;
     openBytes = markedOpenBytes;
     sinceBytes = markedSinceBytes;
+    definitions = markedDefinitions;
+  }
+
+  /** Returns the confirmed definitions that no complete checkpoint repeats yet. */
+  public Definitions definitions() {
+    return markedDefinitions;
   }
 
   /** Returns the bytes written since the last checkpoint ended, or since the log began. */

@@ -121,7 +121,8 @@ final class DamageClassifier {
                   other.kind() == Finding.Kind.MISSING
                       && other.segment() == finding.segment()
                       && other.from() == finding.from());
-      case CONTENT, LOST, REPEATED, TORN_TAIL, UNSYNCED, DELETED, NO_INDEX, BAD_INDEX -> false;
+      case CONTENT, LOST, REPEATED, TORN_TAIL, LOST_END, UNSYNCED, DELETED, NO_INDEX, BAD_INDEX ->
+          false;
     };
   }
 

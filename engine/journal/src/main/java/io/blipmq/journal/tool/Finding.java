@@ -37,6 +37,8 @@ public record Finding(
     REPEATED(true, "an earlier segment has the same record ids"),
     /** The last write was incomplete; it was never confirmed as durable. */
     TORN_TAIL(false, "the last write was not complete"),
+    /** Records of the last clean stop are missing at the end. No recovery policy refuses that. */
+    LOST_END(false, "the journal ends earlier than it did at its last clean stop"),
     /** A power cut left a hole in unsynced data. Nothing from there on was durable. */
     UNSYNCED(false, "unsynced data is incomplete after a power cut"),
     /** Segments were reclaimed because they were no longer needed. */
@@ -54,9 +56,14 @@ public record Finding(
       this.text = text;
     }
 
-    /** Returns whether durable data is lost, or would be lost at the next start. */
+    /** Returns whether durable data is lost in a way that strict recovery refuses. */
     public boolean isDamage() {
       return damage;
+    }
+
+    /** Returns whether durable data is lost, or would be lost at the next start. */
+    public boolean isLoss() {
+      return damage || this == LOST_END;
     }
 
     /** Returns a description, without a final period. */

@@ -1,6 +1,8 @@
 package io.blipmq.journal.tool;
 
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.segment.DefinitionCopy;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -56,14 +58,14 @@ final class FolderReader {
     for (int i = segments.size() - 1; i > 0; i--) {
       Optional<Long> checkpoint = checkpoint(segments.get(i));
       if (checkpoint.isPresent()) {
-        var learner = new Learner(group, checkpoint.get());
+        var learner = new Learner(group, checkpoint.get(), folder.definitions(segments.get(i)));
         read(segments.get(i), Long.MAX_VALUE, learner, progress);
         if (learner.complete) {
           return learner.state;
         }
       }
     }
-    var learner = new Learner(group, 0);
+    var learner = new Learner(group, 0, folder.definitions(0));
     read(0, Long.MAX_VALUE, learner, progress);
     return learner.state;
   }
@@ -120,20 +122,50 @@ final class FolderReader {
   private static final class Learner implements ScanVisitor {
     private final LogState state;
     private final long checkpoint;
+    private final DefinitionCopy copy;
     private boolean complete;
+    private long nextId;
+    private boolean afterLoss;
 
-    Learner(Optional<String> group, long checkpoint) {
+    Learner(Optional<String> group, long checkpoint, DefinitionCopy copy) {
+      this.copy = copy;
+      nextId = checkpoint == 0 ? 1 : Long.MAX_VALUE;
       state = new LogState(group);
       this.checkpoint = checkpoint;
     }
 
     @Override
     public boolean record(FoundRecord record) {
+      if (record.content() instanceof FoundRecord.Content.Gap) {
+        return true;
+      }
+      afterLoss |= record.id() > nextId;
+      nextId = record.id() + 1;
+      copy.missingBefore(record.id()).forEach(lost -> state.learn(lost.record()));
       if (record.content() instanceof FoundRecord.Content.Stored(LogRecord stored)) {
+        if (afterLoss) {
+          nameUnknownTopic(stored);
+        }
         state.learn(stored);
         complete |= stored instanceof LogRecord.CheckpointEnd(long number) && number == checkpoint;
       }
       return true;
+    }
+
+    /**
+     * Names a topic after its number if its creation is lost, so that its messages can be exported.
+     */
+    private void nameUnknownTopic(LogRecord record) {
+      int topic =
+          switch (record) {
+            case LogRecord.Publish publish -> publish.topic();
+            case LogRecord.Release release -> release.topic();
+            case LogRecord.Delay delay -> delay.topic();
+            default -> 0;
+          };
+      if (topic > 0 && state.topic(topic).isEmpty()) {
+        state.learn(new LogRecord.TopicCreated(topic, "#" + topic, TopicOptions.defaults()));
+      }
     }
 
     @Override

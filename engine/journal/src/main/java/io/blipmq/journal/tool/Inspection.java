@@ -34,7 +34,13 @@ public record Inspection(
    */
   public record LostOffsets(String topic, int partition, long from, long to) {}
 
-  /** Returns whether durable data is lost. */
+  /** Returns whether records are lost, also at the end or by damage that is already set aside. */
+  public boolean hasLoss() {
+    return findings.stream().anyMatch(finding -> finding.kind().isLoss())
+        || setAside.stream().anyMatch(damage -> damage.lostRecords() > 0);
+  }
+
+  /** Returns whether durable data is lost in a way that strict recovery refuses. */
   public boolean isDamaged() {
     return findings.stream().anyMatch(finding -> finding.kind().isDamage());
   }

@@ -225,6 +225,8 @@ final class Inspector {
       long first = wiped.get().segment();
       judged.removeIf(finding -> finding.segment() >= first);
       judged.add(new Finding(Finding.Kind.LOST, first, 0, 0, first, wiped.get().lostRecords(), ""));
+    } else {
+      lostEnd(judged).ifPresent(judged::add);
     }
     Set<Long> deleted =
         judged.stream()
@@ -249,6 +251,28 @@ final class Inspector {
         folder.setAside(),
         nextId,
         syncedThrough);
+  }
+
+  /** Compares the end that a start would find with that of the last clean stop. */
+  private Optional<Finding> lostEnd(List<Finding> judged) throws IOException {
+    long firstLostId =
+        judged.stream()
+            .filter(finding -> finding.kind() == Finding.Kind.UNSYNCED)
+            .mapToLong(Finding::firstLostId)
+            .min()
+            .orElse(nextId);
+    long missing = folder.missingAtEnd(firstLostId);
+    return missing == 0
+        ? Optional.empty()
+        : Optional.of(
+            new Finding(
+                Finding.Kind.LOST_END,
+                reader.segments().getLast(),
+                recordsEnd,
+                recordsEnd,
+                firstLostId,
+                missing,
+                ""));
   }
 
   /** One pass over one segment. */

@@ -9,12 +9,14 @@ import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.IndexDescriptor;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.CheckpointFinder;
+import io.blipmq.journal.recovery.CleanEnd;
 import io.blipmq.journal.recovery.Damage;
 import io.blipmq.journal.recovery.EmptySegments;
 import io.blipmq.journal.recovery.ListedSegment;
 import io.blipmq.journal.recovery.ListedSegments;
 import io.blipmq.journal.recovery.SyncMarks;
 import io.blipmq.journal.segment.CompactedHeader;
+import io.blipmq.journal.segment.DefinitionCopy;
 import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentIndex;
 import io.blipmq.journal.segment.SegmentReader;
@@ -149,6 +151,18 @@ public final class OfflineFolder implements AutoCloseable {
   /** Returns the damage if the newest segments are gone in a way that no crash explains. */
   Optional<Damage> wiped() throws IOException {
     return EmptySegments.among(disk, segments()).damage();
+  }
+
+  /**
+   * Returns how many records of the last clean stop are missing from a journal with this next id.
+   */
+  long missingAtEnd(long nextId) throws IOException {
+    return CleanEnd.missing(disk, nextId);
+  }
+
+  /** Returns the copy of the definitions, for a pass over the log from an id on. */
+  DefinitionCopy definitions(long fromId) throws IOException {
+    return new DefinitionCopy(DefinitionCopy.read(disk), fromId);
   }
 
   /** Audits a sealed segment's bytes up to {@code end}. */

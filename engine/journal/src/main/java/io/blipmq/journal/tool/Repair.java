@@ -57,7 +57,7 @@ public final class Repair implements AutoCloseable {
 
   private static boolean isBefore(Finding finding, Finding cut) {
     return switch (finding.kind()) {
-      case REPEATED -> true;
+      case REPEATED, LOST_END -> true;
       case NO_INDEX, BAD_INDEX -> finding.segment() < cut.segment();
       case HEADER, CHECKSUM, CONTENT, END, MISSING, LOST, TORN_TAIL, UNSYNCED, DELETED ->
           finding.segment() < cut.segment()
@@ -73,7 +73,7 @@ public final class Repair implements AutoCloseable {
       switch (step.action()) {
         case INDEX -> made.add(step.finding().segment());
         case GAP, GAP_AT_END, CUT -> changed.add(step.finding().segment());
-        case HEADER, DELETE, ONLY_GAP -> {
+        case HEADER, DELETE, ONLY_GAP, ACCEPT_END -> {
           // These steps do not change existing records.
         }
       }
@@ -112,6 +112,8 @@ public final class Repair implements AutoCloseable {
                   finding.from() == 0 ? RepairStep.Action.ONLY_GAP : RepairStep.Action.GAP_AT_END,
                   damageFile(finding)));
       case NO_INDEX, BAD_INDEX -> Optional.of(new RepairStep(finding, RepairStep.Action.INDEX, ""));
+      case LOST_END ->
+          Optional.of(new RepairStep(finding, RepairStep.Action.ACCEPT_END, damageFile(finding)));
       case DELETED, UNSYNCED -> Optional.empty();
     };
   }
@@ -164,6 +166,7 @@ public final class Repair implements AutoCloseable {
       case CUT -> repairer.cut(segment, finding.from());
       case DELETE -> repairer.delete(segment);
       case ONLY_GAP -> repairer.onlyGap(finding.firstLostId());
+      case ACCEPT_END -> repairer.acceptEnd();
       case INDEX -> repairer.index(segment);
     }
   }

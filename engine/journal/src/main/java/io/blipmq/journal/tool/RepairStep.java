@@ -20,6 +20,8 @@ public record RepairStep(Finding finding, Action action, String keptAs) {
     CUT("truncate the segment there"),
     /** Deletes the segment. */
     DELETE("remove the segment"),
+    /** Forgets where the journal ended at its last clean stop. */
+    ACCEPT_END("accept the earlier end"),
     /** Rebuilds the segment's index. */
     INDEX("rebuild the segment's index"),
     /** Creates a segment that marks all records up to the next segment as lost. */

@@ -1,6 +1,7 @@
 package io.blipmq.journal.tool;
 
 import io.blipmq.api.internal.JournalFiles;
+import io.blipmq.api.internal.JournalMarker;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.FileDisk;
 import io.blipmq.journal.format.SegmentDescriptor;
@@ -8,6 +9,7 @@ import io.blipmq.journal.recovery.JournalHealth;
 import io.blipmq.journal.recovery.RecoveryPolicy;
 import io.blipmq.journal.recovery.Salvage;
 import io.blipmq.journal.segment.IndexWriter;
+import io.blipmq.journal.segment.Markers;
 import io.blipmq.journal.segment.SegmentAudit;
 import io.blipmq.journal.segment.SegmentIndexes;
 import java.io.IOException;
@@ -131,6 +133,11 @@ public final class SegmentRepairer implements AutoCloseable {
     disk.delete(SegmentDescriptor.name(segment));
     IndexWriter.discard(disk, segment);
     disk.syncFolder();
+  }
+
+  /** Forgets where the journal ended at its last clean stop. */
+  public void acceptEnd() throws IOException {
+    Markers.clear(disk, JournalMarker.CLEAN_END);
   }
 
   /** Rebuilds a segment's index. */
