@@ -42,6 +42,7 @@ import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.PageBudget;
 import io.blipmq.core.topic.Reclaimer;
 import io.blipmq.core.topic.SizeLimit;
 import io.blipmq.core.topic.TopicObservers;
@@ -101,14 +102,15 @@ public final class Broker implements AutoCloseable {
     this.opened = environment.wall().instant();
     this.timers = new TimerThread(environment.nanos(), environment.manual());
     this.state = log.map(one -> new RetryingLog(one, timers.wheel(), environment.nanos()));
+    var budget = new MemoryBudget(config.memoryLimitBytes(), config.retainedAllowanceBytes());
     this.services =
         new EngineServices(
             environment,
             new EngineClock(environment.nanos(), environment.wall(), environment.inStep()),
             timers.wheel(),
             state.map(one -> one),
-            new MemoryBudget(config.memoryLimitBytes(), config.retainedAllowanceBytes()),
-            new MemoryBudget(config.memoryLimitBytes() / 8),
+            budget,
+            new PageBudget(budget, timers.wheel(), environment.nanos()),
             new AtomicReference<>(List.of()),
             new TrafficCounters(0, environment.nanos().getAsLong()),
             new ArrivalClock(environment.wall().millis()),

@@ -35,6 +35,7 @@ public final class MemoryLog implements MessageLog {
   private volatile boolean delaysRefused;
   private volatile boolean checkpointDue;
   private int reads;
+  private int messagesRead;
   private volatile boolean olderMember;
   private int replayFrom;
 
@@ -153,6 +154,7 @@ public final class MemoryLog implements MessageLog {
         }
       }
     }
+    messagesRead += messages.size();
     long next = bytes < request.maxBytes() ? request.to() : offsets.getLast() + 1;
     listener.read(
         new LogPage(
@@ -208,6 +210,11 @@ public final class MemoryLog implements MessageLog {
   /** Whether pages can't be read now, and why. */
   public void failReadsWith(@Nullable BlipException reason) {
     readFailure = reason;
+  }
+
+  /** How many messages all pages have held. */
+  public int messagesRead() {
+    return messagesRead;
   }
 
   /** How many pages have been read. */

@@ -6,7 +6,7 @@ import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.PageBudget;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
 import java.util.Objects;
@@ -18,33 +18,30 @@ import org.jspecify.annotations.Nullable;
  * page ahead, until it reaches the chunks in memory. Guarded by the subscription's lock, which the
  * log's thread takes to hand over a page. Its timer retries after a failed read.
  *
- * <p>All pages together may take an eighth of the memory limit. A page's memory is charged when it
- * is requested, corrected when it arrives, and released when the cursor has passed it. Once pages
- * use their whole budget, no page is read ahead.
+ * <p>A page is charged to the {@link PageBudget} when it is requested, corrected when it arrives,
+ * and released when the cursor has passed it. Once pages use their whole budget, no page is read
+ * ahead, and a reader whose cursor has not moved for a second releases its pages.
  *
- * <p>A page has at least one message, however large. So once pages use twice their budget, a reader
- * without a page waits, and a reader whose cursor has not moved for a second releases its pages.
+ * <p>A page ends with a whole message, so a request is also charged for the largest message of the
+ * previous page. A page that exceeds its charge and finds no room is dropped. The reader then knows
+ * its size, and waits for that memory before it reads again.
  *
  * <p>The cursors of a merge by arrival all need their next message at once. The more of them are
  * behind, the smaller their pages are, and a reader frees its turn (its slot in {@link
  * BacklogScheduler}) as soon as its page arrives. A reader that releases its pages keeps the number
- * of its next message.
+ * of its next message. It starts again with small pages, which grow only as it uses them up, so the
+ * work that is thrown away stays in proportion to the messages delivered.
  */
-final class BacklogReader extends Timeout implements MessageLog.PageListener {
+final class BacklogReader extends Timeout implements MessageLog.PageListener, PageBudget.Waiter {
 
   private static final int SMALLEST_PAGE = 16 << 10;
   private static final int SMALLEST_MERGED_PAGE = 1 << 10;
 
-  /** The readers of one merge aim to use 1/MERGE_SHARE of the page budget. */
+  /** The readers of one merge aim to use 1/MERGE_SHARE of the free page budget. */
   private static final int MERGE_SHARE = 4;
 
   private static final int LARGEST_PAGE = 1 << 20;
   private static final long RETRY_NANOS = 1_000_000_000;
-
-  /** No reader waits for memory while pages take less than this, however small the limit is. */
-  private static final long MIN_CROWDED_BYTES = 4 << 20;
-
-  private static final long CROWDED_RETRY_NANOS = 50_000_000;
 
   /** Stands for an arrival number when no message can be read now. */
   static final long UNREADABLE = -1;
@@ -73,6 +70,12 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   /** Whether the requested page is no longer the one that the cursor needs. */
   private boolean stale;
+
+  /** The memory of the largest message in the last page that arrived. */
+  private int largestBytes;
+
+  /** Limits the next page, after pages were released unread. */
+  private int windowBytes = LARGEST_PAGE;
 
   private boolean closed;
   private boolean failing;
@@ -105,6 +108,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     Page read = current;
     if (read != null) {
       walker.offset = Math.max(walker.offset, read.nextOffset);
+      windowBytes = Math.min(2 * windowBytes, LARGEST_PAGE);
     }
     walker.offset = cursor.settled().firstUnsettled(walker.offset);
     Optional<ReadPosition> memory = partition.placeInMemory(walker.offset);
@@ -155,32 +159,56 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   /** Requests the next page, if there is one and no request is pending. */
   void ask() {
+    ask(false);
+  }
+
+  private void ask(boolean admitted) {
     if (closed || asked > 0 || ahead != null || !scheduler.has(this)) {
       return;
     }
     next = cursor.settled().firstUnsettled(next);
     long end = partition.endInLog(next);
     if (next >= end) {
-      scheduler.leave(this);
+      if (holdsPages()) {
+        scheduler.hold(this);
+      } else {
+        scheduler.leave(this);
+      }
       whenFree(() -> cursor.subscription.look(cursor));
       return;
     }
-    MemoryBudget pages = services.pages();
-    long free = Math.max(0, pages.limitBytes() - pages.usedBytes());
-    if (free == 0 && current != null) {
+    PageBudget pages = services.pages();
+    boolean allowed = admitted || pages.admits(readsLargeMessages());
+    if (current != null && (!allowed || pages.freeBytes() == 0)) {
       return;
     }
-    if (waitsForMemory()) {
+    if (!allowed) {
+      pages.await(this, readsLargeMessages());
       return;
     }
-    int bytes = Math.clamp(free / 8, SMALLEST_PAGE, LARGEST_PAGE);
-    if (cursor.head != null) {
-      long share = pages.limitBytes() / MERGE_SHARE / scheduler.readers();
-      bytes = Math.clamp(share, SMALLEST_MERGED_PAGE, bytes);
-    }
-    charge(bytes);
-    asked = bytes;
+    int bytes = Math.min(windowBytes, shareOf(pages.freeBytes()));
+    asked = bytes + largestBytes;
+    charge(asked);
     partition.read(next, end, place, bytes, this);
+  }
+
+  /** Returns the size of a page. A share of what is free leaves room for any number of readers. */
+  private int shareOf(long freeBytes) {
+    int bytes = Math.clamp(freeBytes / 8, SMALLEST_PAGE, LARGEST_PAGE);
+    if (cursor.head == null) {
+      return bytes;
+    }
+    long merged = Math.max(SMALLEST_PAGE, freeBytes / MERGE_SHARE);
+    return Math.clamp(merged / scheduler.readers(), SMALLEST_MERGED_PAGE, bytes);
+  }
+
+  private boolean readsLargeMessages() {
+    return largestBytes >= SMALLEST_PAGE;
+  }
+
+  @Override
+  public void admitted() {
+    scheduler.lock.run(() -> ask(true));
   }
 
   @Override
@@ -220,14 +248,19 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
       return;
     }
     charge(-charged);
-    if (waitsForMemory()) {
+    int taken = 0;
+    largestBytes = 0;
+    for (int i = 0; i < page.size(); i++) {
+      int bytes = page.message(i).memoryBytes();
+      taken += bytes;
+      largestBytes = Math.max(largestBytes, bytes);
+    }
+    if (taken > charged && !services.pages().hasRoom(readsLargeMessages())) {
+      ask();
       return;
     }
     next = page.nextOffset();
     place = page.place();
-    // Charge the real size: small messages take more memory than log space, and a large one may
-    // exceed the requested size.
-    int taken = memoryBytes(page);
     charge(taken);
     watch();
     ahead = new Page(partition.chunks(page), page.nextOffset(), taken);
@@ -245,22 +278,13 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     scheduler.lock.later(() -> scheduler.lock.run(action));
   }
 
-  private static int memoryBytes(LogPage page) {
-    int bytes = 0;
-    for (int i = 0; i < page.size(); i++) {
-      bytes += page.message(i).memoryBytes();
-    }
-    return bytes;
-  }
-
   @Override
   protected void fire() {
     scheduler.lock.run(() -> {
-      MemoryBudget pages = services.pages();
-      boolean holds = !closed && sharesMemory() && holdsPages();
+      boolean holds = !closed && holdsPages();
       boolean idle = holds && asked == 0 && cursor.position() == restingAt;
       restingAt = cursor.position();
-      if (idle && pages.usedBytes() > pages.limitBytes()) {
+      if (idle && services.pages().isContended()) {
         if (cursor.head == null) {
           dropPages();
         } else {
@@ -278,33 +302,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
   }
 
   private void watch() {
-    if (sharesMemory()) {
-      services.timers().schedule(this, services.nanos() + RETRY_NANOS);
-    }
-  }
-
-  /** Returns whether other readers' pages leave no memory; if so, the timer retries later. */
-  private boolean waitsForMemory() {
-    // A merge that holds a page cannot use it until it has read its other cursors.
-    if (!isOverBudget() || (cursor.head != null && scheduler.holdsAny())) {
-      return false;
-    }
-    services.timers().schedule(this, services.nanos() + CROWDED_RETRY_NANOS);
-    return true;
-  }
-
-  /** Whether it waits for memory and gives memory up; the merge of an MQTT session does not. */
-  private boolean sharesMemory() {
-    Subscription subscription = cursor.subscription;
-    return cursor.head == null
-        || subscription.subscriber != null
-        || !subscription.pattern().isEmpty();
-  }
-
-  private boolean isOverBudget() {
-    MemoryBudget pages = services.pages();
-    return sharesMemory()
-        && pages.usedBytes() >= Math.max(2 * pages.limitBytes(), MIN_CROWDED_BYTES);
+    services.timers().schedule(this, services.nanos() + RETRY_NANOS);
   }
 
   /** Releases the pages because there is no consumer, and queues to continue from here later. */
@@ -315,14 +313,16 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   /** Returns whether pages exceed their budget by far, or this subscription holds many of them. */
   boolean isCrowded() {
-    MemoryBudget pages = services.pages();
-    return isOverBudget() || (scheduler.holdsMany() && pages.usedBytes() > pages.limitBytes());
+    PageBudget pages = services.pages();
+    return pages.isExhausted() || (scheduler.holdsMany() && pages.freeBytes() == 0);
   }
 
   /** Releases the pages until the message with this arrival number is the next to be delivered. */
   void shelve(long arrival) {
     dropPages();
     shelvedArrival = arrival;
+    // Enough for that message, and for the one that tells when the cursor is due again.
+    windowBytes = Math.min(largestBytes + 1, LARGEST_PAGE);
   }
 
   private void dropPages() {
@@ -334,6 +334,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     next = cursor.position();
     place = 0;
     stale = asked > 0;
+    services.pages().cancel(this);
     scheduler.leave(this);
   }
 
@@ -345,6 +346,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
     current = null;
     ahead = null;
     services.timers().cancel(this);
+    services.pages().cancel(this);
     scheduler.leave(this);
   }
 
@@ -356,6 +358,5 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener {
 
   private void charge(int bytes) {
     services.pages().take(bytes);
-    services.budget().take(bytes);
   }
 }

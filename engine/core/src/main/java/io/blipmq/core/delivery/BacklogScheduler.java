@@ -27,7 +27,7 @@ final class BacklogScheduler extends Timeout {
   private final ArrayDeque<BacklogReader> waiting = new ArrayDeque<>(1);
   private final Set<BacklogReader> reading = new LinkedHashSet<>();
 
-  /** Readers in a merge by arrival that hold a page but do not count as reading. */
+  /** Readers that hold a page but need no turn: in a merge by arrival, or at their last page. */
   private final Set<BacklogReader> holding = new LinkedHashSet<>();
 
   private boolean consumers;
@@ -76,10 +76,6 @@ final class BacklogScheduler extends Timeout {
   /** Returns how many readers are reading, queued, or holding a page. */
   int readers() {
     return waiting.size() + reading.size() + holding.size();
-  }
-
-  boolean holdsAny() {
-    return !holding.isEmpty();
   }
 
   /** Whether more readers hold a page than may read at once. */

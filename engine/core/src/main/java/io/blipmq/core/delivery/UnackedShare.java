@@ -31,11 +31,13 @@ final class UnackedShare extends Timeout {
 
   void add(long more) {
     bytes += more;
+    subscription.services().pages().countUnacked(more);
     exceeded = subscription.services().journaled() && !budget().mayHoldUnsettled(bytes);
   }
 
   void release(long less) {
     bytes -= less;
+    subscription.services().pages().countUnacked(-less);
   }
 
   /** Returns whether a consumer that holds a message must settle it before it gets another. */

@@ -28,7 +28,7 @@ public record EngineServices(
     TimerWheel timers,
     Optional<MessageLog> log,
     MemoryBudget budget,
-    MemoryBudget pages,
+    PageBudget pages,
     AtomicReference<List<LogNeeds.Pin>> pins,
     TrafficCounters tally,
     ArrivalClock arrivals,

@@ -1,0 +1,144 @@
+package io.blipmq.core.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.BacklogFixture;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.Engine;
+import io.blipmq.core.Engine.Got;
+import io.blipmq.core.Engine.Reader;
+import io.blipmq.core.MemoryLog;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Many subscriptions read their backlogs from the journal at the same time. */
+final class CatchingUpTogetherTest extends BacklogFixture {
+  private static final int LIMIT = 16 << 20;
+  private static final int LARGE = 500_000;
+  private static final Duration STEP = Duration.ofMillis(50);
+
+  CatchingUpTogetherTest() {
+    engine = Engine.on(BrokerConfig.defaults(LIMIT), new MemoryLog());
+  }
+
+  @ParameterizedTest(name = "{0} sessions")
+  @CsvSource({"8, 1.2", "30, 3"})
+  void mergesDoNotReadTheSameMessagesAgainAndAgain(int count, double maxReadsEach) {
+    engine = Engine.on(small(), new MemoryLog());
+    int messages = 300;
+    for (int i = 0; i < count; i++) {
+      engine.setReader("s" + i, "o/#").close();
+    }
+    for (int i = 0; i < 2_500; i++) {
+      publish("o/" + i % 10, i, i + 1);
+    }
+    List<Reader> sessions = returnAfterRestart(count);
+    int[] next = new int[count];
+    for (int step = 0; step < 2 * messages; step++) {
+      for (int i = 0; i < count; i++) {
+        List<Got> got = sessions.get(i).poll(Math.min(10, messages - next[i]));
+        for (Got one : got) {
+          assertThat(number(one)).isEqualTo(next[i]++);
+        }
+        sessions.get(i).ackAll(got);
+        sessions.get(i).consumer.addCredit(got.size(), 0);
+      }
+      engine.advance(STEP);
+    }
+    assertThat(next).containsOnly(messages);
+    assertThat((double) log().messagesRead() / count / messages).isBetween(0.5, maxReadsEach);
+  }
+
+  @ParameterizedTest(name = "{0} topics each")
+  @ValueSource(ints = {1, 3})
+  void sessionsThatAcknowledgeSlowlyTakeTurnsWithinTheLimit(int topics) {
+    int count = 60;
+    leaveMessages(count, topics, LARGE);
+    List<Reader> sessions = returnAfterRestart(count);
+    int received = 0;
+    for (int round = 0; round < 30 && engine.broker.lag() > 0; round++) {
+      List<Runnable> acks = receive(sessions, Duration.ofSeconds(5), LIMIT);
+      engine.publish("other", "there is room").confirmed();
+      acks.forEach(Runnable::run);
+      received += acks.size();
+    }
+    assertThat(received).isEqualTo(count * topics);
+    assertThat(log().messagesRead()).isLessThan(5 * received);
+    assertThat(engine.services().pages().usedBytes()).isZero();
+  }
+
+  @Test
+  void smallMessagesOfVeryManySessionsStayWithinTheMargin() {
+    leaveMessages(1_800, 1, 14_000);
+    List<Reader> sessions = returnAfterRestart(1_800);
+    for (int round = 0; round < 3; round++) {
+      receive(sessions, Duration.ofSeconds(1), LIMIT + LIMIT / 4).forEach(Runnable::run);
+    }
+    assertThat(engine.broker.lag()).isZero();
+  }
+
+  @Test
+  void sessionsThatNeverAcknowledgeLargeMessagesDoNotHoldBackSmallOnes() {
+    engine.setReader("sensor", "small").close();
+    publish("small", 0, 100);
+    leaveMessages(60, 1, LARGE);
+    receive(returnAfterRestart(60), Duration.ofSeconds(40), LIMIT + LIMIT / 4);
+
+    same(drain(engine.setReader("sensor")), range(0, 100));
+  }
+
+  @Test
+  void theLastSessionsGetTheMarginIfNobodyAcknowledges() {
+    leaveMessages(33, 1, LARGE);
+    List<Reader> sessions = returnAfterRestart(33);
+    receive(sessions, Duration.ofSeconds(20), LIMIT);
+    assertThat(engine.broker.stats().inFlight()).isLessThan(33);
+
+    receive(sessions, Duration.ofSeconds(20), LIMIT + LIMIT / 8);
+    assertThat(engine.broker.stats().inFlight()).isEqualTo(33);
+  }
+
+  @Test
+  void sessionsThatLeaveWhileTheyWaitAreServedWhenTheyReturn() {
+    leaveMessages(60, 1, LARGE);
+    returnAfterRestart(60).forEach(Reader::close);
+    engine.advance(STEP);
+    assertThat(engine.services().pages().usedBytes()).isZero();
+
+    assertThat(engine.setReader("s59").poll()).hasSize(1);
+  }
+
+  private void leaveMessages(int sessions, int topics, int bytes) {
+    for (int i = 0; i < sessions; i++) {
+      engine.setReader("s" + i, "d/" + i + "/#").close();
+      for (int topic = 0; topic < topics; topic++) {
+        engine.publish("d/" + i + "/" + topic, Message.of(new byte[bytes])).confirmed();
+      }
+    }
+  }
+
+  private List<Reader> returnAfterRestart(int sessions) {
+    log().checkpointDue(true);
+    engine.advance(Duration.ofSeconds(10));
+    engine = Engine.on(engine.config, log().crashAfterCheckpoint());
+    return IntStream.range(0, sessions).mapToObj(i -> engine.setReader("s" + i)).toList();
+  }
+
+  /** Polls for a while, checks the memory, and returns the acknowledgements that are due. */
+  private List<Runnable> receive(List<Reader> sessions, Duration time, long maxBytes) {
+    List<Runnable> acks = new ArrayList<>();
+    for (long step = time.dividedBy(STEP); step > 0; step--) {
+      sessions.forEach(one -> one.poll().forEach(got -> acks.add(() -> one.ack(got))));
+      assertThat(engine.services().budget().usedBytes()).isLessThan(maxBytes);
+      engine.advance(STEP);
+    }
+    return acks;
+  }
+}
