@@ -4,6 +4,31 @@ evaluation_interval: 1m
 tests:
   - interval: 1m
     input_series:
+      - series: 'blipmq_stalled_seconds{instance="a",part="journal"}'
+        values: '0x4 30 0'
+      - series: 'blipmq_log_lines_dropped_total{instance="a"}'
+        values: '0x4 9x20'
+    alert_rule_test:
+      - alertname: BlipMQStalled
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, part: journal}
+            exp_annotations:
+              summary: "a has stalled: journal"
+              description: See /healthz for the cause and the fix.
+      - alertname: BlipMQStalled
+        eval_time: 6m
+      - alertname: BlipMQLogLinesDropped
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: a is dropping log lines
+              description: Check the program or file that takes the broker's standard output.
+      - alertname: BlipMQLogLinesDropped
+        eval_time: 20m
+  - interval: 1m
+    input_series:
       - series: 'blipmq_wal_healthy{instance="a"}'
         values: '1x5 0x20'
       - series: 'blipmq_wal_stored_bytes{instance="a"}'

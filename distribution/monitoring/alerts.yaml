@@ -10,6 +10,20 @@ groups:
           summary: "{{ $labels.instance }} is refusing QoS 1 messages"
           description: "See /healthz for the cause and the fix. Usually the disk is full."
 
+      - alert: BlipMQStalled
+        expr: blipmq_stalled_seconds > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stalled: {{ $labels.part }}"
+          description: "See /healthz for the cause and the fix."
+
+      - alert: BlipMQLogLinesDropped
+        expr: increase(blipmq_log_lines_dropped_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is dropping log lines"
+          description: "Check the program or file that takes the broker's standard output."
+
       - alert: BlipMQJournalDamaged
         expr: blipmq_wal_damaged_stretches > 0
         labels: {severity: warning}

@@ -4,9 +4,11 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Explainer;
+import io.blipmq.core.port.Heartbeat;
 import io.blipmq.gateway.connection.BufferMemory;
 import io.blipmq.gateway.connection.ConnectionCheck;
 import io.blipmq.gateway.connection.Connections;
+import io.blipmq.gateway.connection.EventLoops;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.connection.IncidentCheck;
@@ -28,7 +30,6 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
@@ -71,7 +72,7 @@ public final class Gateway implements AutoCloseable {
   private final Protocols protocols;
   private final Transport transport;
   private final GatewayServices services;
-  private final EventLoopGroup loops;
+  private final EventLoops loops;
   private final Connections connections;
   private final List<Channel> listeners = new ArrayList<>();
   private final List<InetSocketAddress> addresses = new ArrayList<>();
@@ -79,7 +80,7 @@ public final class Gateway implements AutoCloseable {
   private volatile @Nullable Tls tls;
 
   /** The event loops for relayed JDK sockets, which epoll loops cannot serve. */
-  private @Nullable EventLoopGroup relayLoops;
+  private @Nullable EventLoops relayLoops;
 
   private Runnable atEnd = () -> {};
   private volatile Runnable whenStopped = () -> {};
@@ -271,6 +272,13 @@ public final class Gateway implements AutoCloseable {
           ConnectionInitializer.of(
               config, services, listener, spoken.apply(listener), tls, protocols.servesProbes()));
     }
+  }
+
+  /** Returns the heartbeats of the event loops. */
+  public List<Heartbeat> heartbeats() {
+    return Stream.concat(Stream.of(loops), Stream.ofNullable(relayLoops))
+        .flatMap(each -> each.heartbeats().stream())
+        .toList();
   }
 
   /** Returns a browser token on behalf of the program that embeds the broker. */

@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
+import io.blipmq.core.port.Heartbeat;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.http.Routes.Route;
@@ -88,6 +89,11 @@ public final class NodeGateway implements AutoCloseable {
     this.relays = relays;
     this.following = following;
     this.sentinel = sentinel;
+  }
+
+  /** Returns the heartbeats of the event loops that accept and relay connections. */
+  public List<Heartbeat> heartbeats() {
+    return following.heartbeats();
   }
 
   /**

@@ -3,7 +3,6 @@ package io.blipmq.gateway;
 import io.blipmq.gateway.connection.EventLoops;
 import io.blipmq.gateway.connection.balance.FewestLoops;
 import io.blipmq.gateway.connection.balance.LoopBalance;
-import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
@@ -48,7 +47,7 @@ record Transport(
   }
 
   /** Creates up to this many event loops; 0 means one per core. */
-  EventLoopGroup loops(int threads) {
+  EventLoops loops(int threads) {
     int count = threads == 0 ? Runtime.getRuntime().availableProcessors() : threads;
     return new EventLoops(count, handlers, balance.apply(count));
   }

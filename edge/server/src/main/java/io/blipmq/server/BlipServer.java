@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 
 /**
  * A server, either the daemon or embedded in a program. It consists of the status pages, which run
@@ -88,6 +89,7 @@ public final class BlipServer implements AutoCloseable {
         life.report(port(status), before, !embedded);
         serving = life;
       }
+      pages.watch();
       opened.keep();
       return new BlipServer(pages, status, users, serving);
     }
@@ -119,6 +121,11 @@ public final class BlipServer implements AutoCloseable {
       }
       return Gateway.start(config, broker, authenticator, routes);
     };
+  }
+
+  /** Adds the count of dropped log lines to the metrics. */
+  void reportDroppedLogLines(LongSupplier count) {
+    pages.droppedLogLines(count);
   }
 
   /** The broker, while this server has one. */
@@ -175,6 +182,7 @@ public final class BlipServer implements AutoCloseable {
     if (closing.compareAndSet(false, true)) {
       pages.stopping();
       serving.close();
+      pages.close();
       status.ifPresent(Gateway::close);
     }
   }

@@ -114,6 +114,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
       throw new StartFailedException(String.valueOf(e.getMessage()), e);
     }
     started.run();
+    pages.nodeLoops(member.ports.heartbeats());
     pages.cluster(member::view);
     StartReport.writeMember(
         config, cluster, statusPort, (System.nanoTime() - beforeNanos) / NANOS_PER_MILLI);

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,10 +110,12 @@ public final class ServerMain {
   private static int serve(ServerConfig config, PrintStream err) {
     // The log has only warnings so far, so the warm-up's connection does not appear in it.
     warmUp();
-    LogSetup.daemon(config.log().level().name(), config.log().format() == LogFormat.JSON);
+    LongSupplier droppedLines =
+        LogSetup.daemon(config.log().level().name(), config.log().format() == LogFormat.JSON);
     config.warnings().forEach(each -> logger().warn("event=config_warning reason=\"{}\"", each));
     StopSignals signals = new StopSignals();
     try (BlipServer server = start(config, signals)) {
+      server.reportDroppedLogLines(droppedLines);
       String signal = signals.await(server::reload);
       logger().info("event=signal name={} port={}", signal, server.port());
       return OK;

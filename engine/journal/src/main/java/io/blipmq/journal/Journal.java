@@ -6,6 +6,7 @@ import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.internal.JournalMarker;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.EventLoopThread;
+import io.blipmq.core.port.Heartbeat;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogSnapshot;
@@ -343,6 +344,11 @@ public final class Journal implements MessageLog {
     return context.counters().stats(context.log(), space);
   }
 
+  /** Returns the heartbeats of writing and syncing. Any thread; does not block. */
+  public List<Heartbeat> heartbeats() {
+    return List.of(writer.heartbeat, context.syncer().heartbeat);
+  }
+
   /** Returns the distribution of sync times. Any thread; does not block. */
   public SyncLatency syncLatency() {
     return context.counters().syncLatency();
@@ -370,6 +376,7 @@ public final class Journal implements MessageLog {
       before = state;
       state = State.CLOSED;
     }
+    context.syncer().disk().stopWaiting();
     snapshots.close();
     // The writer unlocks the folder when it ends, so no file may be replaced after that.
     reading.close();

@@ -5,6 +5,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.Blocking;
+import io.blipmq.core.port.Heartbeat;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.DiskFailures;
@@ -65,6 +66,8 @@ final class JournalWriter implements Runnable {
 
   /** Held by the thread that writes. Guards the fields below, unless they are thread-safe. */
   private final ReentrantLock writing = new ReentrantLock();
+
+  final Heartbeat heartbeat = new Heartbeat();
 
   private final JournalConfig config;
   private final Disk disk;
@@ -185,6 +188,7 @@ final class JournalWriter implements Runnable {
           || !take(queue.pollQuick(spare(), segments.room()))) {
         return false;
       }
+      heartbeat.working();
       writeAndSync();
       releaseGroup();
       long end = config.nanos().getAsLong();
@@ -221,6 +225,7 @@ final class JournalWriter implements Runnable {
   }
 
   private void storeGroup() {
+    heartbeat.working();
     try {
       Optional<BlipException> failure = health.failure();
       if (leftFailure != null) {
@@ -246,6 +251,7 @@ final class JournalWriter implements Runnable {
       spares.push(batch);
     }
     group.clear();
+    heartbeat.idle();
   }
 
   private void writeAndSync() throws IOException {

@@ -71,7 +71,7 @@ final class SegmentWriter {
   private long syncMarkSays;
 
   SegmentWriter(JournalConfig config, JournalContext context, boolean preallocate) {
-    disk = context.disk();
+    disk = context.syncer().disk();
     syncer = context.syncer();
     counters = context.counters();
     checkpoints = context.checkpoints();

@@ -1,6 +1,8 @@
 package io.blipmq.journal;
 
+import io.blipmq.core.port.Heartbeat;
 import io.blipmq.journal.disk.Disk;
+import io.blipmq.journal.disk.PatientDisk;
 import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.segment.LogEnd;
@@ -23,7 +25,10 @@ final class Syncer {
   /** Held during a sync. */
   private final Object running = new Object();
 
-  private final Disk disk;
+  /** Reported under {@link #running}. */
+  final Heartbeat heartbeat = new Heartbeat();
+
+  private final PatientDisk disk;
   private final JournalCounters counters;
 
   /** The open segments: sealed ones, then the active one. Guarded by itself, only briefly. */
@@ -44,12 +49,14 @@ final class Syncer {
   /** The id of the last durable record; changed under {@link #running}. */
   private volatile long syncedId;
 
-  /** Changed under {@link #running}. */
-  private volatile boolean syncing;
-
   Syncer(Disk disk, JournalCounters counters) {
-    this.disk = disk;
+    this.disk = new PatientDisk(disk);
     this.counters = counters;
+  }
+
+  /** Returns the disk for writes and syncs. */
+  PatientDisk disk() {
+    return disk;
   }
 
   /**
@@ -100,7 +107,7 @@ final class Syncer {
         throw failure;
       }
       long covered = writtenId;
-      syncing = true;
+      heartbeat.working();
       try {
         syncOnce();
         syncedId = covered;
@@ -108,14 +115,14 @@ final class Syncer {
         failure = e;
         throw e;
       } finally {
-        syncing = false;
+        heartbeat.idle();
       }
     }
   }
 
   /** Returns whether a sync is running, which may block a write. Any thread; does not block. */
   boolean isSyncing() {
-    return syncing;
+    return heartbeat.step() != Heartbeat.IDLE;
   }
 
   private void syncOnce() throws IOException {
@@ -148,6 +155,7 @@ final class Syncer {
       try (SegmentFile file = disk.open(name)) {
         long start = System.nanoTime();
         file.sync();
+        heartbeat.working();
         counters.synced(System.nanoTime() - start);
       }
     }

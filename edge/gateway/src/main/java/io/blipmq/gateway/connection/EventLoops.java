@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.core.port.Heartbeat;
 import io.blipmq.gateway.connection.balance.FewestLoops;
 import io.blipmq.gateway.connection.balance.LoopBalance;
 import io.netty.channel.IoEventLoop;
@@ -41,6 +42,11 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     return loops.get(balance.place(System.nanoTime()));
   }
 
+  /** Returns the heartbeat of each loop. */
+  public List<Heartbeat> heartbeats() {
+    return loops.stream().map(Loop::heartbeat).toList();
+  }
+
   @Override
   protected IoEventLoop newChild(Executor executor, IoHandlerFactory handlers, Object... args) {
     return new Loop(this, executor, handlers);
@@ -64,6 +70,10 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
           group,
           executor,
           own -> new FairIoHandler(handlers.newHandler(own), Ticker.systemTicker()));
+    }
+
+    private Heartbeat heartbeat() {
+      return ((FairIoHandler) ioHandler()).heartbeat;
     }
 
     private EventLoops group() {

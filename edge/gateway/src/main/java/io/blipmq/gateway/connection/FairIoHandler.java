@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.core.port.Heartbeat;
 import io.netty.channel.Channel;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoHandle;
@@ -46,6 +47,9 @@ final class FairIoHandler implements IoHandler {
   static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(5);
   static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** Idle only while the loop waits for its sockets. */
+  final Heartbeat heartbeat = new Heartbeat();
+
   private final IoHandler transport;
   private final Ticker clock;
   private final Lane changing = new Lane();
@@ -67,7 +71,9 @@ final class FairIoHandler implements IoHandler {
   public int run(IoHandlerContext context) {
     turn++;
     begun = false;
+    heartbeat.idle();
     int events = transport.run(context);
+    heartbeat.working();
     changing.endTurn();
     quiet.endTurn();
     return events;
@@ -98,6 +104,7 @@ final class FairIoHandler implements IoHandler {
   @Override
   public void destroy() {
     transport.destroy();
+    heartbeat.idle();
   }
 
   @Override
@@ -182,6 +189,7 @@ final class FairIoHandler implements IoHandler {
     public final void handle(IoRegistration registration, IoEvent event) {
       if (!begun) {
         begun = true;
+        heartbeat.working();
         nowNanos = clock.nanoTime();
       }
       Lane own = lane == null ? join(event) : lane;

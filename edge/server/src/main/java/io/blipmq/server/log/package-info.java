@@ -3,7 +3,7 @@
  * key=value …}.
  *
  * <pre>
- *   slf4j ─▶ Logback ─▶ LineLayout or JsonLayout ─▶ standard output (daemon)
+ *   slf4j ─▶ Logback ─▶ LineLayout or JsonLayout ─▶ LogOutput ─▶ standard output (daemon)
  *                   └────▶ LineLayout ─▶ standard error (any other program)
  *                ▲
  *                └── LogSetup: found by Logback when it starts; no XML is read, which would take

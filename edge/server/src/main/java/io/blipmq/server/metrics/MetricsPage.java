@@ -50,7 +50,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
    *
    * @param cluster empty for a single node
    */
-  String text(Figures figures, Optional<ClusterView> cluster) {
+  String text(Figures figures, Optional<ClusterView> cluster, ProcessFigures process) {
     Exposition out = new Exposition();
     // Rank by a counter that only grows, so that the selection of topics is fairly stable.
     Ranking<TopicStats> topics = new Ranking<>(maxTopics, TopicStats::published);
@@ -79,7 +79,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     attempts(out, figures.attempts());
     new ConnectorMetrics(out, figures.connectors()).write();
     cluster.ifPresent(view -> ClusterMetrics.write(out, view));
-    ProcessMetrics.write(out);
+    ProcessMetrics.write(out, process);
     return out.text();
   }
 
@@ -88,11 +88,12 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
    *
    * @param journal empty while the journal is not open
    */
-  static String text(Optional<JournalFigures> journal, ClusterView cluster) {
+  static String text(
+      Optional<JournalFigures> journal, ClusterView cluster, ProcessFigures process) {
     Exposition out = new Exposition();
     journal.ifPresent(figures -> journal(out, figures));
     ClusterMetrics.write(out, cluster);
-    ProcessMetrics.write(out);
+    ProcessMetrics.write(out, process);
     return out.text();
   }
 

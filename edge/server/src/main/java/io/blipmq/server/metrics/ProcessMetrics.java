@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Writes JVM and process metrics under the names that common dashboards use. */
+/** Writes the process's metrics; those of the JVM have the names that common dashboards use. */
 final class ProcessMetrics {
   private static final Path STATUS = Path.of("/proc/self/status");
   private static final double MILLIS = 1e3;
@@ -15,7 +15,19 @@ final class ProcessMetrics {
 
   private ProcessMetrics() {}
 
-  static void write(Exposition out) {
+  static void write(Exposition out, ProcessFigures figures) {
+    out.family(
+        "blipmq_stalled_seconds",
+        Exposition.Type.GAUGE,
+        "How long a stalled part has made no progress; otherwise 0.");
+    for (Watchdog.Part part : Watchdog.Part.values()) {
+      long seconds = figures.stalls().getOrDefault(part, 0L);
+      out.sample("blipmq_stalled_seconds", seconds, "part", part.label());
+    }
+    out.counter(
+        "blipmq_log_lines_dropped_total",
+        "Log lines dropped because standard output was not read.",
+        figures.droppedLogLines());
     Runtime runtime = Runtime.getRuntime();
     out.gauge(
             "process_start_time_seconds",

@@ -1,8 +1,9 @@
 package io.blipmq.server.metrics;
 
 import io.blipmq.core.Broker;
+import io.blipmq.core.port.Heartbeat;
 import io.blipmq.core.port.MessageLog;
-import io.blipmq.gateway.connection.GatewayStats;
+import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Response;
 import io.blipmq.gateway.http.Routes;
@@ -13,24 +14,30 @@ import io.blipmq.wire.JsonWriter;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The daemon's pages: {@code /metrics}, {@code /healthz}, {@code /readyz} and {@code /leaderz}, and
  * a redirect from {@code /} to the console. Any thread.
  */
-public final class StatusPages {
+public final class StatusPages implements AutoCloseable {
   private static final String HINT =
       "the available pages are /metrics, /healthz, /readyz and /leaderz";
 
   private final MetricsPage metrics;
+  private final Watchdog watchdog = new Watchdog(this::heartbeats);
   private volatile @Nullable Running running;
   private volatile @Nullable Journal following;
   private volatile @Nullable Supplier<ClusterView> cluster;
   private volatile @Nullable ConsoleAddress console;
   private volatile boolean stopping;
+  private volatile List<Heartbeat> nodeLoops = List.of();
+  private volatile LongSupplier droppedLogLines = () -> 0;
 
   /** Where the console is served. */
   private record ConsoleAddress(String scheme, int port) {
@@ -49,13 +56,13 @@ public final class StatusPages {
   private record Running(
       Broker broker,
       Optional<Journal> journal,
-      GatewayStats connections,
+      Gateway gateway,
       Supplier<List<ConnectorStats>> connectors) {
     Figures figures() {
       return new Figures(
           broker.stats(),
           broker.awakeTopics(),
-          connections,
+          gateway.stats(),
           new JournalFigures(
               broker.logStats(),
               broker.logHealth(),
@@ -81,20 +88,57 @@ public final class StatusPages {
     return new Routes(
         List.of(
             new Route(HttpMethod.GET, "/", true, false, this::home),
-            Route.page("/metrics", this::metrics),
+            // The figures need locks that a stalled thread may hold, and the probes must answer.
+            new Route(HttpMethod.GET, "/metrics", true, false, e -> e.answerSlowly(this::metrics)),
             Route.page("/healthz", this::health),
             Route.page("/readyz", this::readiness),
             Route.page("/leaderz", this::leadership)),
         HINT);
   }
 
+  /** Starts watching for stalls, until {@link #close}. */
+  public void watch() {
+    watchdog.start();
+  }
+
+  @Override
+  public void close() {
+    watchdog.close();
+  }
+
+  /** Also watches the event loops that a cluster node runs whether it leads or not. */
+  public void nodeLoops(List<Heartbeat> loops) {
+    nodeLoops = loops;
+  }
+
+  /** Reports this count of the lines that the daemon's log has dropped. */
+  public void droppedLogLines(LongSupplier count) {
+    droppedLogLines = count;
+  }
+
+  private List<Heartbeat> heartbeats(Watchdog.Part part) {
+    return switch (part) {
+      case JOURNAL -> journal().map(Journal::heartbeats).orElse(List.of());
+      case EVENT_LOOP ->
+          Stream.concat(
+                  nodeLoops.stream(),
+                  Stream.ofNullable(running).flatMap(now -> now.gateway().heartbeats().stream()))
+              .toList();
+    };
+  }
+
+  private Optional<Journal> journal() {
+    Running now = running;
+    return now == null ? Optional.ofNullable(following) : now.journal();
+  }
+
   /** Enters the running state, and reports on this broker. */
   public synchronized void running(
       Broker broker,
       Optional<Journal> journal,
-      GatewayStats connections,
+      Gateway gateway,
       Supplier<List<ConnectorStats>> connectors) {
-    running = new Running(broker, journal, connections, connectors);
+    running = new Running(broker, journal, gateway, connectors);
     Optional.ofNullable(cluster).map(ClusterCheck::new).ifPresent(broker.explainer()::add);
   }
 
@@ -164,11 +208,12 @@ public final class StatusPages {
   public Response metrics() {
     Running now = running;
     Optional<ClusterView> view = view();
+    var process = new ProcessFigures(watchdog.stalls(), droppedLogLines.getAsLong());
     if (now != null) {
-      return figures(metrics.text(now.figures(), view));
+      return figures(metrics.text(now.figures(), view, process));
     } else if (view.isPresent()) {
       Optional<JournalFigures> journal = Optional.ofNullable(following).map(JournalFigures::of);
-      return figures(MetricsPage.text(journal, view.get()));
+      return figures(MetricsPage.text(journal, view.get(), process));
     }
     return Response.text(503, "text/plain; charset=utf-8", "starting; try again in a moment\n");
   }
@@ -191,9 +236,8 @@ public final class StatusPages {
 
   private Response health() {
     Running now = running;
-    Optional<Journal> journal = now == null ? Optional.ofNullable(following) : now.journal();
     Optional<String> full = now == null ? Optional.empty() : now.broker().stateProblem();
-    return health(state(), journalHealth(), damages(journal), full, view());
+    return health(state(), journalHealth(), damages(journal()), full, view(), watchdog.stalls());
   }
 
   private Response readiness() {
@@ -210,12 +254,14 @@ public final class StatusPages {
       MessageLog.Health journal,
       List<Damage> damages,
       Optional<String> stateProblem,
-      Optional<ClusterView> cluster) {
+      Optional<ClusterView> cluster,
+      Map<Watchdog.Part, Long> stalls) {
     boolean ok =
         journal.healthy()
             && journal.reason().isEmpty()
             && damages.isEmpty()
             && stateProblem.isEmpty()
+            && stalls.isEmpty()
             && cluster.flatMap(StatusPages::problem).isEmpty();
     JsonWriter json = new JsonWriter().beginObject().name("status").value(ok ? "ok" : "degraded");
     json.name("state").value(state.text()).name("journal").beginObject();
@@ -225,6 +271,11 @@ public final class StatusPages {
     json.endArray().endObject();
     stateProblem.ifPresent(
         reason -> json.name("memory").beginObject().name("reason").value(reason).endObject());
+    if (!stalls.isEmpty()) {
+      json.name("stalled").beginObject();
+      stalls.forEach((part, seconds) -> json.name(part.label()).value(part.reason(seconds)));
+      json.endObject();
+    }
     cluster.ifPresent(view -> write(json.name("cluster"), view));
     return Response.text(200, Response.JSON, json.endObject() + "\n");
   }

@@ -8,9 +8,9 @@
  *                    BlipServer ── broker, journal ──┘    └── Figures ─┘
  * </pre>
  *
- * <p>Everything is read when it is asked for, by the event loop of these pages; nothing is kept.
- * The text format is written by hand because the Prometheus client library rejects several released
- * counter names, which do not end in {@code _total}.
+ * <p>Everything is read when it is asked for, except stalls, which the {@code Watchdog} looks for
+ * on its own thread. The text format is written by hand because the Prometheus client library
+ * rejects several released counter names, which do not end in {@code _total}.
  */
 @NullMarked
 package io.blipmq.server.metrics;

@@ -25,7 +25,10 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** What the pages say. */
+// style: all pages are checked against one set of figures and cluster views
 final class StatusPagesTest {
+  private static final ProcessFigures PROCESS =
+      new ProcessFigures(Map.of(Watchdog.Part.JOURNAL, 12L), 7);
   private static final Pattern SAMPLE =
       Pattern.compile(
           "([a-zA-Z_:][a-zA-Z0-9_:]*)(\\{(?:[a-z_]+=\"(?:[^\"\\\\]|\\\\[\\\\n\"])*\",?)+})?"
@@ -180,8 +183,31 @@ final class StatusPagesTest {
                     MessageLog.Health.OK,
                     List.of(),
                     Optional.of("new topics are refused"),
-                    SINGLE)))
+                    SINGLE,
+                    Map.of())))
         .contains("\"status\":\"degraded\"", "\"memory\":{\"reason\":\"new topics are refused\"}");
+  }
+
+  @Test
+  void reportsStallsAndDroppedLogLines() {
+    Response health =
+        StatusPages.health(
+            ServerState.RUNNING,
+            MessageLog.Health.OK,
+            List.of(),
+            Optional.empty(),
+            SINGLE,
+            PROCESS.stalls());
+
+    assertThat(health.status().code()).isEqualTo(200);
+    assertThat(text(health))
+        .startsWith("{\"status\":\"degraded\"")
+        .contains("\"stalled\":{\"journal\":\"the journal has made no progress for 12 seconds");
+    assertThat(metrics())
+        .contains(
+            "blipmq_stalled_seconds{part=\"journal\"} 12\n",
+            "blipmq_stalled_seconds{part=\"event_loop\"} 0\n",
+            "blipmq_log_lines_dropped_total 7\n");
   }
 
   @Test
@@ -301,7 +327,12 @@ final class StatusPagesTest {
   void isHealthyAndReadyWhileRunning() {
     Response healthy =
         StatusPages.health(
-            ServerState.RUNNING, MessageLog.Health.OK, List.of(), Optional.empty(), SINGLE);
+            ServerState.RUNNING,
+            MessageLog.Health.OK,
+            List.of(),
+            Optional.empty(),
+            SINGLE,
+            Map.of());
     Response ready = StatusPages.readiness(ServerState.RUNNING, MessageLog.Health.OK, SINGLE);
 
     assertThat(healthy.status().code()).isEqualTo(200);
@@ -320,7 +351,8 @@ final class StatusPagesTest {
         .as("consumers must get in to make room")
         .isEqualTo(200);
     Response alive =
-        StatusPages.health(ServerState.RUNNING, stats.health, List.of(), Optional.empty(), SINGLE);
+        StatusPages.health(
+            ServerState.RUNNING, stats.health, List.of(), Optional.empty(), SINGLE, Map.of());
     Response notReady = StatusPages.readiness(ServerState.RUNNING, stats.health, SINGLE);
 
     assertThat(alive.status().code()).isEqualTo(200);
@@ -339,7 +371,12 @@ final class StatusPagesTest {
     assertThat(
             text(
                 StatusPages.health(
-                    ServerState.RUNNING, MessageLog.Health.OK, damages, Optional.empty(), SINGLE)))
+                    ServerState.RUNNING,
+                    MessageLog.Health.OK,
+                    damages,
+                    Optional.empty(),
+                    SINGLE,
+                    Map.of())))
         .contains("\"status\":\"degraded\"", "\"healthy\":true", "records 9 to 10 are lost\"]");
     assertThat(samples()).containsEntry("wal_damaged_stretches", 1.0);
   }
@@ -379,7 +416,7 @@ final class StatusPagesTest {
     assertThat(
             text(
                 StatusPages.health(
-                    ServerState.FOLLOWING, ok, List.of(), Optional.empty(), cluster)))
+                    ServerState.FOLLOWING, ok, List.of(), Optional.empty(), cluster, Map.of())))
         .contains(
             "\"status\":\"ok\",\"state\":\"following\"",
             "\"cluster\":{\"node\":\"n1\",\"role\":\"follower\",\"leader\":\"n2\",\"reason\":\"\"}");
@@ -394,7 +431,8 @@ final class StatusPagesTest {
     MessageLog.Health ok = MessageLog.Health.OK;
 
     Response health =
-        StatusPages.health(ServerState.RUNNING, ok, List.of(), Optional.empty(), Optional.of(view));
+        StatusPages.health(
+            ServerState.RUNNING, ok, List.of(), Optional.empty(), Optional.of(view), Map.of());
     assertThat(health.status().code()).isEqualTo(200);
     assertThat(text(health))
         .contains("degraded", "n2 has not caught up", "n1 gets no response from n3");
@@ -406,7 +444,7 @@ final class StatusPagesTest {
     assertThat(findings)
         .extracting(Finding::title)
         .containsExactly("Node n2 is behind", "Node n3 is not responding");
-    assertThat(page.text(stats.figures(), Optional.of(view)))
+    assertThat(page.text(stats.figures(), Optional.of(view), PROCESS))
         .contains(
             "blipmq_cluster_healthy 0\n",
             "blipmq_cluster_node_up{node=\"n2\"} 1\n",
@@ -474,7 +512,8 @@ final class StatusPagesTest {
                       MessageLog.Health.OK,
                       List.of(),
                       Optional.empty(),
-                      cluster)))
+                      cluster,
+                      Map.of())))
           .contains("\"status\":\"degraded\"", reason);
     });
   }
@@ -491,7 +530,7 @@ final class StatusPagesTest {
   }
 
   private String metrics() {
-    return page.text(stats.figures(), Optional.of(LEADER));
+    return page.text(stats.figures(), Optional.of(LEADER), PROCESS);
   }
 
   private static String text(Response response) {

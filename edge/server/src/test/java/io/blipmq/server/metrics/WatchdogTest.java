@@ -1,0 +1,42 @@
+package io.blipmq.server.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.core.port.Heartbeat;
+import io.blipmq.server.metrics.Watchdog.Part;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class WatchdogTest {
+  private final Heartbeat first = new Heartbeat();
+  private final Heartbeat second = new Heartbeat();
+  private final Watchdog watchdog =
+      new Watchdog(part -> part == Part.EVENT_LOOP ? List.of(first, second) : List.of());
+
+  /** Runs checks while the first loop is busy and makes progress. */
+  private Map<Part, Long> stallsAfter(int checks) {
+    for (int i = 0; i < checks; i++) {
+      first.working();
+      watchdog.check();
+    }
+    return watchdog.stalls();
+  }
+
+  @Test
+  void neitherABusyNorAnIdleLoopIsStalled() {
+    assertThat(stallsAfter(100)).isEmpty();
+  }
+
+  @Test
+  void oneLoopIsStalledFromTenChecksInOneStepUntilItsNextStep() {
+    second.working();
+    assertThat(stallsAfter(10)).isEmpty();
+    assertThat(stallsAfter(1)).isEqualTo(Map.of(Part.EVENT_LOOP, 10L));
+    assertThat(stallsAfter(5)).isEqualTo(Map.of(Part.EVENT_LOOP, 15L));
+
+    second.idle();
+    second.working();
+    assertThat(stallsAfter(1)).isEmpty();
+  }
+}
