@@ -140,6 +140,19 @@ final class ArrivalMerge {
     return Math.min(horizon, next - 1);
   }
 
+  /** Returns how far the cursors that are not delivering have come; see {@link OldPlace}. */
+  Bookmark.Mark othersAmongOld(Cursor cursor, long lastOld) {
+    if (limit > 0) {
+      return OldPlace.othersBelow(limit > lastOld ? OldPlace.ALL : limit);
+    }
+    Head probe = new Head(cursor);
+    probe.arrival = lastOld + 1;
+    Head newestOld = heads.floor(probe);
+    return newestOld != null && newestOld.arrival > 0
+        ? Bookmark.Mark.START
+        : OldPlace.EARLIER_FINISHED;
+  }
+
   /** Whether the message that is being delivered overtakes others. */
   boolean isOvertaking() {
     return overtaking;

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param epoch the run of the broker that issued it
  * @param finished the subscriber has got every message before this mark
- * @param passed it has also got every memory-only message before this mark
+ * @param passed it has also got every memory-only message before this mark. With the number 0, both
+ *     marks describe an {@link OldPlace}
  * @param replay null unless it is still reading what was stored before it subscribed
  * @param scanOwed whether it must get the retained values again
  */

@@ -32,6 +32,9 @@ final class GapDetector {
 
   private @Nullable Replay replay;
 
+  /** Null unless a replay has resumed before its first numbered mark. */
+  private @Nullable OldPlace old;
+
   /** The holes that are not judged yet; null unless a resume is reading up to its bookmark. */
   private @Nullable Map<Cursor, Missed> holes;
 
@@ -43,18 +46,17 @@ final class GapDetector {
   }
 
   /** Sets the place before which nothing counts as missed. */
-  void begin(Mark mark, @Nullable Replay started) {
+  void begin(Mark mark, @Nullable Replay started, @Nullable OldPlace amongOld) {
+    old = amongOld;
     start = mark;
     replay = started;
     holes = null;
   }
 
   /** Returns a place as a partition understands it. */
-  ArrivalMark place(Mark mark, Cursor cursor) {
+  ArrivalMark place(Mark mark) {
     long since = replay == null ? mark.number() : replay.since();
-    int order = mark.number() == 0 ? Long.compare(Mark.source(cursor), mark.source()) : 0;
-    long offset = order == 0 ? mark.offset() : order < 0 ? Long.MAX_VALUE : 0;
-    return new ArrivalMark(mark.number(), offset, since);
+    return new ArrivalMark(mark.number(), mark.offset(), since);
   }
 
   /** Notes that a resume reads the log. */
@@ -83,6 +85,11 @@ final class GapDetector {
 
   /** Judges a range of offsets that ends without an acknowledgement. */
   void ended(Cursor cursor, long from, long to, Outcome outcome) {
+    if (old != null
+        && (outcome == Outcome.SKIPPED || outcome == Outcome.EXPIRED)
+        && isOldAndFinished(old, cursor, from, to)) {
+      return;
+    }
     String reason = reason(outcome);
     if (reason == null) {
       return;
@@ -93,7 +100,7 @@ final class GapDetector {
       return;
     }
     Chunk chunk = cursor.backlog().walker.chunk;
-    boolean atHand = to == from + 1 && from >= chunk.base() && from < chunk.end();
+    boolean atHand = isAtHand(chunk, from, to);
     Message message = atHand ? chunk.message(from) : null;
     if (message != null) {
       if (cursor.whyUnwanted(from, message) == null
@@ -108,6 +115,18 @@ final class GapDetector {
         holes.merge(cursor, missed, Missed::or);
       }
     }
+  }
+
+  /** A cursor can pass over such a message without asking whether it is finished. */
+  private static boolean isOldAndFinished(OldPlace old, Cursor cursor, long from, long to) {
+    Chunk chunk = cursor.backlog().walker.chunk;
+    return from >= cursor.position()
+        && isAtHand(chunk, from, to)
+        && old.covers(cursor, from, chunk.arrival(from));
+  }
+
+  private static boolean isAtHand(Chunk chunk, long from, long to) {
+    return to == from + 1 && from >= chunk.base() && from < chunk.end();
   }
 
   private static @Nullable String reason(Outcome outcome) {
@@ -152,9 +171,10 @@ final class GapDetector {
   }
 
   private Missed missed(Cursor cursor, long from, long to) {
-    return from >= to
-        ? Missed.NONE
-        : cursor.partition().arrivals().missed(from, to, place(start, cursor));
+    if (old != null) {
+      return old.missed(cursor, from, to);
+    }
+    return from >= to ? Missed.NONE : cursor.partition().arrivals().missed(from, to, place(start));
   }
 
   /** Adds a gap whose messages are unknown, so that a filter may have rejected all of them. */

@@ -7,6 +7,7 @@ import io.blipmq.core.delivery.Bookmark.Replay;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Missed;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.PartitionArrivals.Seek;
 import io.blipmq.core.topic.ReadPosition;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * Places a subscriber's cursors at a bookmark, and recognizes the messages that the bookmark
  * covers. It never reads the log itself. Use it under the subscription's lock.
  */
-record Resumption(Bookmark bookmark, GapDetector gaps) {
+record Resumption(Bookmark bookmark, GapDetector gaps, @Nullable OldPlace old) {
   /** Moves a cursor back from the latest message. */
   void place(Cursor cursor) {
-    var seek = cursor.partition().arrivals().seek(gaps.place(bookmark.finished(), cursor));
+    var seek = seek(cursor);
     ReadPosition position = seek.position();
     long from = Math.max(seek.from(), firstOffset());
     ReadPosition start = replayStart(cursor);
@@ -33,6 +34,12 @@ record Resumption(Bookmark bookmark, GapDetector gaps) {
       new CursorSeek(cursor).reset(position);
     }
     gaps.skippedGone(cursor, from, cursor.position());
+  }
+
+  private Seek seek(Cursor cursor) {
+    return old == null
+        ? cursor.partition().arrivals().seek(gaps.place(bookmark.finished()))
+        : old.seek(cursor, firstOffset());
   }
 
   /** Returns where a replay from an offset or a time began; null for any other start. */
@@ -50,7 +57,7 @@ record Resumption(Bookmark bookmark, GapDetector gaps) {
     }
     // A start beyond a partition's end meant its next message.
     ReadPosition next =
-        partition.arrivals().seek(gaps.place(Mark.through(replay.since()), cursor)).position();
+        partition.arrivals().seek(gaps.place(Mark.through(replay.since()))).position();
     return next.offset() < start.offset()
         ? new ReadPosition(next.chunk(), next.offset(), start.notBeforeMillis())
         : start;
@@ -63,7 +70,7 @@ record Resumption(Bookmark bookmark, GapDetector gaps) {
 
   /** Leaves a cursor at the latest message, and notes a gap if that may skip any. */
   void noteSkipped(Cursor cursor) {
-    var seek = cursor.partition().arrivals().seek(gaps.place(bookmark.finished(), cursor));
+    var seek = seek(cursor);
     gaps.skippedGone(cursor, seek.from(), seek.position().offset());
     if (seek.position().offset() < cursor.position()) {
       gaps.add(Missed.POSSIBLE, "a subscriber with priorities resumes at the latest message");
@@ -76,12 +83,14 @@ record Resumption(Bookmark bookmark, GapDetector gaps) {
     long number = chunk.arrival(offset);
     Mark mark = Mark.after(number, cursor, offset);
     Replay replay = bookmark.replay();
-    if (!mark.isAfter(bookmark.finished())) {
+    if (old == null ? !mark.isAfter(bookmark.finished()) : old.covers(cursor, offset, number)) {
       gaps.skippedFinished(cursor);
       return true;
     }
     return (replay != null && number <= replay.since() && offset < firstOffset())
-        || (!mark.isAfter(bookmark.passed()) && cursor.partition().droppable(message));
+        || (number > 0
+            && !mark.isAfter(bookmark.passed())
+            && cursor.partition().droppable(message));
   }
 
   /** Returns whether no message after a mark is covered. */

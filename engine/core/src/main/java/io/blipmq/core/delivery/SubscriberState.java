@@ -111,7 +111,7 @@ public final class SubscriberState {
         replay = new Replay(since, subscription.services().millis(), start);
         finished = Mark.START;
       }
-      gaps.begin(finished, replay);
+      gaps.begin(finished, replay, null);
       if (start instanceof StartPosition.Offset(long offset) && offset > 0) {
         noteGone(offset);
       }
@@ -135,18 +135,24 @@ public final class SubscriberState {
    * @param cleared whether a retained value may have been cleared without a message
    * @return whether there is a gap to tell
    */
-  public boolean resume(Bookmark bookmark, Missed missed, String reason, boolean cleared) {
+  public boolean resume(Bookmark given, Missed missed, String reason, boolean cleared) {
     return subscription.lock.call(() -> {
-      Resumption resumed = new Resumption(bookmark, gaps);
+      Replay begun = given.replay();
+      Bookmark bookmark = OldPlace.converted(given, lastOld(begun));
+      OldPlace old =
+          begun != null && bookmark.finished().number() == 0
+              ? new OldPlace(bookmark, lastOld(begun), begun.since())
+              : null;
+      Resumption resumed = new Resumption(bookmark, gaps, old);
       if (ordered) {
         finished = bookmark.finished();
         passed = bookmark.passed();
         replay = bookmark.replay();
         resumption = resumed;
-        gaps.begin(finished, replay);
+        gaps.begin(finished, replay, old);
         subscription.cursors.visitAll(resumed::place);
       } else {
-        gaps.begin(bookmark.finished(), bookmark.replay());
+        gaps.begin(bookmark.finished(), bookmark.replay(), old);
         subscription.cursors.visitAll(resumed::noteSkipped);
         begin(new StartPosition.Latest(), clock.last());
       }
@@ -154,6 +160,11 @@ public final class SubscriberState {
       gaps.add(missed, reason);
       return gaps.hasUntold();
     });
+  }
+
+  /** Returns the number up to which a replay's marks describe an {@link OldPlace}. */
+  private long lastOld(@Nullable Replay begun) {
+    return begun == null ? 0 : Math.min(clock.lastUnnumbered(), begun.since());
   }
 
   // ---- delivering
@@ -198,7 +209,12 @@ public final class SubscriberState {
       }
       Mark finishedBefore = finished;
       Mark passedBefore = passed;
-      finish(Mark.after(cursor.backlog().walker.arrival(), cursor, offset));
+      long number = cursor.backlog().walker.arrival();
+      if (finished.number() == 0 && number <= lastOld(replay)) {
+        finishOld(cursor, offset);
+      } else {
+        finish(Mark.after(number, cursor, offset));
+      }
       if (!sink.accept(cursor, offset, attempt, qos, message)) {
         finished = finishedBefore;
         passed = passedBefore;
@@ -221,6 +237,17 @@ public final class SubscriberState {
       } else if (merge.overtakesOnlyJournaled(mark.number())) {
         passed = passed.max(mark);
       }
+    }
+
+    private void finishOld(Cursor cursor, long offset) {
+      ArrivalMerge merge = subscription.dispatcher.merge();
+      Mark others =
+          merge == null
+              ? OldPlace.othersBelow(OldPlace.ALL)
+              : merge.othersAmongOld(cursor, lastOld(replay));
+      // After a resume, the other cursors may not have passed their finished messages yet.
+      passed = finished.source() == Mark.source(cursor) ? passed.max(others) : others;
+      finished = Mark.after(0, cursor, offset);
     }
 
     void tellGap() {
@@ -262,7 +289,7 @@ public final class SubscriberState {
       if (through >= finished.number()) {
         gaps.judgeHoles();
       }
-      if (through > 0 && !gaps.hasUntold() && consumer.ended == null) {
+      if (through >= Math.max(1, lastOld(replay)) && !gaps.hasUntold() && consumer.ended == null) {
         finished = finished.max(Mark.through(through));
       }
     });
