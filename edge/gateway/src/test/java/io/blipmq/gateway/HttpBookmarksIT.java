@@ -255,6 +255,35 @@ final class HttpBookmarksIT {
   }
 
   @Test
+  void aPolyfillResumesWithItsIdInTheQuery() {
+    List.of("1", "2", "3").forEach(payload -> publish("a", payload));
+    for (String stream : List.of(ALL + "?", ONE + "?", "events?topics=t/a&after=&")) {
+      String target = stream + "from=earliest";
+      String again = target + "&lastEventId=" + read(target, "", "1");
+      read(again, read(again, "", "2"), "3");
+      read(target + "&lastEventId=", "", "1");
+    }
+    String first = read(ALL + "?from=earliest", "", "1");
+    read(ALL + "?after=" + first + "&lastEventId=" + read(ALL, first, "2"), "", "3");
+    try (Events plain = new Events(ALL + "?lastEventId=" + first)) {
+      assertThat(List.of(plain.event(), plain.event()))
+          .as("no named event")
+          .doesNotContain("bookmark");
+    }
+  }
+
+  @Test
+  void aStreamNamesItsCharsetExceptToBrowsers() {
+    for (String target : List.of(ONE, "events?topics=t/a", "live")) {
+      try (Events program = new Events(target);
+          Events browser = new Events(target, "User-Agent: Mozilla/5.0")) {
+        assertThat(program.head).contains(": text/event-stream; charset=utf-8\r\n");
+        assertThat(browser.head).contains(": text/event-stream\r\n");
+      }
+    }
+  }
+
+  @Test
   void badRequestsAreRefused() {
     for (String target :
         List.of(

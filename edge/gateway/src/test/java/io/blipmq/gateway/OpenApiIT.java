@@ -407,7 +407,7 @@ final class OpenApiIT {
       assertThat(answer.body()).isEmpty();
       return answer.body().isEmpty() ? document : answer.json();
     }
-    String type = answer.headers().firstValue("content-type").orElseThrow();
+    String type = answer.headers().firstValue("content-type").orElseThrow().split(";", -1)[0];
     JsonNode schema = response.get("content").get(type);
     assertThat(schema).as(what + " answers " + type).isNotNull();
     ObjectNode self = ((ObjectNode) schema.get("schema").deepCopy());

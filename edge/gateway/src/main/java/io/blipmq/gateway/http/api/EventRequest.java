@@ -33,10 +33,13 @@ record EventRequest(
    */
   static final String NO_BOOKMARK = "none";
 
+  /** Where polyfills of EventSource send their last id, to avoid a CORS preflight. */
+  static final String POLYFILL_ID = "lastEventId";
+
   private static final String LAST_EVENT_ID = "Last-Event-ID";
   private static final String AFTER = "after";
   private static final List<String> PARAMETERS =
-      List.of("topics", "from", "filter", "retained", AFTER);
+      List.of("topics", "from", "filter", "retained", AFTER, POLYFILL_ID);
 
   /** Reads a request for the topic or pattern in its path. */
   static EventRequest forTopic(Request request) {
@@ -70,11 +73,12 @@ record EventRequest(
       }
       options = options.withRetained();
     }
-    // A browser repeats its first URL when it reconnects, so the header is the newer id.
+    // A browser repeats its first URL when it reconnects, so after is the oldest id.
     Optional<String> lastId =
         request
             .header(LAST_EVENT_ID)
             .filter(id -> !id.isEmpty())
+            .or(() -> query.text(POLYFILL_ID).filter(id -> !id.isEmpty()))
             .or(() -> query.text(AFTER))
             .filter(id -> !id.isEmpty() && (asks || !query.flag("retained")));
     return new EventRequest(topics, options, asks, lastId);

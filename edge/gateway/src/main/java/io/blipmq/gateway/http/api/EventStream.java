@@ -97,8 +97,9 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
             ? Ids.OFFSETS
             : otherIds();
     boolean confirmed = request.asksForBookmarks() && ids != Ids.OFFSETS;
-    exchange.stream(TYPE, confirmed ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
-    if (isBrowser()) {
+    exchange.stream(
+        contentType(exchange), confirmed ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
+    if (isBrowser(exchange)) {
       part.retry();
     }
     if (request.hasLostItsPlace()) {
@@ -112,7 +113,15 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     beatLater();
   }
 
-  private boolean isBrowser() {
+  /**
+   * Returns the type of a stream. Some clients assume Latin-1 without a charset. Browsers never do,
+   * and pages that use fetch-event-source commonly compare the whole header with {@link #TYPE}.
+   */
+  static String contentType(Exchange exchange) {
+    return isBrowser(exchange) ? TYPE : TYPE + "; charset=utf-8";
+  }
+
+  private static boolean isBrowser(Exchange exchange) {
     return exchange.request().header("User-Agent").orElse("").startsWith("Mozilla/");
   }
 
@@ -170,7 +179,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
 
   /** Programs that read a stream without bookmarks may take any event with data for a message. */
   private void writeGap(Gap gap) {
-    if (ids == Ids.BOOKMARKS || request.asksForBookmarks() || isBrowser()) {
+    if (ids == Ids.BOOKMARKS || request.asksForBookmarks() || isBrowser(exchange)) {
       part.gap(gap);
     } else {
       part.gapWithoutData();

@@ -18,7 +18,8 @@ final class FetchParameters {
   private static final Duration DEFAULT_WAIT = Duration.ofSeconds(1);
   static final long MAX_ACK_DEADLINE_MILLIS = 24L * 3_600_000;
 
-  private static final List<String> FOLLOWING = List.of("from", "filter", "retained", "after");
+  private static final List<String> FOLLOWING =
+      List.of("from", "filter", "retained", "after", EventRequest.POLYFILL_ID);
   private static final List<String> READING = List.of("from", "filter", "max", "wait");
   private static final List<String> RECEIVING =
       List.of(

@@ -38,7 +38,7 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
 
   void begin() {
     exchange.hold(this);
-    exchange.stream(EventStream.TYPE, Map.of());
+    exchange.stream(EventStream.contentType(exchange), Map.of());
   }
 
   /** Offers a new update. Any thread. */
