@@ -55,7 +55,10 @@ public record Delivery(String topic, int partition, long offset, int attempt, Me
     return attempt == 0;
   }
 
-  /** Returns the id under which {@link BlipMQ#job} finds this message. */
+  /**
+   * Returns the id under which {@link BlipMQ#job} finds this message. A message of another topic
+   * can have the same id, so add the {@link #topic} to recognize a repeat.
+   */
   public String jobId() {
     return JobId.of(message, partition, offset).text();
   }

@@ -36,6 +36,23 @@ final class ReleasedSurfaceTest {
     release.assertKept("meters.txt", Facts.lost(release.facts("meters.txt"), Meters.describe()));
   }
 
+  @Test
+  void addsNoAmbiguousOverload() throws Exception {
+    List<Facts> released = new ArrayList<>();
+    for (Release release : Release.all()) {
+      released.addAll(release.facts("api.txt"));
+    }
+    assertThat(Overloads.ambiguous(released, JavaApi.describe())).isEmpty();
+  }
+
+  @Test
+  void findsTheAmbiguousOverloadThatWasReleased() throws IOException {
+    assertThat(
+            Overloads.ambiguous(
+                new Release("f7ee9eb5").facts("api.txt"), new Release("ca2fbca7").facts("api.txt")))
+        .containsExactly("io.blipmq.api.BlipMQ.subscribe(_, _)");
+  }
+
   static List<Release> withEvents() throws IOException {
     return Release.with("events.txt");
   }
@@ -74,7 +91,7 @@ final class ReleasedSurfaceTest {
   @Test
   void hasNoExceptionsButThoseAlreadyReleased() throws IOException {
     List<Facts> exceptions = Facts.read(Release.EXCEPTIONS);
-    assertThat(exceptions).hasSize(29);
+    assertThat(exceptions).hasSize(35);
     assertThat(exceptions)
         .flatMap(Facts::lines)
         .allMatch(line -> line.matches("(fb64892a|5f1c6c92)/.*"));
