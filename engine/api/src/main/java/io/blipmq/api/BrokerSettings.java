@@ -13,25 +13,28 @@ import java.util.Optional;
 public final class BrokerSettings {
   private static final BrokerSettings DEFAULTS =
       new BrokerSettings(
-          GroupSettings.unchanged(), false, Optional.empty(), Optional.empty(), Map.of());
+          GroupSettings.unchanged(), false, Optional.empty(), Optional.empty(), Map.of(), true);
 
   private final GroupSettings groups;
   private final boolean newGroupsAtLatest;
   private final Optional<String> listen;
   private final Optional<Path> serverConfig;
   private final Map<String, String> serverSettings;
+  private final boolean journalCheck;
 
   private BrokerSettings(
       GroupSettings groups,
       boolean newGroupsAtLatest,
       Optional<String> listen,
       Optional<Path> serverConfig,
-      Map<String, String> serverSettings) {
+      Map<String, String> serverSettings,
+      boolean journalCheck) {
     this.groups = groups;
     this.newGroupsAtLatest = newGroupsAtLatest;
     this.listen = listen;
     this.serverConfig = serverConfig;
     this.serverSettings = serverSettings;
+    this.journalCheck = journalCheck;
   }
 
   /** Returns the default settings, with which the broker opens no port. */
@@ -55,7 +58,8 @@ public final class BrokerSettings {
           "keep_leases cannot be a default of the broker; set it for each group, for example with"
               + " SubscribeOptions.forJobs()");
     }
-    return new BrokerSettings(defaults, newGroupsAtLatest, listen, serverConfig, serverSettings);
+    return new BrokerSettings(
+        defaults, newGroupsAtLatest, listen, serverConfig, serverSettings, journalCheck);
   }
 
   /**
@@ -63,7 +67,7 @@ public final class BrokerSettings {
    * earliest. The default is false.
    */
   public BrokerSettings withNewGroupsAtLatest(boolean latest) {
-    return new BrokerSettings(groups, latest, listen, serverConfig, serverSettings);
+    return new BrokerSettings(groups, latest, listen, serverConfig, serverSettings, journalCheck);
   }
 
   /**
@@ -76,7 +80,12 @@ public final class BrokerSettings {
    */
   public BrokerSettings withListen(String address) {
     return new BrokerSettings(
-        groups, newGroupsAtLatest, Optional.of(address), serverConfig, serverSettings);
+        groups,
+        newGroupsAtLatest,
+        Optional.of(address),
+        serverConfig,
+        serverSettings,
+        journalCheck);
   }
 
   /**
@@ -84,7 +93,8 @@ public final class BrokerSettings {
    * configuration format. Requires {@link #withListen}.
    */
   public BrokerSettings withServerConfig(Path file) {
-    return new BrokerSettings(groups, newGroupsAtLatest, listen, Optional.of(file), serverSettings);
+    return new BrokerSettings(
+        groups, newGroupsAtLatest, listen, Optional.of(file), serverSettings, journalCheck);
   }
 
   /**
@@ -100,7 +110,22 @@ public final class BrokerSettings {
     }
     Map<String, String> all = new HashMap<>(serverSettings);
     all.put(key, value);
-    return new BrokerSettings(groups, newGroupsAtLatest, listen, serverConfig, Map.copyOf(all));
+    return new BrokerSettings(
+        groups, newGroupsAtLatest, listen, serverConfig, Map.copyOf(all), journalCheck);
+  }
+
+  /**
+   * Sets whether the broker checks its journal for damage once a week, in the background. The
+   * default is true.
+   */
+  public BrokerSettings withJournalCheck(boolean enabled) {
+    return new BrokerSettings(
+        groups, newGroupsAtLatest, listen, serverConfig, serverSettings, enabled);
+  }
+
+  /** Returns whether the broker checks its journal in the background. */
+  public boolean journalCheck() {
+    return journalCheck;
   }
 
   /** Returns the defaults set by {@link #withGroups}. */

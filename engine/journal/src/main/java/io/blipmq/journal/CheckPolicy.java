@@ -13,6 +13,8 @@ public record CheckPolicy(Duration interval, long bytesPerSecond) {
   /** Once a week, at 4 MiB a second. */
   public static final CheckPolicy DEFAULT = new CheckPolicy(Duration.ofDays(7), 4 << 20);
 
+  static final CheckPolicy NEVER = new CheckPolicy(Duration.ZERO, DEFAULT.bytesPerSecond());
+
   public CheckPolicy {
     if (interval.isNegative()) {
       throw new BlipException.InvalidRequest("check interval " + interval + "; use zero or more");

@@ -12,8 +12,11 @@ public final class JournalProvider implements MessageLogProvider {
   public JournalProvider() {}
 
   @Override
-  public MessageLog open(String folder, FsyncPolicy policy, OptionalLong maxBytes) {
-    JournalConfig config = JournalConfig.of(Path.of(folder), policy);
+  public MessageLog open(
+      String folder, FsyncPolicy policy, OptionalLong maxBytes, boolean checked) {
+    JournalConfig config =
+        JournalConfig.of(Path.of(folder), policy)
+            .withCheck(checked ? CheckPolicy.DEFAULT : CheckPolicy.NEVER);
     return Journal.open(
         config.withMaxBytes(
             maxBytes.orElseGet(

@@ -117,7 +117,7 @@ final class ScrubberTest {
 
   @Test
   void whenTurnedOffOnlyARequestChecksAndThatIncludesTheNewestSegment() throws IOException {
-    BrokerOnDisk at = filled(new CheckPolicy(Duration.ZERO, 1));
+    BrokerOnDisk at = filled(CheckPolicy.NEVER);
     overwrite(at, FIRST, 40_000);
     overwrite(at, at.journal().segments().getLast().file(), 10_000);
     at.advance(WEEK);

@@ -70,6 +70,7 @@ record SimulationPlan(
         .withSegmentBytes(segmentBytes)
         .withMaxBytes(maxBytes)
         .withRecovery(RecoveryPolicy.STRICT)
+        .withCheck(new CheckPolicy(Duration.ofSeconds(10), 64 << 10))
         .withRetryInterval(Duration.ofSeconds(1))
         .withNanos(nanos);
   }

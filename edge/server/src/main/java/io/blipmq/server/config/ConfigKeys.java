@@ -22,6 +22,7 @@ import io.blipmq.api.OverflowPolicy;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.gateway.connection.config.AddressRange;
+import io.blipmq.journal.CheckPolicy;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.nio.file.Path;
@@ -188,6 +189,18 @@ final class ConfigKeys {
           BrokerConfig.DEFAULT_HISTORY_AGE.toMillis(),
           "The maximum age of history, and of unused, automatically created topics. 0 means no"
               + " limit.");
+  static final ConfigKey<Long> CHECK_INTERVAL_MS =
+      key(
+          "wal.check_interval_ms",
+          number(0, YEAR_MS),
+          CheckPolicy.DEFAULT.interval().toMillis(),
+          "How often the [background check](journal.md#background-check) runs. 0 turns it off.");
+  static final ConfigKey<Long> CHECK_BYTES_PER_SECOND =
+      key(
+          "wal.check_bytes_per_second",
+          number(1, 1L << 40),
+          CheckPolicy.DEFAULT.bytesPerSecond(),
+          "How fast the background check may read.");
   static final ConfigKey<RecoveryPolicy> RECOVERY =
       key(
           "wal.recovery",

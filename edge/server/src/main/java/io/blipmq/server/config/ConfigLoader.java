@@ -14,6 +14,7 @@ import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.Limits;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.connection.config.RedisConfig;
+import io.blipmq.journal.CheckPolicy;
 import io.blipmq.journal.JournalConfig;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -247,6 +248,8 @@ final class ConfigLoader {
                 ? get(WAL_MAX_BYTES)
                 : JournalConfig.defaultMaxBytes(folder, get(SEGMENT_SIZE_BYTES)))
         .withHistoryPercent(get(HISTORY_PERCENT))
+        .withCheck(
+            new CheckPolicy(Duration.ofMillis(get(CHECK_INTERVAL_MS)), get(CHECK_BYTES_PER_SECOND)))
         .withRecovery(get(RECOVERY));
   }
 

@@ -104,6 +104,9 @@ public final class EmbeddedConfig {
     if (!options.dedupWindow().equals(usual.dedupWindow())) {
       keys.put(DEDUP_WINDOW_MS.path(), Long.toString(options.dedupWindow().toMillis()));
     }
+    if (!settings.journalCheck()) {
+      keys.put(CHECK_INTERVAL_MS.path(), "0");
+    }
     if (settings.newGroupsAtLatest()) {
       keys.put(NEW_GROUPS_START.path(), "latest");
     }

@@ -33,7 +33,11 @@ public final class EmbeddedProvider implements BrokerProvider {
             .journal()
             .map(folder ->
                 provider()
-                    .open(folder.toString(), options.fsyncPolicy(), options.maxJournalBytes()));
+                    .open(
+                        folder.toString(),
+                        options.fsyncPolicy(),
+                        options.maxJournalBytes(),
+                        settings.journalCheck()));
     try {
       Broker broker = Broker.open(config(options, settings), log, Environment.system());
       return Optional.of(new EmbeddedBroker(broker, Worker.embedded()));
