@@ -158,6 +158,7 @@ final class ClientSession implements ConnectionListener {
 
   /** Sends a request and waits for all frames of its response. Any thread but the event loop. */
   List<ServerFrame> ask(ClientFrame frame) {
+    checkMayWait();
     var future = new CompletableFuture<List<ServerFrame>>();
     orEnded(future, () -> requests.ask(frame, future));
     return await(future);

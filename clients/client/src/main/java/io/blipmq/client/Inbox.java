@@ -1,107 +1,95 @@
 package io.blipmq.client;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
-import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
-import io.blipmq.api.internal.LibraryThreads;
-import io.blipmq.api.internal.Plural;
-import io.blipmq.api.internal.subscriber.GapReporter;
-import java.util.ArrayDeque;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.GuardedBy;
+import io.blipmq.api.internal.subscriber.ReceiveQueue;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-// style: one lock guards the buffer and its receivers
+// style: one lock guards the buffer and what is known about its receivers
 /**
  * Buffers deliveries until the application takes them; the credit bounds their number. The event
- * loop adds, and any thread takes. One lock guards the state, and no future is completed while it
- * is held.
- *
- * <p>A gap has its place among the deliveries, and is reported when a receiver reaches it: on the
- * thread of a blocking receiver, and otherwise on a virtual thread. Other receivers wait meanwhile.
+ * loop adds, and any thread takes. It also records how the application reads, for the {@link
+ * Prefetch}, and how far, for the {@link Resumption}.
  */
-final class Inbox {
+final class Inbox extends ReceiveQueue {
   /** A receiver with at least this timeout has time for a fetch from the broker. */
   private static final long PATIENT_NANOS = 1_000_000_000;
 
-  /** Stands for the next of {@link #gaps} among the deliveries. No topic has its name. */
-  private static final Delivery GAP = new Delivery("", 0, -1, 0, Message.of(""));
-
-  private final GapReporter reporter;
-  private final Deque<Gap> gaps = new ArrayDeque<>(0);
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
-  private final Deque<Delivery> deliveries = new ArrayDeque<>();
-  private final Deque<CompletableFuture<Delivery>> waiters = new ArrayDeque<>();
-  private final long limit;
   private final IntConsumer taken;
   private final Runnable wantsMore;
   private final Runnable firstStart;
+
+  /** The messages that listeners hold, and whether a new connection will deliver each again. */
+  private final Map<Held, Boolean> handling = new ConcurrentHashMap<>(0);
 
   /** Whether to report at once when the application next starts on a delivery. */
   private volatile boolean tellNextStart = true;
 
   /** QoS 1 deliveries taken since {@link #takeStarted}; null if starts are not tracked. */
+  @GuardedBy("lock")
   private @Nullable List<Delivery> started;
 
   /** The number of active {@link #hold} calls. */
+  @GuardedBy("lock")
   private int holds;
 
   /** The total number of deliveries that blocked receivers want. */
+  @GuardedBy("lock")
   private long demand;
 
   /** Whether deliveries returned to the broker before the application began to read. */
+  @GuardedBy("lock")
   private boolean releasedUnread;
 
   private volatile boolean begun;
+
+  @GuardedBy("lock")
   private boolean ranDry;
+
+  @GuardedBy("lock")
   private int shortBatch;
+
+  @GuardedBy("lock")
   private Style style = Style.UNKNOWN;
 
   /** The credit that the broker has left, as last published by the event loop. */
   private volatile long brokerCredit = Long.MAX_VALUE;
 
-  /** The counts of deliveries removed from the buffer and handed to a receiver; briefly unequal. */
-  private long takenOut;
-
-  private long takenInAll;
-  private @Nullable BlipException ended;
+  @GuardedBy("lock")
   private long resumeAt = -1;
+
+  @GuardedBy("lock")
   private boolean severalPartitions;
 
   /**
    * Creates an empty inbox.
    *
-   * @param limit the total number of deliveries after which the inbox ends
    * @param taken receives the number of QoS 0 deliveries taken, which are never settled
    * @param wantsMore called when receivers want more than the broker has credit for; must not block
    * @param firstStart called for the first start after {@link #tellNextStart}; must not block
    */
   Inbox(
-      long limit,
+      String pattern,
+      SubscribeOptions options,
       IntConsumer taken,
       Runnable wantsMore,
-      Runnable firstStart,
-      GapReporter reporter) {
-    this.reporter = reporter;
+      Runnable firstStart) {
+    super(pattern, options);
     this.firstStart = firstStart;
     this.wantsMore = wantsMore;
-    this.limit = limit;
     this.taken = taken;
   }
 
@@ -130,7 +118,7 @@ final class Inbox {
   Demand demand() {
     lock.lock();
     try {
-      var now = new Demand(deliveries.size(), demand + waiters.size(), ranDry, shortBatch, style);
+      var now = new Demand(buffer.size(), demand + waitingFutures(), ranDry, shortBatch, style);
       ranDry = false;
       shortBatch = 0;
       return now;
@@ -190,12 +178,13 @@ final class Inbox {
     brokerCredit = count;
   }
 
-  /** Records a receive call, and asks for more credit if it is needed. Requires the lock. */
+  /** Records a receive call, and asks for more credit if it is needed. */
+  @GuardedBy("lock")
   private void receives(Style how) {
     style = style == Style.PICKS ? style : how;
-    if (deliveries.isEmpty() || how == Style.PICKS) {
+    if (buffer.isEmpty() || how == Style.PICKS) {
       ranDry = true;
-      if (Math.max(1, demand + waiters.size()) > brokerCredit
+      if (Math.max(1, demand + waitingFutures()) > brokerCredit
           || (how == Style.PICKS && brokerCredit < Long.MAX_VALUE)) {
         wantsMore.run();
       }
@@ -236,7 +225,7 @@ final class Inbox {
   int size() {
     lock.lock();
     try {
-      return deliveries.size() - gaps.size();
+      return buffer.size() - gaps.size();
     } finally {
       lock.unlock();
     }
@@ -257,65 +246,36 @@ final class Inbox {
     lock.lock();
     try {
       holds--;
-      changed.signalAll();
     } finally {
       lock.unlock();
     }
-    serveWaiters();
-  }
-
-  private boolean hasNext() {
-    return holds == 0 && !deliveries.isEmpty() && takenOut < limit;
-  }
-
-  private static boolean isGap(@Nullable Delivery entry) {
-    return entry != null && entry.topic().isEmpty();
+    signal();
   }
 
   /** Adds a gap after the buffered deliveries. Event loop. */
   void addGap(Gap gap) {
     lock.lock();
     try {
-      if (isGap(deliveries.peekLast())) {
-        // Gaps in a row are one, so that they cannot pile up.
-        Gap earlier = gaps.removeLast();
-        gaps.addLast(earlier.isCertain() ? earlier : gap);
-      } else if (ended == null) {
-        gaps.addLast(gap);
-        deliveries.addLast(GAP);
-        changed.signalAll();
-      }
+      bufferGap(gap);
     } finally {
       lock.unlock();
     }
-    serveWaiters();
+    signal();
   }
 
-  /**
-   * Reports the first gap, whose place the caller has removed. Requires the lock.
-   *
-   * @param here whether to report on this thread, releasing the lock meanwhile
-   */
-  private void reportGap(boolean here) {
-    Gap gap = gaps.removeFirst();
-    holds++;
-    Runnable report =
-        () -> {
-          try {
-            reporter.report(gap);
-          } finally {
-            resume();
-          }
-        };
-    if (!here) {
-      LibraryThreads.start("blipmq-gap", report);
-      return;
+  /** A broker that has lost messages reuses their offsets, but not their creation times. */
+  private record Held(String topic, int partition, long offset, long createdMillis) {
+    Held(Delivery one) {
+      this(one.topic(), one.partition(), one.offset(), one.message().createdMillis());
     }
-    lock.unlock();
-    try {
-      report.run();
-    } finally {
-      lock.lock();
+  }
+
+  /** Notes whether a listener holds a delivery. Settling it will also settle a dropped repeat. */
+  void handling(Delivery delivery, boolean held) {
+    if (held) {
+      handling.put(new Held(delivery), false);
+    } else {
+      handling.remove(new Held(delivery));
     }
   }
 
@@ -323,7 +283,7 @@ final class Inbox {
   void removeRetryOf(Delivery settled) {
     lock.lock();
     try {
-      deliveries.removeIf(other ->
+      buffer.removeIf(other ->
           other.offset() == settled.offset()
               && other.message().qos() == QoS.AT_LEAST_ONCE
               && other.partition() == settled.partition()
@@ -336,197 +296,75 @@ final class Inbox {
   /** Adds the deliveries of one frame. Event loop. */
   void add(List<Delivery> batch) {
     buffer(batch);
-    serveWaiters();
+    signal();
   }
 
-  /** Like {@link #add}, but completes no future until {@link #serveWaiters}. */
+  /** Like {@link #add}, but tells no receiver until {@link #signal}. */
   void buffer(List<Delivery> batch) {
     lock.lock();
     try {
-      if (ended != null) {
-        return;
+      for (Delivery one : batch) {
+        if (ended == null
+            && (handling.isEmpty()
+                || one.isRetained()
+                || !handling.replace(new Held(one), true, false))) {
+          buffer.add(one);
+          severalPartitions |= one.partition() != 0;
+        }
       }
-      deliveries.addAll(batch);
-      severalPartitions |= batch.stream().anyMatch(delivery -> delivery.partition() != 0);
-      changed.signalAll();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Completes the futures for which there are deliveries. */
-  void serveWaiters() {
-    while (true) {
-      CompletableFuture<Delivery> waiter;
-      Delivery delivery;
-      lock.lock();
-      try {
-        if (waiters.isEmpty() || !hasNext()) {
-          return;
-        }
-        waiter = waiters.removeFirst();
-        if (waiter.isDone()) {
-          continue;
-        }
-        if (isGap(deliveries.peekFirst())) {
-          waiters.addFirst(waiter);
-          deliveries.removeFirst();
-          reportGap(false);
-          return;
-        }
-        delivery = removeFirst();
-      } finally {
-        lock.unlock();
-      }
-      if (waiter.complete(delivery)) {
-        took(List.of(delivery));
-      } else {
-        putBack(delivery);
-      }
-    }
-  }
-
-  /** Returns a delivery to the head of the buffer, because its future was just cancelled. */
-  private void putBack(Delivery delivery) {
+  /** Waits, because a holder that has the client's other locks cannot complete futures. */
+  @Override
+  protected boolean lockForSignal() {
     lock.lock();
-    try {
-      if (ended == null) {
-        takenOut--;
-        deliveries.addFirst(delivery);
-        if (started != null) {
-          started.remove(delivery);
-        }
-        resumeAt = Math.min(resumeAt, delivery.offset());
-        changed.signalAll();
-      }
-    } finally {
-      lock.unlock();
-    }
+    return true;
   }
 
-  /**
-   * Takes 1 to {@code max} deliveries, waiting for the first. Returns an empty list on timeout.
-   *
-   * @param mayBlock whether the gap listener may run on this thread
-   * @throws BlipException if this consumer has ended
-   */
-  List<Delivery> take(int max, long timeoutNanos, boolean mayBlock) throws InterruptedException {
-    List<Delivery> batch = new ArrayList<>(Math.min(max, 16));
-    lock.lockInterruptibly();
-    try {
-      await(max, timeoutNanos, mayBlock);
-      throwIfEnded();
-      while (batch.size() < max && hasNext() && !isGap(deliveries.peekFirst())) {
-        batch.add(removeFirst());
-      }
-    } finally {
-      lock.unlock();
-    }
-    took(batch);
-    return batch;
+  @Override
+  @GuardedBy("lock")
+  protected boolean refresh() {
+    return holds == 0;
   }
 
-  private void await(int max, long timeoutNanos, boolean mayBlock) throws InterruptedException {
-    demand += max;
+  @Override
+  @GuardedBy("lock")
+  protected void futureAdded() {
+    receives(Style.WAITS);
+  }
+
+  @Override
+  @GuardedBy("lock")
+  protected @Nullable Delivery await(
+      int count, @Nullable Predicate<? super Delivery> matching, long timeoutNanos)
+      throws InterruptedException {
+    if (matching != null) {
+      receives(Style.PICKS);
+      return super.await(count, matching, timeoutNanos);
+    }
+    demand += count;
     try {
       boolean patient = timeoutNanos >= PATIENT_NANOS;
-      boolean found = hasNext();
-      shortBatch = found && deliveries.size() < max ? max : shortBatch;
-      receives(
-          patient
-              ? Style.WAITS
-              : timeoutNanos == 0 || style == Style.POLLS ? Style.POLLS : Style.WAITS);
-      long left = timeoutNanos;
-      while (true) {
-        if (hasNext() && isGap(deliveries.peekFirst())) {
-          deliveries.removeFirst();
-          reportGap(mayBlock);
-        } else if (hasNext() || ended != null || left <= 0) {
-          break;
-        } else {
-          left = changed.awaitNanos(left);
-        }
-      }
-      if (!patient && !found && style != Style.PICKS) {
+      boolean ready = holds == 0 && !buffer.isEmpty();
+      shortBatch = ready && buffer.size() < count ? count : shortBatch;
+      receives(!patient && (timeoutNanos == 0 || style == Style.POLLS) ? Style.POLLS : Style.WAITS);
+      Delivery found = super.await(count, null, timeoutNanos);
+      if (!patient && !ready && style != Style.PICKS) {
         // A wait that is shorter than a round trip finds only prefetched messages.
-        style = hasNext() ? Style.WAITS : Style.POLLS;
+        style = found != null ? Style.WAITS : Style.POLLS;
       }
+      return found;
     } finally {
-      demand -= max;
+      demand -= count;
     }
   }
 
-  /** Waits for the first delivery that the predicate accepts. The others stay in the buffer. */
-  Optional<Delivery> takeMatching(
-      Predicate<? super Delivery> wanted, long timeoutNanos, boolean mayBlock)
-      throws InterruptedException {
-    Delivery found;
-    lock.lockInterruptibly();
-    try {
-      receives(Style.PICKS);
-      long left = timeoutNanos;
-      found = removeFirst(wanted, mayBlock);
-      while (found == null && ended == null && left > 0) {
-        left = changed.awaitNanos(left);
-        found = removeFirst(wanted, mayBlock);
-      }
-      if (found == null) {
-        throwIfEnded();
-        return Optional.empty();
-      }
-    } finally {
-      lock.unlock();
-    }
-    took(List.of(found));
-    return Optional.of(found);
-  }
-
-  private @Nullable Delivery removeFirst(Predicate<? super Delivery> wanted, boolean mayBlock) {
-    Iterator<Delivery> each = deliveries.iterator();
-    while (hasNext() && each.hasNext()) {
-      Delivery delivery = each.next();
-      if (isGap(delivery)) {
-        each.remove();
-        reportGap(mayBlock);
-        each = deliveries.iterator();
-      } else if (wanted.test(delivery)) {
-        each.remove();
-        return takenOut(delivery);
-      }
-    }
-    return null;
-  }
-
-  private void throwIfEnded() {
-    if (ended != null) {
-      throw BlipException.of(ended.code(), String.valueOf(ended.getMessage()));
-    }
-  }
-
-  /** Returns a future for the next delivery. Cancelling it gives up its place in the queue. */
-  CompletableFuture<Delivery> takeAsync() {
-    CompletableFuture<Delivery> waiter = new CompletableFuture<>();
-    lock.lock();
-    try {
-      if (ended != null) {
-        return CompletableFuture.failedFuture(ended);
-      }
-      waiters.removeIf(CompletableFuture::isDone);
-      waiters.addLast(waiter);
-      receives(Style.WAITS);
-    } finally {
-      lock.unlock();
-    }
-    serveWaiters();
-    return waiter;
-  }
-
-  private Delivery removeFirst() {
-    return takenOut(deliveries.removeFirst());
-  }
-
-  private Delivery takenOut(Delivery delivery) {
-    takenOut++;
+  @Override
+  @GuardedBy("lock")
+  protected Delivery took(Delivery delivery) {
     if (started != null && delivery.message().qos() == QoS.AT_LEAST_ONCE) {
       started.add(delivery);
       if (tellNextStart) {
@@ -535,26 +373,20 @@ final class Inbox {
       }
     }
     resumeAt = Math.max(resumeAt, delivery.offset() + 1);
-    return delivery;
+    return super.took(delivery);
   }
 
-  private void took(List<Delivery> batch) {
+  @Override
+  protected void handOver(Delivery delivery, Runnable completion) {
+    freeCredit(List.of(delivery));
+    completion.run();
+  }
+
+  /** Frees the credit of the QoS 0 deliveries that a receiver has taken. Call without the lock. */
+  void freeCredit(List<Delivery> batch) {
     int atMostOnce = countAtMostOnce(batch);
     if (atMostOnce > 0) {
       taken.accept(atMostOnce);
-    }
-    boolean last = false;
-    lock.lock();
-    try {
-      takenInAll += batch.size();
-      last = takenInAll == limit && !batch.isEmpty();
-    } finally {
-      lock.unlock();
-    }
-    if (last) {
-      end(
-          new BlipException.Closed(
-              "this consumer has reached its limit of " + Plural.plain(limit, "message")));
     }
   }
 
@@ -562,7 +394,7 @@ final class Inbox {
   int countAtMostOnce() {
     lock.lock();
     try {
-      return countAtMostOnce(deliveries.stream().filter(entry -> !isGap(entry)).toList());
+      return countAtMostOnce(buffer.stream().filter(entry -> !isGap(entry)).toList());
     } finally {
       lock.unlock();
     }
@@ -580,7 +412,7 @@ final class Inbox {
   long room() {
     lock.lock();
     try {
-      return limit - takenOut - deliveries.size() + gaps.size();
+      return allowed();
     } finally {
       lock.unlock();
     }
@@ -605,7 +437,7 @@ final class Inbox {
     }
     lock.lock();
     try {
-      deliveries.removeIf(delivery -> {
+      buffer.removeIf(delivery -> {
         TreeMap<Long, Long> some = ends.get(new Partition(delivery.topic(), delivery.partition()));
         Map.Entry<Long, Long> range = some == null ? null : some.floorEntry(delivery.offset());
         return range != null
@@ -634,21 +466,24 @@ final class Inbox {
   List<Delivery> discardUnsettledTail() {
     lock.lock();
     try {
-      List<Delivery> all = new ArrayList<>(deliveries);
+      List<Delivery> all = new ArrayList<>(buffer);
+      handling.replaceAll((held, repeats) -> true);
       int kept = all.size();
       for (int i = kept - 1; i >= 0 && !isGap(all.get(i)) && !all.get(i).isRetained(); i--) {
         kept = all.get(i).message().qos() == QoS.AT_LEAST_ONCE ? i : kept;
       }
-      deliveries.clear();
-      deliveries.addAll(all.subList(0, kept));
-      deliveries.forEach(
-          entry -> resumeAt = Math.max(resumeAt, isGap(entry) ? -1 : entry.offset() + 1));
+      buffer.clear();
+      buffer.addAll(all.subList(0, kept));
+      for (Delivery entry : buffer) {
+        resumeAt = Math.max(resumeAt, isGap(entry) ? -1 : entry.offset() + 1);
+      }
       return resumeBefore(all.subList(kept, all.size()));
     } finally {
       lock.unlock();
     }
   }
 
+  @GuardedBy("lock")
   private List<Delivery> resumeBefore(List<Delivery> discarded) {
     for (Delivery delivery : discarded) {
       resumeAt = resumeAt < 0 ? delivery.offset() : Math.min(resumeAt, delivery.offset());
@@ -656,9 +491,10 @@ final class Inbox {
     return discarded;
   }
 
+  @GuardedBy("lock")
   private List<Delivery> removeAllButGaps() {
-    List<Delivery> removed = deliveries.stream().filter(entry -> !isGap(entry)).toList();
-    deliveries.removeIf(entry -> !isGap(entry));
+    List<Delivery> removed = buffer.stream().filter(entry -> !isGap(entry)).toList();
+    buffer.removeIf(entry -> !isGap(entry));
     return removed;
   }
 
@@ -667,6 +503,7 @@ final class Inbox {
     lock.lock();
     try {
       resumeAt = -1;
+      handling.clear();
       return removeAllButGaps();
     } finally {
       lock.unlock();
@@ -703,25 +540,5 @@ final class Inbox {
     } finally {
       lock.unlock();
     }
-  }
-
-  /** Fails all current and future receivers. Only the first reason counts. */
-  void end(BlipException reason) {
-    List<CompletableFuture<Delivery>> all;
-    lock.lock();
-    try {
-      if (ended != null) {
-        return;
-      }
-      ended = reason;
-      gaps.clear();
-      deliveries.clear();
-      all = List.copyOf(waiters);
-      waiters.clear();
-      changed.signalAll();
-    } finally {
-      lock.unlock();
-    }
-    all.forEach(waiter -> waiter.completeExceptionally(reason));
   }
 }

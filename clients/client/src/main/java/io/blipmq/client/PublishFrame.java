@@ -59,7 +59,7 @@ final class PublishFrame {
     return !kind.unit()
         && kind.equals(theirs)
         && size() + maxBytes <= limits.frameBytes()
-        && nowNanos - begunNanos <= kind.terms().deadlineNanos() / DEADLINE_PARTS;
+        && Math.abs(nowNanos - begunNanos) <= kind.terms().deadlineNanos() / DEADLINE_PARTS;
   }
 
   /**

@@ -63,9 +63,15 @@ final class PublishLane {
    * Appends a message to the open frame if it may share one. An atomic batch never shares a frame.
    *
    * @param room the bytes taken from the {@link SendQuota}, at least the size of the messages
+   * @param begunNanos when the publish began, before any wait for those bytes
    * @throws BlipException if the messages are refused; none is appended then
    */
-  void append(List<Message> messages, PublishFrame.Kind kind, long room, PublishWaiter waiter) {
+  void append(
+      List<Message> messages,
+      PublishFrame.Kind kind,
+      long room,
+      long begunNanos,
+      PublishWaiter waiter) {
     boolean alone = kind.unit() || needsOwnFrame(messages.getFirst(), room);
     boolean wake;
     synchronized (this) {
@@ -73,7 +79,7 @@ final class PublishLane {
         throw refusal;
       }
       PublishFrame before = open;
-      PublishFrame frame = join(messages, kind, room, alone);
+      PublishFrame frame = join(messages, kind, room, begunNanos, alone);
       frame.waits(waiter, room);
       if (alone
           || frame.size() >= publisher.batchBytes()
@@ -97,14 +103,13 @@ final class PublishLane {
   }
 
   private PublishFrame join(
-      List<Message> messages, PublishFrame.Kind kind, long room, boolean alone) {
-    long now = publisher.nanoTime();
+      List<Message> messages, PublishFrame.Kind kind, long room, long begunNanos, boolean alone) {
     PublishFrame frame = open;
-    if (!alone && frame != null && frame.accepts(kind, room, now, publisher.limits())) {
+    if (!alone && frame != null && frame.accepts(kind, room, begunNanos, publisher.limits())) {
       frame.append(messages.getFirst());
       return frame;
     }
-    PublishFrame begun = begin(messages, kind, alone ? room : room + likelyBytes(), now);
+    PublishFrame begun = begin(messages, kind, alone ? room : room + likelyBytes(), begunNanos);
     if (frames.isEmpty() || begun.deadlineNanos() - earliestNanos < 0) {
       earliestNanos = begun.deadlineNanos();
     }

@@ -78,10 +78,6 @@ final class Publisher {
     limits = told;
   }
 
-  long nanoTime() {
-    return timing.nanoTime();
-  }
-
   ServerLimits limits() {
     return limits;
   }
@@ -116,12 +112,12 @@ final class Publisher {
       }
       bytes += MessageEncoder.maxBytes(message);
     }
-    if (!kind.terms().waits() && !kind.isOffer() && !loop.inEventLoop()) {
-      if (!quota.takeNow(bytes)) {
+    long begunNanos = timing.nanoTime();
+    if (!quota.takeNow(bytes)) {
+      if (!kind.terms().waits() && !kind.isOffer() && !loop.inEventLoop()) {
         waiter.refused(ErrorCode.QUEUE_FULL, noRoomNow);
         return;
       }
-    } else {
       BlipException noRoom = takeQuota(bytes, kind.terms());
       if (noRoom != null) {
         waiter.failed(noRoom);
@@ -129,7 +125,7 @@ final class Publisher {
       }
     }
     try {
-      lane.append(messages, kind, bytes, waiter);
+      lane.append(messages, kind, bytes, begunNanos, waiter);
     } catch (BlipException e) {
       quota.give(bytes);
       waiter.failed(e);

@@ -10,7 +10,6 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.WorkTracker;
-import io.blipmq.api.internal.subscriber.GapReporter;
 import io.blipmq.wire.ClientFrame;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,13 +43,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     this.options = options;
     this.clientSession = clientSession;
     unacked = new UnackedDeliveries(options, this::wake, this::superseded);
-    inbox =
-        new Inbox(
-            options.limit(),
-            unacked::taken,
-            this::wake,
-            this::started,
-            new GapReporter(pattern, options));
+    inbox = new Inbox(pattern, options, unacked::taken, this::wake, this::started);
     resumption =
         options.group().isPresent()
             ? null
@@ -61,6 +54,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   /** Subscribes, and waits for the broker's answer. */
   static RemoteConsumer open(
       String pattern, SubscribeOptions options, ClientSession clientSession) {
+    clientSession.checkMayWait();
     var consumer = new RemoteConsumer(pattern, options, clientSession);
     try {
       clientSession.await(clientSession.subscribe(consumer.attachment));
@@ -93,13 +87,17 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     if (max < 1) {
       throw new BlipException.InvalidRequest("the batch size is " + max + "; use 1 or more");
     }
-    return inbox.take(max, waiting(timeout), clientSession.mayWait());
+    List<Delivery> batch = inbox.takeBatch(max, waiting(timeout));
+    inbox.freeCredit(batch);
+    return batch;
   }
 
   @Override
   public Optional<Delivery> receiveMatching(Predicate<? super Delivery> wanted, Duration timeout)
       throws InterruptedException {
-    return inbox.takeMatching(wanted, waiting(timeout), clientSession.mayWait());
+    Optional<Delivery> found = Optional.ofNullable(inbox.take(wanted, waiting(timeout)));
+    found.map(List::of).ifPresent(inbox::freeCredit);
+    return found;
   }
 
   /** Prepares a blocking receive, and returns its timeout in nanoseconds. */
@@ -124,7 +122,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public CompletableFuture<Delivery> receiveAsync() {
-    return inbox.takeAsync();
+    return inbox.receiveAsync();
   }
 
   @Override
@@ -203,6 +201,13 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   @Override
   public void addConcurrency(int deliveries) {
     clientSession.execute(() -> attachment.concurrency += deliveries);
+  }
+
+  @Override
+  public void handling(Delivery delivery, boolean held) {
+    if (resumption != null && delivery.message().qos() == QoS.AT_LEAST_ONCE) {
+      inbox.handling(delivery, held);
+    }
   }
 
   @Override

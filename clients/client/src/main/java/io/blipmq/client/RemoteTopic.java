@@ -10,12 +10,13 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.internal.BatchOffers;
+import io.blipmq.api.internal.WaitCheck;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** A handle to a remote topic, with its {@link PublishLane} and publish options. Thread-safe. */
-final class RemoteTopic implements Topic, BatchOffers<Message> {
+final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Message> {
   private final ClientSession clientSession;
   private final String name;
   private final PublishLane lane;
@@ -72,6 +73,11 @@ final class RemoteTopic implements Topic, BatchOffers<Message> {
   @Override
   public PublishResult tryPublish(Message message) throws InterruptedException {
     return await(() -> tryPublishAsync(message));
+  }
+
+  @Override
+  public void checkMayWaitFor(Message message) {
+    clientSession.checkMayWait();
   }
 
   private <T> T await(Supplier<CompletableFuture<T>> publish) throws InterruptedException {

@@ -131,7 +131,7 @@ final class Resumption {
       unacked.acknowledge(finished);
       unacked.taken(Inbox.countAtMostOnce(finished));
     }
-    inbox.serveWaiters();
+    inbox.signal();
     return fresh.size() < deliveries.size();
   }
 

@@ -1,25 +1,23 @@
 package io.blipmq.client;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Limits the total bytes of unconfirmed publishes. Thread-safe; only {@link #take} waits.
  *
  * <p>While bytes are free and no thread waits, taking them is one compare-and-set. A thread that
- * finds too few counts itself as waiting. Newcomers then queue behind the lock too, so that small
- * messages cannot starve a large one. A waiter raises {@code waiting} before it reads {@code used}
- * again, and {@link #give} lowers {@code used} before it reads {@code waiting}. Both are
- * sequentially consistent, so one of the two sees the other, and no wake-up is lost.
+ * finds too few joins a queue, of which only the first may take any, so that small messages cannot
+ * starve a large one. A waiter joins before it reads {@code used} again, and {@link #give} lowers
+ * {@code used} before it looks at the queue. So one of the two sees the other, and no wake-up is
+ * lost.
  */
 final class SendQuota {
   private final long limitBytes;
   private final AtomicLong used = new AtomicLong();
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition freed = lock.newCondition();
-  private final AtomicInteger waiting = new AtomicInteger();
+  private final Queue<Thread> waiting = new ConcurrentLinkedQueue<>();
   private volatile boolean open = true;
 
   SendQuota(long limitBytes) {
@@ -33,32 +31,30 @@ final class SendQuota {
    * @return false on timeout, or if the quota was closed
    */
   boolean take(long bytes, long timeoutNanos) throws InterruptedException {
-    if (waiting.get() == 0 && tryTake(bytes, limitBytes)) {
-      return true;
-    }
-    lock.lockInterruptibly();
+    Thread self = Thread.currentThread();
+    long began = System.nanoTime();
+    waiting.add(self);
     try {
-      waiting.incrementAndGet();
-      long left = timeoutNanos;
-      while (open) {
-        if (tryTake(bytes, limitBytes)) {
-          return true;
+      while (!self.equals(waiting.peek()) || !tryTake(bytes, limitBytes)) {
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
         }
-        if (left <= 0) {
+        long left = timeoutNanos - (System.nanoTime() - began);
+        if (!open || left <= 0) {
           return false;
         }
-        left = freed.awaitNanos(left);
+        LockSupport.parkNanos(this, left);
       }
-      return false;
+      return true;
     } finally {
-      waiting.decrementAndGet();
-      lock.unlock();
+      waiting.remove(self);
+      wakeFirst();
     }
   }
 
   /** Takes bytes if they are free and no thread is waiting. */
   boolean takeNow(long bytes) {
-    return waiting.get() == 0 && tryTake(bytes, limitBytes);
+    return waiting.isEmpty() && tryTake(bytes, limitBytes);
   }
 
   /**
@@ -80,26 +76,22 @@ final class SendQuota {
     }
   }
 
-  /** Returns bytes to the quota. Blocks only while a waiter checks the quota. */
+  /** Returns bytes to the quota. */
   void give(long bytes) {
     used.addAndGet(-bytes);
-    if (waiting.get() > 0) {
-      wakeAll();
-    }
+    wakeFirst();
   }
 
   /** Fails all current and future waits. */
   void close() {
     open = false;
-    wakeAll();
+    wakeFirst();
   }
 
-  private void wakeAll() {
-    lock.lock();
-    try {
-      freed.signalAll();
-    } finally {
-      lock.unlock();
+  private void wakeFirst() {
+    Thread first = waiting.peek();
+    if (first != null) {
+      LockSupport.unpark(first);
     }
   }
 

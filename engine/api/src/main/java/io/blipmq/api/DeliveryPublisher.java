@@ -1,8 +1,12 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.LibraryThreads;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +30,7 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
 
   /** Serves one subscriber. The puller's loop sends its signals, one at a time [§1.3]. */
   private static final class Flowing extends Puller implements Flow.Subscription {
+    private final ExecutorTasks tasks;
     private final AtomicLong demand = new AtomicLong();
     private volatile @Nullable IllegalArgumentException illegal;
 
@@ -35,7 +40,8 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
     private boolean greeted;
 
     Flowing(Consumer consumer, Executor executor, Flow.Subscriber<? super Delivery> subscriber) {
-      super(consumer, executor);
+      super(consumer);
+      this.tasks = new ExecutorTasks(executor);
       this.subscriber = subscriber;
     }
 
@@ -61,12 +67,51 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
     }
 
     @Override
+    void schedule() {
+      tasks.submit(this::resume, this::refused);
+    }
+
+    /** Unsettled deliveries return when the consumer closes. */
+    private void refused(Throwable reason) {
+      if (!(reason instanceof RejectedExecutionException)) {
+        greet();
+        signal(to -> to.onError(reason));
+        subscriber = null;
+      }
+      stop();
+      if (LibraryThreads.isBrokerThread()) {
+        LibraryThreads.dispatch(this::loop);
+      } else {
+        loop();
+      }
+    }
+
+    @Override
+    boolean yieldThread() {
+      if (Thread.currentThread().isVirtual() || !tasks.isOnExecutor()) {
+        LibraryThreads.yieldCarrier();
+        return false;
+      }
+      if (ForkJoinTask.inForkJoinPool()) {
+        // A worker prefers the tasks that it has submitted itself.
+        LibraryThreads.dispatch(this::schedule);
+        return true;
+      }
+      return tasks.requeue(this::resume);
+    }
+
+    @Override
     boolean wants() {
+      tasks.finishing();
+      greet();
+      return demand.get() > 0;
+    }
+
+    private void greet() {
       if (!greeted) {
         greeted = true;
         signal(to -> to.onSubscribe(this));
       }
-      return demand.get() > 0;
     }
 
     @Override
@@ -74,24 +119,20 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
       if (demand.get() != Long.MAX_VALUE) {
         demand.decrementAndGet();
       }
+      if (subscriber == null) {
+        var ignored = consumer.settle(Settlement.Retry.now(List.of(delivery)));
+      }
       signal(to -> to.onNext(delivery));
     }
 
     @Override
-    void ended(Throwable reason) {
-      if (DeliveryIterator.isOrderly(reason)) {
-        signal(Flow.Subscriber::onComplete);
-      } else {
-        signal(to -> to.onError(reason));
-      }
-      subscriber = null;
-    }
-
-    @Override
-    void idle() {
-      IllegalArgumentException wrong = illegal;
-      if (wrong != null) {
-        signal(to -> to.onError(wrong));
+    void ended(@Nullable Throwable reason) {
+      Throwable failure = reason == null ? illegal : reason;
+      if (failure != null) {
+        signal(
+            DeliveryIterator.isOrderly(failure)
+                ? Flow.Subscriber::onComplete
+                : to -> to.onError(failure));
       }
       subscriber = null;
     }

@@ -1,97 +1,102 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.LeftUnsettledException;
+import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.Warnings;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-// style: one state machine under one lock
 /**
- * A running listener, as returned by {@link Consumer#listen}. It runs until it is closed or its
- * consumer ends. Instances are thread-safe.
+ * A running listener, as returned by {@link Consumer#onMessage} and {@link Consumer#listen}. It
+ * runs until it is closed or its consumer ends. Instances are thread-safe.
  *
- * <p>The listener takes only as many deliveries as it can handle concurrently, plus up to {@value
- * #MAX_WAITING} that wait behind an earlier delivery with the same key or partition. If the
- * executor rejects a task, the affected deliveries return to the subscription and the listener
- * stops.
+ * <p>The listener takes only as many deliveries as it can handle concurrently, plus up to 64 that
+ * wait behind an earlier delivery with the same key or partition. If the executor throws, the
+ * affected deliveries return to the subscription and the listener stops. A rejection within a
+ * second of the end of a call is retried first, because that call may still occupy its thread.
  */
 public final class Listening implements AutoCloseable {
-  private static final int MAX_WAITING = 64;
-
   /** Limits how often the ack deadlines of waiting deliveries are restarted. */
   private static final long RESTART_NANOS = 10_000_000;
 
-  private static final long SLOW_NANOS = 1_000_000_000;
+  private static final long BROKER_THREAD_PATIENCE_NANOS = 1_000_000_000;
+  private static final long STUCK_PATIENCE_NANOS = 5_000_000_000L;
 
   private final Consumer consumer;
-  private final Executor executor;
   private final ListenOptions options;
   private final DeliveryListener listener;
+  private final ExecutorTasks tasks;
+  private final ListenerLanes lanes;
   private final Intake intake;
   private final @Nullable WorkTracker<Delivery> tracker;
+  private final @Nullable RetainedRetries retained;
 
   /** Whether the broker takes back the deliveries behind a failed one of the same key. */
   private final boolean grouped;
 
+  private final CompletableFuture<Void> closing = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition quiet = lock.newCondition();
 
-  /** The keys or partitions that have a running delivery. */
-  private final Map<Object, Lane> busy = new HashMap<>();
+  /** Opens before a failure is reported, because the report may exit the program. */
+  private final CountDownLatch quiet = new CountDownLatch(1);
 
-  private final Set<Thread> handlers = new HashSet<>();
+  /** Counts the intake and the lanes. The last of them to finish ends the listener. */
+  private final AtomicInteger active = new AtomicInteger(1);
 
-  /** The deliveries that wait for the broker to confirm their lease. Closing ends the waits. */
-  private final Set<Runnable> confirmations = ConcurrentHashMap.newKeySet();
-
-  private final AtomicInteger declared = new AtomicInteger();
-  private final AtomicBoolean reported = new AtomicBoolean();
+  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
   /** Whether the program has asked for {@link #ended}, and so learns of a failure there. */
   private volatile boolean watched;
 
-  private volatile boolean closing;
-  private int running;
-  private int waiting;
-  private boolean over;
-  private @Nullable Throwable why;
-
   private Listening(
-      Consumer consumer, Executor executor, ListenOptions options, DeliveryListener listener) {
+      Consumer consumer,
+      Executor executor,
+      ListenOptions options,
+      DeliveryListener listener,
+      boolean keepsThread) {
     this.consumer = consumer;
-    this.executor = executor;
     this.options = options;
     this.listener = listener;
-    this.intake = new Intake();
     this.tracker = trackerOf(consumer);
     this.grouped = consumer.options().group().isPresent();
+    this.tasks = new ExecutorTasks(executor);
+    this.lanes = new ListenerLanes(options, grouped);
+    this.intake = keepsThread ? new ThreadIntake() : new Intake();
+    this.retained =
+        consumer.options().hasRetained()
+            ? new RetainedRetries(consumer.options(), intake::pull)
+            : null;
   }
 
   static Listening start(
       Consumer consumer, Executor executor, ListenOptions options, DeliveryListener listener) {
-    Listening listening = new Listening(consumer, executor, options, listener);
-    listening.declare(consumer.options().maxProcessingTime(), options.concurrency());
-    listening.intake.pull();
-    return listening;
+    return new Listening(consumer, executor, options, listener, false).open();
+  }
+
+  static Listening startOnOwnThread(Consumer consumer, DeliveryListener listener) {
+    Executor thread = task -> LibraryThreads.start("blipmq-listener", task);
+    return new Listening(consumer, thread, ListenOptions.inTurn(), listener, true).open();
+  }
+
+  private Listening open() {
+    declare(consumer.options().maxProcessingTime(), options.concurrency());
+    if (intake instanceof ThreadIntake own) {
+      tasks.submit(own::run, own::ended);
+    }
+    intake.pull();
+    return this;
   }
 
   @SuppressWarnings("unchecked") // a consumer tracks its own deliveries
@@ -99,9 +104,9 @@ public final class Listening implements AutoCloseable {
     return consumer instanceof WorkTracker<?> tracker ? (WorkTracker<Delivery>) tracker : null;
   }
 
-  private void declare(Duration limit, int concurrency) {
+  private void declare(Duration limit, int moreCalls) {
     if (tracker != null) {
-      tracker.addConcurrency(concurrency - declared.getAndSet(concurrency));
+      tracker.addConcurrency(moreCalls);
       tracker.extendUpTo(limit);
     }
   }
@@ -123,7 +128,12 @@ public final class Listening implements AutoCloseable {
   /**
    * Stops taking deliveries and waits until those already taken have been handled. If the calling
    * thread is interrupted, this method returns early with the interrupt status set. If called from
-   * the listener itself, it does not wait. Closing again has no effect.
+   * the listener itself, it does not wait, and in a callback on one of the broker's threads it
+   * waits for at most a second. Closing again has no effect.
+   *
+   * <p>On the executor's thread that ran the last call, this method runs the queued calls itself.
+   * If the executor may have dropped them, or may need the calling thread, and starts none for five
+   * seconds, they count as rejected.
    *
    * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
    * will be lost.
@@ -131,90 +141,162 @@ public final class Listening implements AutoCloseable {
   @Override
   public void close() {
     intake.stop();
-    closing = true;
-    confirmations.forEach(Runnable::run);
-    lock.lock();
+    closing.complete(null);
+    long leftNanos =
+        LibraryThreads.isBrokerThread() ? BROKER_THREAD_PATIENCE_NANOS : Long.MAX_VALUE;
+    long stuckNanos = 0;
     try {
-      while (!(over && running == 0) && !handlers.contains(Thread.currentThread())) {
-        quiet.await();
+      while (leftNanos > 0
+          && !ended.isDone()
+          && !tasks.isInTask()
+          && !quiet.await(ExecutorTasks.CHECK_NANOS, TimeUnit.NANOSECONDS)) {
+        leftNanos -= ExecutorTasks.CHECK_NANOS;
+        stuckNanos = tasks.runOrFindStuck() ? stuckNanos + ExecutorTasks.CHECK_NANOS : 0;
+        if (stuckNanos >= STUCK_PATIENCE_NANOS && !(intake instanceof ThreadIntake)) {
+          tasks.refuseQueued();
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } finally {
-      lock.unlock();
     }
   }
 
-  /** Pulls deliveries from the consumer. Its methods are called one at a time. */
-  private final class Intake extends Puller {
+  /** Pulls deliveries into the lanes, on the thread that has brought one or made room. */
+  private class Intake extends Puller {
     Intake() {
-      super(Listening.this.consumer, Runnable::run);
+      super(Listening.this.consumer);
     }
 
     @Override
     boolean wants() {
-      lock.lock();
-      try {
-        return running < options.concurrency() && waiting < MAX_WAITING;
-      } finally {
-        lock.unlock();
+      return lanes.hasRoom();
+    }
+
+    @Override
+    boolean hasOwnDelivery() {
+      return retained != null && retained.hasDue();
+    }
+
+    @Override
+    @Nullable Delivery takeDirectly() {
+      return retained == null ? null : retained.takeDue();
+    }
+
+    @Override
+    boolean yieldThread() {
+      if (ForkJoinTask.inForkJoinPool() && tasks.isOnExecutor()) {
+        // A worker prefers the tasks that it has submitted itself.
+        LibraryThreads.dispatch(this::resume);
+        return true;
       }
+      LibraryThreads.yieldCarrier();
+      return false;
     }
 
     @Override
-    void got(Delivery delivery) {
-      if (begins(delivery)) {
-        start(delivery);
-      }
-    }
-
-    @Override
-    void ended(Throwable reason) {
-      finish(DeliveryIterator.isOrderly(reason) ? null : reason);
-    }
-
-    @Override
-    void idle() {
-      finish(null);
-    }
-  }
-
-  private void finish(@Nullable Throwable reason) {
-    lock.lock();
-    try {
-      over = true;
-      why = why == null ? reason : why;
-    } finally {
-      lock.unlock();
-    }
-    completeIfIdle();
-  }
-
-  private void completeIfIdle() {
-    Throwable reason;
-    lock.lock();
-    try {
-      if (!over || running > 0) {
+    final void got(Delivery delivery) {
+      if (retained != null && !retained.admit(delivery)) {
+        consumer.ack(delivery);
         return;
       }
-      reason = why;
-      quiet.signalAll();
+      try {
+        handling(delivery, true);
+        begin(delivery);
+      } catch (RuntimeException | Error e) {
+        giveBack(List.of(delivery), e);
+      }
+    }
+
+    /**
+     * A hanging predecessor must not use up the attempts of a delivery that only waits, so its
+     * deadline is extended until it starts. The extension comes before the delivery is queued. In
+     * the other order, a handler could start it first, and the running job would keep the
+     * extension.
+     */
+    void begin(Delivery delivery) {
+      boolean extended =
+          tracker != null && lanes.isOrdered(delivery) && lanes.mayWaitLong(delivery);
+      if (extended) {
+        var ignored = consumer.extend(delivery, WorkTracker.UNTIL_STARTED);
+      }
+      if (lanes.begin(delivery, extended)) {
+        active.incrementAndGet();
+        submit(delivery, extended);
+      }
+    }
+
+    @Override
+    final void ended(@Nullable Throwable reason) {
+      if (reason != null && !DeliveryIterator.isOrderly(reason)) {
+        failure.compareAndSet(null, reason);
+      }
+      tasks.refuseDropped();
+      leave();
+    }
+  }
+
+  /** Pulls deliveries and handles them on one thread, which parks while there are none. */
+  private final class ThreadIntake extends Intake {
+    private final Semaphore scheduled = new Semaphore(0);
+
+    void run() {
+      while (active.get() > 0) {
+        scheduled.acquireUninterruptibly();
+        loop();
+      }
+    }
+
+    @Override
+    void schedule() {
+      scheduled.release();
+    }
+
+    @Override
+    boolean wants() {
+      return true;
+    }
+
+    @Override
+    @Nullable Delivery takeDirectly() {
+      Thread.interrupted(); // the gap listener may run here
+      Delivery retry = super.takeDirectly();
+      return retry != null || tracker == null ? retry : tracker.takeSoon();
+    }
+
+    @Override
+    void begin(Delivery delivery) {
+      Thread.interrupted();
+      var ignored = call(delivery);
+    }
+  }
+
+  private void leave() {
+    if (active.decrementAndGet() > 0) {
+      return;
+    }
+    Throwable reason = failure.get();
+    try {
+      declare(Duration.ZERO, -options.concurrency());
     } finally {
-      lock.unlock();
+      if (reason == null) {
+        ended.complete(null);
+        quiet.countDown();
+      } else {
+        quiet.countDown();
+        report(reason);
+        ended.completeExceptionally(reason);
+      }
     }
-    declare(Duration.ZERO, 0);
-    if (reason == null) {
-      ended.complete(null);
-    } else if (reported.compareAndSet(false, true)) {
-      report(reason);
-      ended.completeExceptionally(reason);
-    }
+  }
+
+  static void logEnd(Throwable reason) {
+    String text = Printable.value(UncaughtExceptions.describe(reason));
+    Warnings.warn(Listening.class, "event=listener_ended reason=" + text);
   }
 
   /** A deletion, or an executor's shutdown, is somebody's decision and not an uncaught failure. */
   private void report(Throwable reason) {
-    String text = Printable.value(UncaughtExceptions.describe(reason));
-    Warnings.warn(Listening.class, "event=listener_ended reason=" + text);
+    logEnd(reason);
     boolean decided =
         reason instanceof RejectedExecutionException
             || reason instanceof BlipException.TopicNotFound
@@ -224,162 +306,79 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether a delivery may be handled now; otherwise queues it behind its predecessor.
-   *
-   * <p>A hanging predecessor must not use up the attempts of a delivery that only waits, so its
-   * deadline is extended until it starts. The extension comes before the delivery is queued. In the
-   * other order, a handler could start it first, and the running job would keep the extension.
-   */
-  private boolean begins(Delivery delivery) {
-    Object name = lane(delivery);
-    boolean extended = tracker != null && name != null && mayWaitLong(name, delivery);
-    if (extended) {
-      var ignored = consumer.extend(delivery, WorkTracker.UNTIL_STARTED);
-    }
-    if (queues(name, delivery, extended)) {
-      return false;
-    }
-    if (extended) {
-      restart(delivery);
-    }
-    return true;
-  }
-
-  private boolean mayWaitLong(Object name, Delivery delivery) {
-    lock.lock();
+  private void submit(Delivery delivery, boolean waited) {
     try {
-      Lane lane = busy.get(name);
-      return lane != null
-          && delivery.offset() != lane.runningOffset
-          && (delivery.attempt() > 1 || System.nanoTime() - lane.beganNanos >= SLOW_NANOS);
-    } finally {
-      lock.unlock();
+      if (waited) {
+        restart(delivery);
+      }
+    } catch (RuntimeException | Error e) {
+      abandon(delivery, e);
+      return;
     }
+    tasks.submit(() -> handle(delivery), reason -> abandon(delivery, reason));
   }
 
-  /** Queues a delivery if its key or partition is busy; else marks it running and returns false. */
-  private boolean queues(@Nullable Object name, Delivery delivery, boolean extended) {
-    lock.lock();
+  /** Stops the listener, and returns a lane's deliveries. The intake may still add one to it. */
+  private void abandon(Delivery delivery, Throwable reason) {
+    for (Delivery first = delivery; first != null; first = lanes.next(first)) {
+      giveBack(lanes.clear(first), reason);
+    }
+    leave();
+  }
+
+  private void giveBack(List<Delivery> deliveries, Throwable reason) {
+    failure.compareAndSet(null, reason);
+    intake.stop();
     try {
-      Lane lane = name == null ? null : busy.get(name);
-      if (lane == null) {
-        if (name != null) {
-          busy.put(name, new Lane(delivery));
-        }
-        running++;
-        return false;
-      }
-      // A redelivery voids the queued attempts of this message and of the later ones.
-      while (grouped
-          && options.order() == ListenOptions.Order.KEY
-          && !lane.behind.isEmpty()
-          && lane.behind.getLast().offset() >= delivery.offset()) {
-        lane.behind.removeLast();
-        waiting--;
-      }
-      lane.behind.add(delivery);
-      lane.extended |= extended;
-      waiting++;
-      return true;
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** The delivery of a key or partition that is being handled, and those that wait behind it. */
-  private static final class Lane {
-    final ArrayDeque<Delivery> behind = new ArrayDeque<>(1);
-    long runningOffset;
-
-    /** Whether the deadline of a waiting delivery has been extended until it starts. */
-    boolean extended;
-
-    /** When the running delivery started. */
-    long beganNanos = System.nanoTime();
-
-    Lane(Delivery running) {
-      runningOffset = running.offset();
-    }
-
-    @Nullable Delivery next() {
-      Delivery next = behind.poll();
-      if (next != null) {
-        runningOffset = next.offset();
-        beganNanos = System.nanoTime();
-      }
-      return next;
-    }
-  }
-
-  private record Partition(String topic, int number) {}
-
-  private record Key(Partition partition, String key) {}
-
-  private @Nullable Object lane(Delivery delivery) {
-    Partition partition = new Partition(delivery.topic(), delivery.partition());
-    return switch (options.order()) {
-      case NONE -> null;
-      case PARTITION -> partition;
-      case KEY -> {
-        String key = delivery.message().keyOrNull();
-        yield key == null ? null : new Key(partition, key);
-      }
-    };
-  }
-
-  private void start(Delivery delivery) {
-    try {
-      executor.execute(() -> handle(delivery));
-    } catch (RejectedExecutionException e) {
-      lock.lock();
-      try {
-        why = e;
-      } finally {
-        lock.unlock();
-      }
-      intake.stop();
-      // The intake may queue one more delivery after it was stopped.
-      for (Delivery first = delivery; first != null; first = successor(first)) {
-        List<Delivery> refused = new ArrayList<>(List.of(first));
-        refused.addAll(removeWaiting(first));
-        var ignored = consumer.settle(Settlement.Retry.now(refused));
-      }
-      completeIfIdle();
+      deliveries.forEach(delivery -> handling(delivery, false));
+      var ignored = consumer.settle(Settlement.Retry.now(deliveries));
+    } catch (RuntimeException | Error e) {
+      // The first failure is reported, and the deliveries return at their ack deadline.
     }
   }
 
   /** Handles a delivery, and then those that wait behind it. Runs on the executor. */
   private void handle(Delivery first) {
-    enter(true);
     Delivery delivery = first;
-    long restartedNanos = tracker == null || options.concurrency() == 1 ? 0 : System.nanoTime();
-    long beganNanos = restartedNanos;
-    while (delivery != null) {
-      CompletableFuture<Void> givenBack = isVoid(delivery) ? null : call(delivery);
-      if (givenBack != null && !givenBack.isDone()) {
-        // The key stays busy until the broker has taken back the deliveries behind this one.
-        Delivery failed = delivery;
-        enter(false);
-        var ignored = givenBack.whenComplete((done, failure) -> resume(failed));
-        return;
-      }
-      delivery = successor(delivery);
-      if (delivery != null
-          && (System.nanoTime() - restartedNanos >= RESTART_NANOS || hasExtended(delivery))) {
-        restartedNanos = System.nanoTime();
-        restart(delivery);
-        if (restartedNanos - beganNanos >= SLOW_NANOS
-            && grouped
-            && consumer.options().isForJobs()) {
-          enter(false);
-          startOnceConfirmed(delivery);
+    long beganNanos = tracker == null || options.concurrency() == 1 ? 0 : System.nanoTime();
+    long restartedNanos = beganNanos;
+    try {
+      while (true) {
+        Delivery current = delivery;
+        CompletableFuture<Void> givenBack = isVoid(current) ? null : call(current);
+        tasks.finishing();
+        if (givenBack != null && !givenBack.isDone()) {
+          // The key stays busy until the broker has taken back the deliveries behind this one.
+          var ignored = givenBack.whenComplete((done, refused) -> submitSuccessor(current));
+          return;
+        }
+        Delivery next = lanes.next(current);
+        if (next == null) {
+          break;
+        }
+        delivery = next;
+        intake.pull();
+        if (System.nanoTime() - restartedNanos >= RESTART_NANOS || lanes.isExtended(next)) {
+          restartedNanos = System.nanoTime();
+          restart(next);
+          if (restartedNanos - beganNanos >= ListenerLanes.SLOW_NANOS
+              && grouped
+              && consumer.options().isForJobs()) {
+            submitOnceConfirmed(next);
+            return;
+          }
+        }
+        if (Thread.currentThread().isInterrupted()) {
+          // The interrupt ends this task. An executor that is shutting down rejects the next.
+          LibraryThreads.dispatch(() -> submit(next, false));
           return;
         }
       }
+    } catch (RuntimeException | Error e) {
+      abandon(delivery, e);
+      return;
     }
-    enter(false);
-    completeIfIdle();
+    leave();
     intake.pull();
   }
 
@@ -387,36 +386,25 @@ public final class Listening implements AutoCloseable {
    * Starts a job that has waited long only after an answer from the broker. A worker that is cut
    * off would not have heard that the job has gone to another.
    */
-  private void startOnceConfirmed(Delivery next) {
-    var answered = new CompletableFuture<Void>();
-    Runnable proceed = () -> answered.complete(null);
-    confirmations.add(proceed);
-    var unused =
-        consumer.extend(next, Duration.ofMillis(1)).whenComplete((done, failure) -> proceed.run());
-    if (closing) {
-      proceed.run();
-    }
+  private void submitOnceConfirmed(Delivery next) {
     var ignored =
-        answered.thenRun(() -> {
-          confirmations.remove(proceed);
-          start(next);
-        });
+        CompletableFuture.anyOf(consumer.extend(next, Duration.ofMillis(1)), closing)
+            .whenComplete((done, refused) -> submit(next, false));
   }
 
-  private void resume(Delivery failed) {
-    Delivery next = successor(failed);
-    if (next != null) {
-      restart(next);
-      start(next);
+  private void submitSuccessor(Delivery failed) {
+    Delivery next = lanes.next(failed);
+    if (next == null) {
+      leave();
     } else {
-      completeIfIdle();
-      intake.pull();
+      submit(next, true);
     }
+    intake.pull();
   }
 
   /** Returns whether the broker took a delivery back while it waited for its key or partition. */
   private boolean isVoid(Delivery delivery) {
-    return tracker != null && grouped && lane(delivery) != null && !tracker.isInFlight(delivery);
+    return tracker != null && grouped && lanes.isOrdered(delivery) && !tracker.isInFlight(delivery);
   }
 
   private boolean isCanceled(Delivery delivery) {
@@ -427,42 +415,16 @@ public final class Listening implements AutoCloseable {
                 delivery.topic(), delivery.partition(), delivery.offset(), delivery.attempt());
   }
 
-  private boolean hasExtended(Delivery next) {
-    lock.lock();
-    try {
-      return Objects.requireNonNull(busy.get(lane(next))).extended;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   /** Restarts the ack deadline of a delivery and those behind it, which have only been waiting. */
   private void restart(Delivery next) {
-    if (tracker == null) {
-      return;
+    if (tracker != null) {
+      tracker.restart(lanes.startingWith(next));
     }
-    List<Delivery> waited = new ArrayList<>(List.of(next));
-    lock.lock();
-    try {
-      Lane lane = Objects.requireNonNull(busy.get(lane(next)));
-      lane.extended = false;
-      waited.addAll(lane.behind);
-    } finally {
-      lock.unlock();
-    }
-    tracker.restart(waited);
   }
 
-  private void enter(boolean in) {
-    lock.lock();
-    try {
-      if (in) {
-        handlers.add(Thread.currentThread());
-      } else {
-        handlers.remove(Thread.currentThread());
-      }
-    } finally {
-      lock.unlock();
+  private void handling(Delivery delivery, boolean held) {
+    if (tracker != null) {
+      tracker.handling(delivery, held);
     }
   }
 
@@ -475,17 +437,25 @@ public final class Listening implements AutoCloseable {
       }
       listener.handle(delivery);
       consumer.ack(delivery);
+      handling(delivery, false);
+      if (retained != null) {
+        retained.applied(delivery);
+      }
       return null;
     } catch (LeftUnsettledException e) {
       return null;
     } catch (Throwable e) {
+      handling(delivery, false);
+      if (retained != null) {
+        retained.failed(delivery, e);
+      }
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
       boolean takesBackKey =
-          grouped && delivery.message().keyOrNull() != null && lane(delivery) != null;
+          grouped && delivery.message().keyOrNull() != null && lanes.isOrdered(delivery);
       if (takesBackKey && tracker == null && options.order() == ListenOptions.Order.KEY) {
-        removeWaiting(delivery);
+        lanes.clear(delivery);
       }
       if (e instanceof RetryLaterException later) {
         var returned = consumer.retryLater(delivery, later.delay());
@@ -504,50 +474,6 @@ public final class Listening implements AutoCloseable {
       options.onFailure().accept(delivery, thrown);
     } catch (RuntimeException | Error e) {
       UncaughtExceptions.report(e);
-    }
-  }
-
-  /** Returns the next delivery with the same key or partition, or frees that key or partition. */
-  private @Nullable Delivery successor(Delivery delivery) {
-    Object lane = lane(delivery);
-    Delivery next;
-    boolean madeRoom = false;
-    lock.lock();
-    try {
-      next = lane == null ? null : Objects.requireNonNull(busy.get(lane)).next();
-      if (next == null) {
-        running--;
-        if (lane != null) {
-          busy.remove(lane);
-        }
-      } else {
-        madeRoom = waiting-- == MAX_WAITING;
-      }
-    } finally {
-      lock.unlock();
-    }
-    if (madeRoom) {
-      intake.pull();
-    }
-    return next;
-  }
-
-  /** Removes and returns the deliveries that wait behind a delivery. */
-  private List<Delivery> removeWaiting(Delivery delivery) {
-    Object lane = lane(delivery);
-    lock.lock();
-    try {
-      Lane found = lane == null ? null : busy.get(lane);
-      if (found == null) {
-        return List.of();
-      }
-      ArrayDeque<Delivery> behind = found.behind;
-      List<Delivery> all = List.copyOf(behind);
-      waiting -= all.size();
-      behind.clear();
-      return all;
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -1,6 +1,8 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.LibraryThreads;
+import io.blipmq.api.internal.NonBlocking;
+import io.blipmq.api.internal.WaitCheck;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -54,8 +56,7 @@ public final class Requester implements AutoCloseable {
   private final String inbox;
   private final byte[] id;
   private final Consumer answers;
-  private final Listening listening;
-  private final Map<String, CompletableFuture<Delivery>> waiting = new ConcurrentHashMap<>();
+  private final Map<String, Answer> waiting = new ConcurrentHashMap<>();
   private final Semaphore space = new Semaphore(MAX_WAITING);
   private final AtomicLong sent = new AtomicLong();
 
@@ -72,7 +73,6 @@ public final class Requester implements AutoCloseable {
     this.inbox = inbox;
     this.id = id;
     this.answers = answers;
-    this.listening = answers.listen(Runnable::run, this::answered);
   }
 
   static Requester open(BlipMQ broker, String inbox) {
@@ -81,12 +81,12 @@ public final class Requester implements AutoCloseable {
     AtomicLong gaps = new AtomicLong();
     SubscribeOptions options =
         SubscribeOptions.unnamed()
-            .withGapListener(gap -> gaps.incrementAndGet())
+            .withGapListener((GapListener & NonBlocking) gap -> gaps.incrementAndGet())
             .withQos(QoS.AT_MOST_ONCE)
             .withFilter("header." + CORRELATION_DATA + " ^= '" + base64(id) + "'");
     Consumer answers = broker.subscribe(TopicName.check(inbox), options);
     Requester requester = new Requester(broker, inbox, id, answers, gaps);
-    var ignored = requester.listening.ended().whenComplete((end, why) -> requester.ended(why));
+    requester.new Replies().pull();
     return requester;
   }
 
@@ -95,11 +95,12 @@ public final class Requester implements AutoCloseable {
    *
    * @throws BlipException.TimedOut if no reply arrives within the timeout. The message says so if
    *     the topic has no consumer and the caller may watch the broker.
+   * @throws IllegalStateException if the request needs the calling thread, as in a callback
    * @throws BlipException for the other failures described in {@link #requestAsync}
    */
   public Delivery request(String topic, Message message, Duration timeout)
       throws InterruptedException {
-    CompletableFuture<Delivery> answer = requestAsync(topic, message, timeout);
+    CompletableFuture<Delivery> answer = send(topic, message, timeout, true);
     try {
       return Futures.join(answer);
     } finally {
@@ -109,7 +110,7 @@ public final class Requester implements AutoCloseable {
 
   /**
    * Publishes a request and returns a future for the first reply. Later replies are ignored. Cancel
-   * the future to stop waiting.
+   * the future to stop waiting. Its callbacks may block.
    *
    * @param message the request. Unless it has a time to live, it expires with the timeout, so that
    *     responders do not work on abandoned requests. One that is held up on a network link can
@@ -120,7 +121,16 @@ public final class Requester implements AutoCloseable {
    *     error if the request cannot be published
    */
   public CompletableFuture<Delivery> requestAsync(String topic, Message message, Duration timeout) {
+    return send(topic, message, timeout, false);
+  }
+
+  @SuppressWarnings("unchecked") // a topic checks the API's messages
+  private CompletableFuture<Delivery> send(
+      String topic, Message message, Duration timeout, boolean blocking) {
     Topic asked = broker.topic(topic, PublishOptions.defaults().withDeadline(timeout));
+    if (blocking && asked instanceof WaitCheck<?> check) {
+      ((WaitCheck<Message>) check).checkMayWaitFor(message);
+    }
     if (!space.tryAcquire()) {
       return CompletableFuture.failedFuture(
           new BlipException.QueueFull(
@@ -130,7 +140,8 @@ public final class Requester implements AutoCloseable {
     byte[] unique =
         ByteBuffer.allocate(ID_BYTES + Long.BYTES).put(id).putLong(sent.getAndIncrement()).array();
     String correlation = base64(unique);
-    CompletableFuture<Delivery> answer = await(correlation, topic, timeout);
+    Answer answer = new Answer(blocking);
+    register(answer, correlation, topic, timeout);
     BlipException over = end;
     if (over != null) {
       answer.completeExceptionally(over);
@@ -148,7 +159,7 @@ public final class Requester implements AutoCloseable {
             .publishAsync(request.build())
             .whenComplete((confirmation, refused) -> {
               if (refused != null) {
-                answer.completeExceptionally(refused);
+                answer.fail(refused);
               }
             });
     return answer;
@@ -157,8 +168,7 @@ public final class Requester implements AutoCloseable {
   /**
    * Registers the future of a reply under its correlation data, until it completes or times out.
    */
-  private CompletableFuture<Delivery> await(String correlation, String topic, Duration timeout) {
-    CompletableFuture<Delivery> answer = new CompletableFuture<>();
+  private void register(Answer answer, String correlation, String topic, Duration timeout) {
     long gapsBefore = gaps.get();
     long probeNanos = Math.min(timeout.toNanos() / 2, MAX_PROBE_NANOS);
     Future<?> timer =
@@ -172,7 +182,6 @@ public final class Requester implements AutoCloseable {
           space.release();
           timer.cancel(false);
         });
-    return answer;
   }
 
   /** Uses the rest of a timeout to find its cause, so that the search never delays the failure. */
@@ -194,24 +203,66 @@ public final class Requester implements AutoCloseable {
             });
   }
 
-  /** Runs on a broker thread, so it completes the future on another: callbacks may block. */
-  private void answered(Delivery delivery) {
-    String correlation = delivery.headers().getOrNull(CORRELATION_DATA);
-    CompletableFuture<Delivery> answer = correlation == null ? null : waiting.get(correlation);
-    if (answer != null) {
-      answer.completeAsync(() -> delivery, LibraryThreads::dispatch);
+  /** The future of a reply. Its callbacks may block, so they never run on a broker's thread. */
+  private static final class Answer extends CompletableFuture<Delivery> {
+    /** Whether only {@link #request} waits for it, so that any thread may complete it. */
+    private final boolean blocking;
+
+    Answer(boolean blocking) {
+      this.blocking = blocking;
+    }
+
+    void reply(Delivery delivery) {
+      completeAsync(() -> delivery, blocking ? Runnable::run : LibraryThreads::dispatch);
+    }
+
+    void fail(Throwable reason) {
+      if (LibraryThreads.isBrokerThread()) {
+        LibraryThreads.dispatch(() -> completeExceptionally(reason));
+      } else {
+        completeExceptionally(reason);
+      }
     }
   }
 
-  private void ended(@Nullable Throwable why) {
+  /** Matches replies to requests, on the thread that brings them. */
+  private final class Replies extends Puller {
+    Replies() {
+      super(answers);
+    }
+
+    @Override
+    boolean wants() {
+      return true;
+    }
+
+    @Override
+    void got(Delivery delivery) {
+      String correlation = delivery.headers().getOrNull(CORRELATION_DATA);
+      Answer answer = correlation == null ? null : waiting.get(correlation);
+      if (answer != null) {
+        answer.reply(delivery);
+      }
+    }
+
+    @Override
+    void ended(@Nullable Throwable why) {
+      if (why == null || DeliveryIterator.isOrderly(why)) {
+        failAll(null);
+      } else {
+        Listening.logEnd(why);
+        failAll(why);
+      }
+    }
+  }
+
+  private void failAll(@Nullable Throwable why) {
     BlipException reason =
         why instanceof BlipException blip
             ? blip
             : new BlipException.Closed("the requester is closed; open another one");
-    end = reason;
-    for (CompletableFuture<Delivery> answer : waiting.values()) {
-      answer.completeExceptionally(reason);
-    }
+    end = end == null ? reason : end;
+    waiting.values().forEach(answer -> answer.fail(reason));
   }
 
   private static String base64(byte[] bytes) {
@@ -224,7 +275,7 @@ public final class Requester implements AutoCloseable {
    */
   @Override
   public void close() {
-    listening.close();
+    failAll(null);
     answers.close();
   }
 

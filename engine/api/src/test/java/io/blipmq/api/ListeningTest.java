@@ -11,7 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -85,12 +89,7 @@ final class ListeningTest {
     Listening listening =
         Listening.start(
             consumer,
-            task -> {
-              if (takenBack.isDone()) {
-                throw new RejectedExecutionException("shut down");
-              }
-              tasks.add(task);
-            },
+            poolThatShutsDown(takenBack),
             ListenOptions.concurrent(2).withFailures((_, _) -> {}),
             _ -> {
               throw new IllegalStateException("the first delivery fails");
@@ -103,6 +102,23 @@ final class ListeningTest {
 
     assertThat(listening.ended()).isCompletedExceptionally();
     assertThat(events).filteredOn("settle"::equals).hasSize(3);
+  }
+
+  private Executor poolThatShutsDown(CompletableFuture<?> when) {
+    return new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>()) {
+      @Override
+      public void execute(Runnable task) {
+        if (isShutdown()) {
+          throw new RejectedExecutionException("shut down");
+        }
+        tasks.add(task);
+      }
+
+      @Override
+      public boolean isShutdown() {
+        return when.isDone();
+      }
+    };
   }
 
   private static Delivery keyed(String key, long offset, int attempt) {

@@ -1,5 +1,6 @@
 package io.blipmq.api.internal;
 
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -10,6 +11,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Starts every thread on which the library calls a program. Any thread may call it.
@@ -19,6 +21,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class LibraryThreads {
   private static final String CALLBACK = "blipmq-callback";
+  private static final List<String> BROKER_THREADS =
+      List.of("blipmq-client-event-loop", "blipmq-loop", "blipmq-journal", "blipmq-timer");
   private static final Queue<Runnable> CALLBACKS = new ConcurrentLinkedQueue<>();
 
   /** Whether a thread is on its way to the callbacks. One at a time keeps a burst's threads few. */
@@ -37,37 +41,39 @@ public final class LibraryThreads {
 
   private LibraryThreads() {}
 
-  /** Implemented by a test's thread that takes over the threads and timers that it causes. */
-  public interface Scheduler {
-    /** Runs a task on a new thread, and returns that thread. */
-    Thread start(String name, Runnable task);
-
-    /** Runs a task on another thread after a delay, unless the result is canceled first. */
-    Future<?> after(long delayNanos, Runnable task);
-  }
-
   /** Runs a task on a new virtual thread. */
   public static Thread start(String name, Runnable task) {
-    return Thread.currentThread() instanceof Scheduler test
-        ? test.start(name, task)
-        : Thread.ofVirtual().name(name).start(task);
+    return Thread.ofVirtual().name(name).start(task);
   }
 
   /** Runs a task on a platform thread. It may block without delaying other tasks. */
   public static void dispatch(Runnable task) {
-    if (Thread.currentThread() instanceof Scheduler test) {
-      test.start(CALLBACK, task);
-    } else {
-      CALLBACKS.add(task);
-      wake();
-    }
+    CALLBACKS.add(task);
+    wake();
   }
 
   /** Like {@link #dispatch}, after a delay. */
   public static Future<?> after(long delayNanos, Runnable task) {
-    return Thread.currentThread() instanceof Scheduler test
-        ? test.after(delayNanos, task)
-        : TIMER.schedule(() -> dispatch(task), delayNanos, TimeUnit.NANOSECONDS);
+    return TIMER.schedule(() -> dispatch(task), delayNanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** Lets other virtual threads use the carrier. A mere yield can get it back at once. */
+  public static void yieldCarrier() {
+    if (Thread.currentThread().isVirtual()) {
+      boolean interrupted = Thread.interrupted();
+      LockSupport.parkNanos(1_000);
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  /**
+   * Returns whether this thread serves sockets, a journal or timers, and so must run no handler.
+   */
+  public static boolean isBrokerThread() {
+    String name = Thread.currentThread().getName();
+    return name.startsWith("blipmq-") && BROKER_THREADS.stream().anyMatch(name::startsWith);
   }
 
   private static void wake() {

@@ -2,6 +2,7 @@ package io.blipmq.api.internal;
 
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implemented by a consumer whose broker can be told what a listener is doing. Thread-safe.
@@ -35,4 +36,14 @@ public interface WorkTracker<D> {
    * applies from the next {@link #extendUpTo}.
    */
   default void addConcurrency(int deliveries) {}
+
+  /**
+   * Notes whether a listener holds a delivery, so that a reconnect does not repeat it meanwhile.
+   */
+  default void handling(D delivery, boolean held) {}
+
+  /** Takes a delivery if that is cheaper than a future, spinning for some microseconds at most. */
+  default @Nullable D takeSoon() {
+    return null;
+  }
 }

@@ -9,7 +9,7 @@
  *   brokers    Providers, BrokerFeatures, BrokerTables, RetainedSource
  *   jobs       IdMarks
  *   consumers  WorkTracker ──▶ CancelSignals
- *   threads    LibraryThreads
+ *   threads    LibraryThreads, GuardedBy, NonBlocking, WaitCheck
  * </pre>
  *
  * <p>It depends on the JDK alone, so that every package may use it, {@code io.blipmq.api} included.

@@ -11,9 +11,10 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
-import io.blipmq.api.internal.LibraryThreads;
-import io.blipmq.api.internal.Plural;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.api.internal.subscriber.ReceiveQueue;
+import io.blipmq.api.internal.subscriber.RetainedTopics;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
@@ -22,21 +23,17 @@ import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.delivery.Worker;
+import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-// style: one lock orders all ways to receive; a split would hide which thread wakes which
 /**
  * A consumer of an embedded broker. It takes messages from the subscription only on demand, so no
  * message waits here while another consumer of the group is idle. An unnamed subscription has no
@@ -45,14 +42,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A receiver that finds nothing spins for some microseconds before it parks, because waking a
  * thread costs the publisher more than that.
  *
- * <p>The lock orders the receivers. The engine's signal takes it too, but never waits for it. While
- * it is held, the engine is only polled.
- *
- * <p>A gap holds later messages back until a receiver has taken the earlier ones and comes for the
- * next. That receiver reports the gap. For a future, a virtual thread does, because the engine's
- * signal may come from a thread that holds the registry lock.
+ * <p>The engine calls the methods of the sink only while this consumer polls it, under the lock.
  */
-final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<Delivery> {
+final class EmbeddedConsumer extends ReceiveQueue
+    implements Consumer, SubscriberSink, WorkTracker<Delivery> {
   private static final int MAX_PREFETCH = 256;
 
   /** Spinning helps only if another processor can run the publisher meanwhile. */
@@ -65,8 +58,8 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
   private static final int MIN_PAUSE = 8;
   private static final int MAX_PAUSE = 256;
 
-  /** How many more messages {@link #receiveMatching} fetches in one step. */
-  private static final int MATCH_BATCH = 64;
+  /** Methods without a timeout wait at least this long at a time. */
+  private static final long ENDLESS_NANOS = Duration.ofHours(23).toNanos();
 
   private final Broker broker;
   private final ConsumerState consumer;
@@ -74,62 +67,40 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
   /** Null for a consumer in a group. */
   private final @Nullable Subscriber subscriber;
 
-  private final Notices notices;
   private final CancelSignals cancelSignals;
   private final SubscribeOptions options;
-  private final boolean takesAhead;
-  private final ReentrantLock lock = new ReentrantLock();
 
-  /** Wakes one receiver for each arrival. Used by receivers that take any message. */
-  private final Condition arrived = lock.newCondition();
+  @GuardedBy("lock")
+  private final @Nullable RetainedTopics retained;
 
-  /** Wakes all receivers with a predicate, because one may want a message that another skips. */
-  private final Condition looked = lock.newCondition();
-
-  private final ArrayDeque<Delivery> taken = new ArrayDeque<>();
-  private final ArrayDeque<CompletableFuture<Delivery>> futures = new ArrayDeque<>();
+  /** The QoS 0 deliveries whose credit has not been returned. */
+  @GuardedBy("lock")
   private int atMostOnceTaken;
 
   /** How many more messages the current poll must accept; any beyond those are prefetched. */
+  @GuardedBy("lock")
   private int wanted;
 
-  /**
-   * Whether messages may be available without a signal from the engine. That is so after a full
-   * poll, and after a poll by a spinning receiver, which asks for no signal.
-   */
-  private boolean mayHaveMore;
-
-  /**
-   * Whether the engine has signalled since the last poll began. The polling thread may receive that
-   * signal itself during the poll, before it waits.
-   */
-  private boolean signalled;
-
-  /** Whether a thread has been started to report a gap for the futures. */
-  private boolean reportsForFutures;
-
   /** The number of spin-wait hints between two polls. */
+  @GuardedBy("lock")
   private int pause = MIN_PAUSE;
 
-  /** How many deliveries the listeners handle at a time. Guarded by this object's monitor. */
+  /** How many deliveries the listeners handle at a time. */
+  @GuardedBy("this")
   private long concurrency;
 
-  /** How many more deliveries the consumer's limit allows. */
-  private long left;
-
   private EmbeddedConsumer(Broker broker, String pattern, SubscribeOptions options) {
+    super(pattern, options);
     this.broker = broker;
     this.options = options;
-    this.left = options.limit();
-    this.takesAhead = options.group().isEmpty();
-    this.notices = new Notices(pattern, options);
+    this.retained = options.hasRetained() ? new RetainedTopics() : null;
     this.subscriber =
-        takesAhead
-            ? broker.access(LocalCaller.BROKER).followLocally(pattern, options, this::ready)
+        options.group().isEmpty()
+            ? broker.access(LocalCaller.BROKER).followLocally(pattern, options, this::signal)
             : null;
     this.consumer =
         subscriber == null
-            ? broker.subscribe(pattern, options, this::ready)
+            ? broker.subscribe(pattern, options, this::signal)
             : subscriber.consumer();
     this.cancelSignals =
         new CancelSignals(
@@ -138,6 +109,10 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
 
   static EmbeddedConsumer attach(
       Broker broker, String pattern, SubscribeOptions options, @Nullable Worker worker) {
+    if (broker.journaled()
+        && !options.group().map(name -> broker.hasGroup(pattern, name)).orElse(true)) {
+      LogThread.checkMayWait();
+    }
     EmbeddedConsumer attached = new EmbeddedConsumer(broker, pattern, options);
     RecordedFuture recorded = new RecordedFuture();
     broker.afterRecorded(attached.consumer, recorded);
@@ -176,23 +151,12 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
 
   @Override
   public Delivery receive() throws InterruptedException {
-    lock.lockInterruptibly();
-    try {
-      while (!await(1, Long.MAX_VALUE)) {}
-      return give();
-    } finally {
-      unlock();
-    }
+    return onceRecorded(Objects.requireNonNull(take(null, Long.MAX_VALUE)));
   }
 
   @Override
   public Optional<Delivery> receive(Duration timeout) throws InterruptedException {
-    lock.lockInterruptibly();
-    try {
-      return Optional.ofNullable(await(1, nanos(timeout)) ? give() : null);
-    } finally {
-      unlock();
-    }
+    return Optional.ofNullable(onceRecorded(take(null, nanos(timeout))));
   }
 
   @Override
@@ -200,149 +164,80 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
     if (max < 1) {
       throw new BlipException.InvalidRequest("a batch of " + max + "; ask for 1 or more");
     }
-    lock.lockInterruptibly();
-    try {
-      if (!await(max, nanos(timeout))) {
-        return List.of();
-      }
-      List<Delivery> batch;
-      if (taken.size() <= max) {
-        batch = new ArrayList<>(taken);
-        taken.clear();
-      } else {
-        batch = new ArrayList<>(max);
-        while (batch.size() < max) {
-          batch.add(taken.removeFirst());
-        }
-      }
-      left -= batch.size();
-      return batch;
-    } finally {
-      unlock();
-    }
+    return onceRecorded(takeBatch(max, nanos(timeout)));
   }
 
   @Override
   public Optional<Delivery> receiveMatching(Predicate<? super Delivery> matching, Duration timeout)
       throws InterruptedException {
-    long nanos = nanos(timeout);
-    while (true) {
-      lock.lockInterruptibly();
-      try {
-        consumer.showRevoked(this);
-        Delivery found = firstTaken(matching);
-        if (found != null) {
-          left--;
-          return Optional.of(found);
-        }
-        if (take(MATCH_BATCH, false) == 0 && !reportGap()) {
-          throwIfEnded();
-          if (nanos <= 0) {
-            return Optional.empty();
-          }
-          if (!signalled && !futuresWantTaken()) {
-            if (!taken.isEmpty()) {
-              arrived.signal();
-            }
-            nanos = looked.awaitNanos(nanos);
-          }
-        }
-      } finally {
-        unlock();
-      }
-    }
-  }
-
-  private @Nullable Delivery firstTaken(Predicate<? super Delivery> matching) {
-    Iterator<Delivery> each = taken.iterator();
-    while (each.hasNext()) {
-      Delivery delivery = each.next();
-      if (matching.test(delivery)) {
-        each.remove();
-        return delivery;
-      }
-    }
-    return null;
+    return Optional.ofNullable(onceRecorded(take(matching, nanos(timeout))));
   }
 
   @Override
-  public CompletableFuture<Delivery> receiveAsync() {
-    CompletableFuture<Delivery> future = new CompletableFuture<>();
+  public @Nullable Delivery takeSoon() {
+    Delivery found;
     lock.lock();
     try {
-      futures.add(future);
+      found = spin(1);
     } finally {
+      passOn();
       lock.unlock();
+      serve();
     }
-    serveFutures();
-    return future;
+    return onceRecorded(found);
   }
 
-  /** Waits until {@code taken} has a delivery; returns false on timeout. Requires the lock. */
-  private boolean await(int max, long timeoutNanos) throws InterruptedException {
-    long nanos = timeoutNanos;
-    int pauses = nanos > 0 && SPINS ? Math.max(MAX_SPINS, MIN_POLLS * pause) : 0;
-    boolean paused = false;
-    while (!poll(max, pauses > 0)) {
-      if (reportGap()) {
-        continue;
-      }
-      throwIfEnded();
-      if (nanos <= 0) {
-        return false;
-      }
-      if (signalled) {
-        continue;
-      }
-      if (pauses > 0) {
-        pauses -= pause;
-        pause();
-        paused = true;
-      } else {
-        nanos = arrived.awaitNanos(nanos);
-        paused = false;
-      }
+  private <T extends @Nullable Object> T onceRecorded(T taken) {
+    if (consumer.isWatched()) {
+      awaitJournal();
     }
-    if (paused) {
-      adapt(taken.size());
-    }
-    return true;
+    return taken;
   }
 
-  /**
-   * Reports a gap if one is due; false if none is. Requires the lock, and releases it meanwhile.
-   */
-  private boolean reportGap() {
-    if (left <= 0 || !notices.isReportDue()) {
-      return false;
+  @Override
+  protected void handOver(Delivery delivery, Runnable completion) {
+    if (consumer.isWatched()) {
+      var ignored =
+          afterRecorded(new RecordedFuture()).whenComplete((done, failure) -> completion.run());
+    } else {
+      completion.run();
     }
-    Gap gap = notices.beginReport(Thread.currentThread());
-    mayHaveMore = false;
-    lock.unlock();
-    try {
-      notices.report(gap);
-    } finally {
-      lock.lock();
-      notices.endReport();
-      mayHaveMore = true;
-    }
-    return true;
   }
 
-  private void reportGapForFutures() {
-    lock.lock();
-    try {
-      reportsForFutures = false;
-      if (taken.isEmpty()) {
-        reportGap();
-      }
-    } finally {
-      release();
-      serveFutures();
+  @Override
+  @GuardedBy("lock")
+  protected @Nullable Delivery await(
+      int count, @Nullable Predicate<? super Delivery> matching, long timeoutNanos)
+      throws InterruptedException {
+    Delivery found = matching == null && timeoutNanos > 0 ? spin(count) : null;
+    return found != null ? found : super.await(count, matching, timeoutNanos);
+  }
+
+  @Override
+  @GuardedBy("lock")
+  protected long block(boolean picks, long nanos) throws InterruptedException {
+    if (nanos >= ENDLESS_NANOS && broker.journaled()) {
+      LogThread.checkMayWait();
     }
+    return super.block(picks, nanos);
+  }
+
+  @GuardedBy("lock")
+  private @Nullable Delivery spin(int count) {
+    Delivery found = poll(count, true);
+    int spins = SPINS ? Math.max(MAX_SPINS, MIN_POLLS * pause) : 0;
+    for (; found == null && spins > 0; spins -= pause) {
+      pause();
+      found = poll(count, true);
+      if (found != null) {
+        adapt(buffer.size() + 1);
+      }
+    }
+    return found;
   }
 
   /** Spins without the lock, so that other receivers and the publisher can proceed. */
+  @GuardedBy("lock")
   private void pause() {
     int pauses = pause;
     lock.unlock();
@@ -360,6 +255,7 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
    * pause grows while it yields several messages but not a full poll. It shrinks if it yields one,
    * because that publisher may be waiting for a reply.
    */
+  @GuardedBy("lock")
   private void adapt(int arrived) {
     if (arrived == 1) {
       pause = Math.max(MIN_PAUSE, pause / 2);
@@ -372,31 +268,33 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
     return timeout.compareTo(Duration.ofDays(365)) > 0 ? Long.MAX_VALUE : timeout.toNanos();
   }
 
-  /** Refills {@code taken} if necessary; returns whether it has a delivery. Requires the lock. */
-  private boolean poll(int max, boolean spinning) {
-    if (taken.isEmpty() || consumer.wasRevoked()) {
-      take(max, spinning);
-    }
-    return !taken.isEmpty();
+  // ---- the engine
+
+  /** The engine may signal under the registry's lock, and a publisher must not wait for a poll. */
+  @Override
+  protected boolean lockForSignal() {
+    return lock.tryLock();
   }
 
-  /** Takes more messages from the subscription, up to the consumer's limit. */
-  private int take(int max, boolean spinning) {
-    signalled = false;
-    long allowed = left - taken.size();
-    if (allowed <= 0) {
-      return 0;
+  @Override
+  protected boolean refresh() {
+    consumer.showRevoked(this);
+    return true;
+  }
+
+  @Override
+  @GuardedBy("lock")
+  protected boolean fetch(int count, boolean lingers) {
+    int before = buffer.size();
+    wanted = (int) Math.min(count, allowed());
+    int most =
+        subscriber == null ? wanted : (int) Math.min(Math.max(count, MAX_PREFETCH), allowed());
+    int got = pollEngine(most, lingers);
+    if (atMostOnceTaken > options.prefetch() / 2) {
+      consumer.addCredit(atMostOnceTaken, 0);
+      atMostOnceTaken = 0;
     }
-    if (notices.awaitReport()) {
-      consumer.showRevoked(this);
-      return 0;
-    }
-    wanted = (int) Math.min(max, allowed);
-    int count = takesAhead ? (int) Math.min(Math.max(max, MAX_PREFETCH), allowed) : wanted;
-    mayHaveMore = spinning;
-    int got = pollEngine(count, spinning);
-    mayHaveMore |= got == count || notices.holdBack();
-    return notices.holdBack() ? got + notices.takeCleared(taken, left - taken.size()) : got;
+    return got > 0 || buffer.size() != before || !gaps.isEmpty();
   }
 
   private int pollEngine(int count, boolean spinning) {
@@ -406,42 +304,26 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
     return spinning ? consumer.pollAndLinger(this, count) : consumer.poll(this, count);
   }
 
-  /** Hands the first taken delivery to a receiver. */
-  private Delivery give() {
-    left--;
-    return taken.removeFirst();
-  }
-
-  /** Also wakes the other receivers, so that they fail too. */
-  private void throwIfEnded() {
-    BlipException reason = ended();
-    if (reason != null) {
-      signalAll();
-      throw BlipException.of(reason.code(), String.valueOf(reason.getMessage()));
-    }
-  }
-
-  private @Nullable BlipException ended() {
-    return left > 0
-        ? consumer.ended().orElse(null)
-        : new BlipException.Closed(
-            "this consumer has reached its limit of " + Plural.plain(options.limit(), "message"));
+  @Override
+  protected @Nullable BlipException sourceEnd() {
+    return consumer.ended().orElse(null);
   }
 
   @Override
+  @GuardedBy("lock")
   public boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
     boolean settled = qos == QoS.AT_MOST_ONCE;
-    if (notices.holdBack()
-        || (wanted <= 0 && (!settled || cursor.brokerTopic().expires(message)))) {
-      mayHaveMore = true;
+    if (!gaps.isEmpty() || (wanted <= 0 && (!settled || cursor.brokerTopic().expires(message)))) {
       return false;
     }
     wanted--;
-    notices.saw(cursor.topic(), message, false);
+    if (retained != null) {
+      retained.saw(cursor.topic(), message, false);
+    }
     cancelSignals.delivered(cursor.topic(), cursor.partitionIndex(), offset, attempt);
     Delivery delivery =
         new Delivery(cursor.topic(), cursor.partitionIndex(), offset, attempt, message);
-    taken.add(delivery);
+    buffer.add(delivery);
     if (settled) {
       atMostOnceTaken++;
     } else {
@@ -451,189 +333,49 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
   }
 
   @Override
+  @GuardedBy("lock")
   public boolean retained(String topic, int partition, long offset, Message message) {
-    if (notices.holdBack() || wanted <= 0) {
-      mayHaveMore = true;
+    if (!gaps.isEmpty() || wanted <= 0) {
       return false;
     }
     wanted--;
-    notices.saw(topic, message, true);
+    Objects.requireNonNull(retained).saw(topic, message, true);
     Message value = message.toBuilder().qos(QoS.AT_MOST_ONCE).build();
-    taken.add(new Delivery(topic, partition, offset, 0, value));
+    buffer.add(new Delivery(topic, partition, offset, 0, value));
     atMostOnceTaken++;
     return true;
   }
 
   @Override
+  @GuardedBy("lock")
   public void gap(Gap gap) {
-    notices.add(gap);
+    bufferGap(gap);
   }
 
   @Override
+  @GuardedBy("lock")
   public void syncing() {
-    notices.syncing();
+    Objects.requireNonNull(retained).syncing();
   }
 
   @Override
+  @GuardedBy("lock")
   public void synced() {
-    notices.synced();
+    for (String topic : Objects.requireNonNull(retained).synced()) {
+      buffer.add(RetainedTopics.cleared(topic));
+    }
   }
 
   @Override
+  @GuardedBy("lock")
   public void revoked(Cursor cursor, long offset) {
-    if (!taken.isEmpty()) {
-      taken.removeIf(delivery ->
+    if (!buffer.isEmpty()) {
+      buffer.removeIf(delivery ->
           delivery.offset() == offset
               && !delivery.isRetained()
               && delivery.partition() == cursor.partitionIndex()
               && delivery.topic().equals(cursor.topic()));
     }
-  }
-
-  /**
-   * Handles the engine's signal that messages are available. The caller holds no engine lock, but
-   * may be a receiver that holds another consumer's lock. So this must not wait for the lock, or
-   * two consumers that signal each other would deadlock.
-   */
-  private void ready() {
-    if (!lock.isHeldByCurrentThread() && lock.tryLock()) {
-      signalled();
-    } else {
-      LibraryThreads.start(
-          "blipmq-ready",
-          () -> {
-            lock.lock();
-            signalled();
-          });
-    }
-  }
-
-  /** Wakes receivers and serves futures. Requires the lock, and releases it. */
-  private void signalled() {
-    try {
-      signal();
-    } finally {
-      lock.unlock();
-    }
-    serveFutures();
-  }
-
-  private void signalAll() {
-    arrived.signalAll();
-    looked.signalAll();
-  }
-
-  private void signal() {
-    signalled = true;
-    arrived.signal();
-    looked.signalAll();
-  }
-
-  private void serveFutures() {
-    while (true) {
-      CompletableFuture<Delivery> future;
-      Delivery delivery = null;
-      BlipException ended = null;
-      lock.lock();
-      try {
-        futures.removeIf(CompletableFuture::isDone);
-        future = futures.peek();
-        if (future == null) {
-          return;
-        }
-        if (poll(1, false)) {
-          delivery = give();
-        } else if (left > 0 && notices.isReportDue()) {
-          if (!reportsForFutures) {
-            reportsForFutures = true;
-            LibraryThreads.start("blipmq-gap", this::reportGapForFutures);
-          }
-        } else {
-          ended = ended();
-        }
-        if (delivery == null && ended == null) {
-          return;
-        }
-        futures.remove();
-      } finally {
-        release();
-      }
-      if (delivery != null && consumer.isWatched()) {
-        completeOnceRecorded(future, delivery);
-      } else {
-        complete(future, delivery, ended);
-      }
-    }
-  }
-
-  private void completeOnceRecorded(CompletableFuture<Delivery> future, Delivery delivery) {
-    var ignored =
-        afterRecorded(new RecordedFuture())
-            .whenComplete((done, failure) -> {
-              complete(future, delivery, null);
-              if (future.isCancelled()) {
-                serveFutures();
-              }
-            });
-  }
-
-  private void complete(
-      CompletableFuture<Delivery> future,
-      @Nullable Delivery delivery,
-      @Nullable BlipException ended) {
-    if (delivery == null) {
-      future.completeExceptionally(java.util.Objects.requireNonNull(ended));
-    } else if (!future.complete(delivery)) {
-      lock.lock();
-      try {
-        left++;
-        taken.addFirst(delivery);
-        signal();
-      } finally {
-        lock.unlock();
-      }
-    }
-  }
-
-  private void unlock() {
-    boolean serve = futuresWantTaken();
-    release();
-    if (serve) {
-      serveFutures();
-    }
-    if (consumer.isWatched()) {
-      awaitJournal();
-    }
-  }
-
-  /** Wakes the next receiver, releases the lock, and returns the credit of QoS 0 deliveries. */
-  private void release() {
-    int credit = 0;
-    if (atMostOnceTaken > options.prefetch() / 2) {
-      credit = atMostOnceTaken;
-      atMostOnceTaken = 0;
-    }
-    passOn();
-    lock.unlock();
-    if (credit > 0) {
-      consumer.addCredit(credit, 0);
-    }
-  }
-
-  /** Wakes the next receiver if a message may be available. */
-  private void passOn() {
-    if (left <= 0) {
-      signalAll();
-    } else if (mayHaveMore) {
-      signal();
-    } else if (!taken.isEmpty()) {
-      arrived.signal();
-    }
-  }
-
-  /** Returns whether a waiting future may now get a message, or must fail at the limit. */
-  private boolean futuresWantTaken() {
-    return !futures.isEmpty() && (!taken.isEmpty() || mayHaveMore || left <= 0);
   }
 
   // ---- settling
@@ -720,11 +462,15 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
     lock.lock();
     try {
       // QoS 1 deliveries are removed by the next poll; see revoked().
-      taken.removeIf(delivery -> !needsSettling(delivery) && !delivery.isRetained());
+      buffer.removeIf(delivery -> !needsSettling(delivery) && !delivery.isRetained());
     } finally {
       lock.unlock();
     }
-    consumer.seek(position);
+    try {
+      consumer.seek(position);
+    } finally {
+      serve();
+    }
     return afterRecorded(new RecordedFuture());
   }
 
@@ -736,13 +482,6 @@ final class EmbeddedConsumer implements Consumer, SubscriberSink, WorkTracker<De
   @Override
   public void close() {
     broker.unsubscribe(consumer);
-    lock.lock();
-    try {
-      taken.clear();
-      signalAll();
-    } finally {
-      lock.unlock();
-    }
-    serveFutures();
+    end(consumer.ended().orElseThrow());
   }
 }

@@ -8,9 +8,11 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.PublishResult;
+import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
+import io.blipmq.api.internal.WaitCheck;
 import io.blipmq.core.Broker;
 import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.port.LogThread;
@@ -24,7 +26,7 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** A handle on a topic of the broker in this process. */
-final class EmbeddedTopic implements Topic {
+final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   private final Broker broker;
   private final String name;
   private final Durability atLeast;
@@ -55,7 +57,15 @@ final class EmbeddedTopic implements Topic {
   }
 
   @Override
+  public void checkMayWaitFor(Message message) {
+    if (broker.journaled() && message.qos() == QoS.AT_LEAST_ONCE) {
+      LogThread.checkMayWait();
+    }
+  }
+
+  @Override
   public Confirmation publish(Message message) throws InterruptedException {
+    checkMayWaitFor(message);
     BrokerTopic topic = handle();
     Partition partition = topic.partition(message, routing);
     long offset = topic.publishAtOnce(partition, message);
@@ -63,12 +73,14 @@ final class EmbeddedTopic implements Topic {
       return new Confirmation(partition.index(), offset, 1, Durability.MEMORY);
     }
     Confirmed answer = new Confirmed();
-    topic.publish(partition, publication(List.of(message), deadlineNanos), answer);
+    long waitNanos = LogThread.mayWait() ? deadlineNanos : 0;
+    topic.publish(partition, publication(List.of(message), waitNanos), answer);
     return answer.await();
   }
 
   @Override
   public PublishResult tryPublish(Message message) throws InterruptedException {
+    checkMayWaitFor(message);
     Tried answer = new Tried();
     publish(List.of(message), 0, answer);
     return answer.await();

@@ -11,14 +11,19 @@ public final class LogThread extends Thread {
     setDaemon(true);
   }
 
+  /** Returns false on a log thread or an event loop. */
+  public static boolean mayWait() {
+    Thread current = Thread.currentThread();
+    return !(current instanceof LogThread || current instanceof EventLoopThread);
+  }
+
   /**
    * Keeps a log thread or an event loop from waiting for itself.
    *
    * @throws IllegalStateException if the current thread is either
    */
   public static void checkMayWait() {
-    if (Thread.currentThread() instanceof LogThread
-        || Thread.currentThread() instanceof EventLoopThread) {
+    if (!mayWait()) {
       throw new IllegalStateException(
           "a callback must not wait: it runs on the thread that delivers the response;"
               + " use the asynchronous method, or another thread");

@@ -4,6 +4,7 @@ import io.blipmq.api.Gap;
 import io.blipmq.api.GapListener;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.LibraryThreads;
+import io.blipmq.api.internal.NonBlocking;
 import io.blipmq.api.internal.Warnings;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -53,6 +54,10 @@ public final class GapReporter {
             : "use a group, or handle gaps with SubscribeOptions.withGapListener";
     this.minuteLater = minuteLater;
     this.warnings = warnings;
+  }
+
+  boolean mayBlock() {
+    return !(listener instanceof NonBlocking);
   }
 
   /** Reports a gap. If the listener throws, the thread's uncaught exception handler gets that. */

@@ -3,6 +3,7 @@
  * change in any release.
  *
  * <pre>
+ *   a receiver       ReceiveQueue
  *   a gap            GapReporter
  *   a cleared value  RetainedTopics
  *   a reused offset  ReusedOffsets

@@ -1,0 +1,218 @@
+package io.blipmq.api;
+
+import io.blipmq.api.internal.GuardedBy;
+import io.blipmq.api.internal.LibraryThreads;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tasks that one listener or Flow subscriber gives to a program's executor. Each task either
+ * runs or is refused, once, and none runs on a broker's thread. Thread-safe.
+ */
+final class ExecutorTasks {
+  /** How often a wait checks whether the executor can still start the queued tasks. */
+  static final long CHECK_NANOS = 100_000_000;
+
+  /** How long a task that has finished its work may still occupy the executor's thread. */
+  private static final long FINISHING_NANOS = 1_000_000_000;
+
+  private static final long RETRY_NANOS = 1_000_000;
+
+  private final Executor executor;
+
+  @GuardedBy("this")
+  private final Queue<Task> queued = new ArrayDeque<>(1);
+
+  /** The threads that run a task, and whether the executor runs it within {@code execute}. */
+  @GuardedBy("this")
+  private final Map<Thread, Boolean> running = new HashMap<>();
+
+  /** The executor's own thread that finished a task last. */
+  @GuardedBy("this")
+  private @Nullable Thread lastThread;
+
+  @GuardedBy("this")
+  private long finishedNanos = System.nanoTime() - FINISHING_NANOS;
+
+  ExecutorTasks(Executor executor) {
+    this.executor = executor;
+  }
+
+  void submit(Runnable work, java.util.function.Consumer<Throwable> refused) {
+    enqueue(new Task(work, refused)).offer(true);
+  }
+
+  private synchronized Task enqueue(Task task) {
+    queued.add(task);
+    return task;
+  }
+
+  private synchronized boolean withdraw(Task task) {
+    return queued.remove(task);
+  }
+
+  private synchronized List<Task> queued() {
+    return List.copyOf(queued);
+  }
+
+  /** Submits work behind the executor's other tasks; returns false if it has no room for that. */
+  boolean requeue(Runnable work) {
+    Task task = enqueue(new Task(work, ignored -> {}));
+    return task.execute() == null || !withdraw(task);
+  }
+
+  /** Returns whether the current thread is running one of these tasks. */
+  synchronized boolean isInTask() {
+    return running.containsKey(Thread.currentThread());
+  }
+
+  /** Like {@link #isInTask}, but false if the executor has only borrowed its caller's thread. */
+  synchronized boolean isOnExecutor() {
+    return !running.getOrDefault(Thread.currentThread(), true);
+  }
+
+  private synchronized boolean mayBeFinishing() {
+    return isOnExecutor() || System.nanoTime() - finishedNanos < FINISHING_NANOS;
+  }
+
+  /** Notes that the current task is about to make room for another, and then end. */
+  synchronized void finishing() {
+    finishedNanos = System.nanoTime();
+  }
+
+  private boolean isShutdown() {
+    return isPool(ExecutorService::isShutdown);
+  }
+
+  private boolean isPool(Predicate<ExecutorService> state) {
+    try {
+      return executor instanceof ExecutorService pool && state.test(pool);
+    } catch (IllegalStateException | UnsupportedOperationException managed) {
+      return false; // an application server's executor does not tell
+    }
+  }
+
+  /** Refuses the tasks that {@code shutdownNow} has dropped, as soon as that is certain. */
+  void refuseDropped() {
+    if (isPool(ExecutorService::isTerminated)) {
+      refuseQueued();
+    } else if (isShutdown() && !queued().isEmpty()) {
+      var ignored = LibraryThreads.after(CHECK_NANOS, this::refuseDropped);
+    }
+  }
+
+  void refuseQueued() {
+    var reason = new RejectedExecutionException("the executor accepted a call, but did not run it");
+    queued().forEach(task -> task.refuse(reason));
+  }
+
+  /**
+   * Runs the queued tasks if they wait for the current thread. Returns whether a wait for the rest
+   * might never end, because the executor may have dropped them or may need this thread.
+   */
+  boolean runOrFindStuck() {
+    boolean ownThread;
+    synchronized (this) {
+      if (queued.isEmpty() || !running.isEmpty()) {
+        return false;
+      }
+      ownThread = Thread.currentThread().equals(lastThread);
+    }
+    if (ownThread) {
+      queued().forEach(Task::run);
+      return false;
+    }
+    return !isPool(pool -> !pool.isShutdown()) || isPoolWorker();
+  }
+
+  private static boolean isPoolWorker() {
+    String pool = ThreadPoolExecutor.class.getName();
+    return ForkJoinTask.inForkJoinPool()
+        || StackWalker.getInstance()
+            .walk(calls -> calls.anyMatch(call -> call.getClassName().equals(pool)));
+  }
+
+  private final class Task implements Runnable {
+    private final Runnable work;
+    private final java.util.function.Consumer<Throwable> refused;
+
+    /** The thread that is within {@code execute}. Others only compare it with themselves. */
+    private @Nullable Thread submitter;
+
+    Task(Runnable work, java.util.function.Consumer<Throwable> refused) {
+      this.work = work;
+      this.refused = refused;
+    }
+
+    void offer(boolean first) {
+      Throwable failure = execute();
+      if (failure instanceof RejectedExecutionException && mayBeFinishing() && !isShutdown()) {
+        var ignored = LibraryThreads.after(first ? 0 : RETRY_NANOS, () -> offer(false));
+      } else if (failure != null) {
+        refuse(failure);
+      }
+    }
+
+    /** Passes this task to the executor, and returns what that throws. */
+    @Nullable Throwable execute() {
+      submitter = Thread.currentThread();
+      try {
+        executor.execute(this);
+        return null;
+      } catch (RuntimeException | Error e) {
+        return e;
+      } finally {
+        submitter = null;
+      }
+    }
+
+    void refuse(Throwable reason) {
+      if (withdraw(this)) {
+        refused.accept(reason);
+      }
+    }
+
+    @Override
+    public void run() {
+      Thread thread = Thread.currentThread();
+      boolean borrowed = thread.equals(submitter);
+      if (borrowed && LibraryThreads.isBrokerThread()) {
+        if (withdraw(this)) {
+          LibraryThreads.dispatch(() -> submit(work, refused));
+        }
+        return;
+      }
+      Boolean outer;
+      synchronized (ExecutorTasks.this) {
+        if (!queued.remove(this)) {
+          return;
+        }
+        outer = running.put(thread, borrowed);
+      }
+      // An earlier interrupt was meant for the thread's owner or for another call.
+      boolean interrupted = thread.isInterrupted() && !isShutdown() && Thread.interrupted();
+      try {
+        work.run();
+      } finally {
+        synchronized (ExecutorTasks.this) {
+          running.compute(thread, (same, inner) -> outer);
+          lastThread = borrowed ? lastThread : thread;
+          finishedNanos = System.nanoTime();
+        }
+        if (interrupted) {
+          thread.interrupt();
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.blipmq.api;
+
+import io.blipmq.api.internal.GuardedBy;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The deliveries that a listener has taken. Each running one has a lane, in which later deliveries
+ * with its key or partition wait. Thread-safe; calls nothing under its lock.
+ */
+final class ListenerLanes {
+  static final int MAX_WAITING = 64;
+  static final long SLOW_NANOS = 1_000_000_000;
+
+  private final ListenOptions options;
+  private final boolean grouped;
+
+  @GuardedBy("this")
+  private final Map<Name, Lane> busy = new HashMap<>();
+
+  @GuardedBy("this")
+  private int running;
+
+  @GuardedBy("this")
+  private int waiting;
+
+  private record Name(String topic, int partition, @Nullable String key) {}
+
+  private static final class Lane {
+    final ArrayDeque<Delivery> behind = new ArrayDeque<>(1);
+    long runningOffset;
+    long beganNanos;
+
+    /** Whether the deadline of a waiting delivery has been extended until it starts. */
+    boolean extended;
+
+    void begin(Delivery delivery) {
+      runningOffset = delivery.offset();
+      beganNanos = System.nanoTime();
+    }
+  }
+
+  ListenerLanes(ListenOptions options, boolean grouped) {
+    this.options = options;
+    this.grouped = grouped;
+  }
+
+  boolean isOrdered(Delivery delivery) {
+    return name(delivery) != null;
+  }
+
+  private @Nullable Name name(Delivery delivery) {
+    String key = delivery.message().keyOrNull();
+    return switch (options.order()) {
+      case NONE -> null;
+      case PARTITION -> new Name(delivery.topic(), delivery.partition(), null);
+      case KEY -> key == null ? null : new Name(delivery.topic(), delivery.partition(), key);
+    };
+  }
+
+  synchronized boolean hasRoom() {
+    return running < options.concurrency() && waiting < MAX_WAITING;
+  }
+
+  synchronized boolean mayWaitLong(Delivery delivery) {
+    Lane lane = busy.get(name(delivery));
+    return lane != null
+        && delivery.offset() != lane.runningOffset
+        && (delivery.attempt() > 1 || System.nanoTime() - lane.beganNanos >= SLOW_NANOS);
+  }
+
+  /** Returns true if a delivery may run now; otherwise queues it behind its predecessor. */
+  synchronized boolean begin(Delivery delivery, boolean extended) {
+    Name name = name(delivery);
+    Lane lane = busy.get(name);
+    if (lane == null) {
+      if (name != null) {
+        busy.computeIfAbsent(name, absent -> new Lane()).begin(delivery);
+      }
+      running++;
+      return true;
+    }
+    // A redelivery voids the queued attempts of this message and of the later ones.
+    while (grouped
+        && options.order() == ListenOptions.Order.KEY
+        && !lane.behind.isEmpty()
+        && lane.behind.getLast().offset() >= delivery.offset()) {
+      lane.behind.removeLast();
+      waiting--;
+    }
+    lane.behind.add(delivery);
+    lane.extended |= extended;
+    waiting++;
+    return false;
+  }
+
+  /** Returns the delivery that runs after a finished one, or frees its lane. */
+  synchronized @Nullable Delivery next(Delivery finished) {
+    Name name = name(finished);
+    Lane lane = busy.get(name);
+    if (lane == null || lane.behind.isEmpty()) {
+      busy.remove(name);
+      running--;
+      return null;
+    }
+    waiting--;
+    lane.begin(lane.behind.getFirst());
+    return lane.behind.remove();
+  }
+
+  synchronized boolean isExtended(Delivery first) {
+    return Objects.requireNonNull(busy.get(name(first))).extended;
+  }
+
+  /** Returns a running delivery and those behind it, whose extensions the caller must end. */
+  synchronized List<Delivery> startingWith(Delivery first) {
+    List<Delivery> all = new ArrayList<>(List.of(first));
+    Lane lane = busy.get(name(first));
+    if (lane != null) {
+      lane.extended = false;
+      all.addAll(lane.behind);
+    }
+    return all;
+  }
+
+  /** Like {@link #startingWith}, and removes the waiting deliveries. */
+  synchronized List<Delivery> clear(Delivery first) {
+    List<Delivery> all = startingWith(first);
+    if (all.size() > 1) {
+      waiting -= all.size() - 1;
+      Objects.requireNonNull(busy.get(name(first))).behind.clear();
+    }
+    return all;
+  }
+}
