@@ -2,16 +2,19 @@ package io.blipmq.client;
 
 import static io.blipmq.testkit.contract.BrokerContract.cause;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.QoS;
+import io.netty.channel.DefaultEventLoop;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -77,6 +80,35 @@ final class PublisherTest {
 
     assertTimedOut(hasty);
     assertThat(full).isNotDone();
+  }
+
+  @Test
+  void theWaitForTheBufferCountsTowardTheDeadline() throws Exception {
+    var loop = new DefaultEventLoop();
+    var quota = new SendQuota(100);
+    var full = new Publisher(loop, timing, ClientConfig.defaults(), quota, new Random(1));
+    PublishLane waiting = full.lane("t");
+    var terms = PublishTerms.of(PublishOptions.defaults().withDeadline(LONG));
+    var kind = new PublishFrame.Kind(terms, QoS.AT_LEAST_ONCE, false);
+    var result = new PublishWaiter.Confirmed();
+    try {
+      assertThat(quota.takeNow(100)).isTrue();
+      Thread caller =
+          Thread.ofPlatform()
+              .start(() -> full.publish(waiting, List.of(Message.of("m")), kind, result));
+      await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);
+      timing.advance(LONG.minus(SHORT));
+      quota.give(100);
+      caller.join();
+      loop.submit(() -> {}).get();
+
+      timing.advance(SHORT);
+      loop.submit(() -> {}).get();
+
+      assertTimedOut(result);
+    } finally {
+      loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).get();
+    }
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ConnectionEvent;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Requester;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Flow;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -39,6 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+// style: independent tests that share one broker and proxy
 /** A subscriber without a group, whose link to a real broker is cut. */
 final class ResumeIT {
   private static final Duration LONG = Duration.ofSeconds(30);
@@ -199,6 +202,33 @@ final class ResumeIT {
     outage(() -> publish("t", "a", "b", "c", "d", "e"));
     finishThrough(consumer, "e");
     assertThat(seen).containsExactly("a", "b", "c", "d", "e");
+  }
+
+  @Test
+  void aListenerDoesNotRepeatTheMessagesThatItStillHolds() throws Exception {
+    var finish = new CountDownLatch(1);
+    Consumer consumer = client.subscribe("t", told);
+    consumer.listen(
+        Thread::startVirtualThread,
+        ListenOptions.concurrent(8).withFailures((_, _) -> {}),
+        delivery -> {
+          seen.add(delivery.text());
+          finish.await();
+          if (delivery.text().equals("fails") && delivery.attempt() == 1) {
+            throw new IllegalStateException("not yet");
+          }
+        });
+    direct.topic("t").publish(Message.builder("runs").key("k").build());
+    direct.topic("t").publish(Message.builder("waits").key("k").build());
+    publish("t", "fails");
+    await().atMost(LONG).until(() -> seen.size() == 2);
+
+    outage(() -> publish("t", "later"));
+    await().atMost(LONG).until(() -> seen.contains("later"));
+    finish.countDown();
+
+    await().atMost(LONG).until(() -> consumer.position().committed() == 4);
+    assertThat(seen).containsExactlyInAnyOrder("runs", "fails", "later", "waits", "fails");
   }
 
   @Test

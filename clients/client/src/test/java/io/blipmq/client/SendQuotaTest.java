@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
@@ -43,6 +44,21 @@ final class SendQuotaTest {
     quota.give(10);
     waiter.join();
     assertThat(granted).hasValue(1);
+  }
+
+  @Test
+  void aSmallRequestDoesNotPassALargeOneThatWaits() throws Exception {
+    SendQuota quota = new SendQuota(100);
+    assertThat(quota.take(50, 0)).isTrue();
+    var large = new FutureTask<>(() -> quota.take(90, LONG));
+    Thread waiter = Thread.ofPlatform().start(large);
+    Awaitility.await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
+
+    boolean passed = quota.take(20, 1);
+    quota.give(quota.usedBytes());
+
+    assertThat(passed).isFalse();
+    assertThat(large.get()).isTrue();
   }
 
   @Test

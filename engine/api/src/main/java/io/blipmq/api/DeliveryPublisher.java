@@ -93,8 +93,7 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
         return false;
       }
       if (ForkJoinTask.inForkJoinPool()) {
-        // A worker prefers the tasks that it has submitted itself.
-        LibraryThreads.dispatch(this::schedule);
+        LibraryThreads.resubmit(this::schedule);
         return true;
       }
       return tasks.requeue(this::resume);

@@ -105,15 +105,11 @@ final class ExecutorTasks {
   /** Refuses the tasks that {@code shutdownNow} has dropped, as soon as that is certain. */
   void refuseDropped() {
     if (isPool(ExecutorService::isTerminated)) {
-      refuseQueued();
+      var reason = new RejectedExecutionException("the executor has shut down, and dropped a call");
+      queued().forEach(task -> task.refuse(reason));
     } else if (isShutdown() && !queued().isEmpty()) {
       var ignored = LibraryThreads.after(CHECK_NANOS, this::refuseDropped);
     }
-  }
-
-  void refuseQueued() {
-    var reason = new RejectedExecutionException("the executor accepted a call, but did not run it");
-    queued().forEach(task -> task.refuse(reason));
   }
 
   /**

@@ -133,7 +133,7 @@ public final class Listening implements AutoCloseable {
    *
    * <p>On the executor's thread that ran the last call, this method runs the queued calls itself.
    * If the executor may have dropped them, or may need the calling thread, and starts none for five
-   * seconds, they count as rejected.
+   * seconds, this method returns and leaves them queued.
    *
    * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
    * will be lost.
@@ -147,14 +147,12 @@ public final class Listening implements AutoCloseable {
     long stuckNanos = 0;
     try {
       while (leftNanos > 0
+          && stuckNanos < STUCK_PATIENCE_NANOS
           && !ended.isDone()
           && !tasks.isInTask()
           && !quiet.await(ExecutorTasks.CHECK_NANOS, TimeUnit.NANOSECONDS)) {
         leftNanos -= ExecutorTasks.CHECK_NANOS;
         stuckNanos = tasks.runOrFindStuck() ? stuckNanos + ExecutorTasks.CHECK_NANOS : 0;
-        if (stuckNanos >= STUCK_PATIENCE_NANOS && !(intake instanceof ThreadIntake)) {
-          tasks.refuseQueued();
-        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -185,8 +183,7 @@ public final class Listening implements AutoCloseable {
     @Override
     boolean yieldThread() {
       if (ForkJoinTask.inForkJoinPool() && tasks.isOnExecutor()) {
-        // A worker prefers the tasks that it has submitted itself.
-        LibraryThreads.dispatch(this::resume);
+        LibraryThreads.resubmit(this::resume);
         return true;
       }
       LibraryThreads.yieldCarrier();

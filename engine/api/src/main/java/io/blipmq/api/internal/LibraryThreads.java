@@ -6,12 +6,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
  * Starts every thread on which the library calls a program. Any thread may call it.
@@ -22,7 +24,12 @@ import java.util.concurrent.locks.LockSupport;
 public final class LibraryThreads {
   private static final String CALLBACK = "blipmq-callback";
   private static final List<String> BROKER_THREADS =
-      List.of("blipmq-client-event-loop", "blipmq-loop", "blipmq-journal", "blipmq-timer");
+      List.of(
+          "blipmq-client-event-loop",
+          "blipmq-loop",
+          "blipmq-journal",
+          "blipmq-timer",
+          "blipmq-yield");
   private static final Queue<Runnable> CALLBACKS = new ConcurrentLinkedQueue<>();
 
   /** Whether a thread is on its way to the callbacks. One at a time keeps a burst's threads few. */
@@ -31,13 +38,12 @@ public final class LibraryThreads {
   private static final Executor POOL =
       new ThreadPoolExecutor(
           0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), daemons(CALLBACK));
-  private static final ScheduledThreadPoolExecutor TIMER =
-      new ScheduledThreadPoolExecutor(0, daemons("blipmq-timeout"));
+  private static final ScheduledThreadPoolExecutor TIMER = timer("blipmq-timeout");
+  private static final List<ScheduledThreadPoolExecutor> RESUBMITTERS =
+      Stream.generate(() -> timer("blipmq-yield")).limit(8).toList();
 
-  static {
-    TIMER.setRemoveOnCancelPolicy(true);
-    TIMER.setKeepAliveTime(1, TimeUnit.SECONDS);
-  }
+  /** Long enough for a task that yields to leave its thread. */
+  private static final long YIELD_NANOS = 20_000;
 
   private LibraryThreads() {}
 
@@ -57,14 +63,24 @@ public final class LibraryThreads {
     return TIMER.schedule(() -> dispatch(task), delayNanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Lets other virtual threads use the carrier. A mere yield can get it back at once. */
+  /**
+   * Runs an action that submits work to a fork-join pool, so that the pool's other work gets a
+   * turn. Such a pool has a queue for each submitting thread, and a worker stays with one queue
+   * until that is empty. So the actions are spread over several threads. They must not block.
+   */
+  public static void resubmit(Runnable submission) {
+    var ignored =
+        RESUBMITTERS
+            .get(ThreadLocalRandom.current().nextInt(RESUBMITTERS.size()))
+            .schedule(submission, YIELD_NANOS, TimeUnit.NANOSECONDS);
+  }
+
+  /** Lets other virtual threads use this one's carrier, which belongs to a fork-join pool too. */
   public static void yieldCarrier() {
     if (Thread.currentThread().isVirtual()) {
-      boolean interrupted = Thread.interrupted();
-      LockSupport.parkNanos(1_000);
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
+      Semaphore turn = new Semaphore(0);
+      resubmit(turn::release);
+      turn.acquireUninterruptibly();
     }
   }
 
@@ -94,6 +110,13 @@ public final class LibraryThreads {
       task.run();
       Thread.interrupted();
     }
+  }
+
+  private static ScheduledThreadPoolExecutor timer(String name) {
+    var timer = new ScheduledThreadPoolExecutor(0, daemons(name));
+    timer.setRemoveOnCancelPolicy(true);
+    timer.setKeepAliveTime(1, TimeUnit.SECONDS);
+    return timer;
   }
 
   private static ThreadFactory daemons(String name) {
