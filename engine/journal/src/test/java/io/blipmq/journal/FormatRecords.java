@@ -13,6 +13,7 @@ import io.blipmq.core.port.OutcomeUpdate;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
@@ -190,5 +191,27 @@ final class FormatRecords {
     var canceled = new OutcomeUpdate.Builder();
     canceled.range(0, 1, Outcome.CANCELED);
     records.add(new LogRecord.Settle(1, 1, 0, 1, List.of()).with(canceled.build(0, 1)));
+  }
+
+  static List<LogRecord> withReusedNumbers() {
+    return List.of(
+        new LogRecord.TopicCreated(
+                40,
+                "reused",
+                TopicOptions.defaults(),
+                LogRecord.TopicOrigin.IMPLICIT,
+                1_000_000_000_000L,
+                0)
+            .inLap(2),
+        new LogRecord.SubscriptionOpened(40, "reused", "g", "", 3),
+        new LogRecord.TablePut(
+            LogRecord.TablePut.SERIALS,
+            "last",
+            Message.builder(
+                    HexFormat.of()
+                        .parseHex(
+                            "01" + "0000000100000026" + "0000000180000025" + "000000e8d4a51000"))
+                .createdMillis(0)
+                .build()));
   }
 }

@@ -289,6 +289,7 @@ final class OldFormatTest {
               .toString()
               .replace(", settings=TopicSettings{}", "")
               .replace(", seeks=0", "")
+              .replace(", lap=0", "")
               .replace(", arrivals=[]", "")
               .replace(", earliestMillis=0, creationTimes=[]", "");
     };
@@ -326,6 +327,7 @@ final class OldFormatTest {
     append(folder, FormatRecords.beforeTheCheckpoint());
     spoil(folder);
     append(folder, FormatRecords.fromTheCheckpointOn());
+    append(folder, FormatRecords.withReusedNumbers());
     finish(folder);
   }
 

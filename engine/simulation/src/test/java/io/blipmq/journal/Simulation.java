@@ -38,6 +38,11 @@ final class Simulation implements SimulationWorld {
 
   private final SimulationPlan plan;
   private final Random random;
+
+  /** Decides about age and damage. */
+  private final Random wear;
+
+  private final boolean aged;
   private final SimulationTime time;
   private final SimulationClock clock;
   private final Promises promises;
@@ -73,6 +78,8 @@ final class Simulation implements SimulationWorld {
     this.plan = plan;
     SimulationTrace.say("%s", plan);
     random = new Random(new SplittableRandom(~seed).nextLong());
+    wear = new Random(new SplittableRandom(~seed).split().nextLong());
+    aged = wear.nextInt(4) == 0;
     time = new SimulationTime(random);
     clock = new SimulationClock(time, seed);
     promises = new Promises(plan.worth(), true);
@@ -144,6 +151,9 @@ final class Simulation implements SimulationWorld {
         }
         SimulationTrace.say("life %d: %s", life, broker.recovered());
         troubled = !calm && !plan.calm();
+        if (aged && wear.nextBoolean()) {
+          SimulationAge.apply(broker, wear);
+        }
         settleIn();
         return !disk.ended();
       } catch (BlipException e) {
@@ -195,6 +205,9 @@ final class Simulation implements SimulationWorld {
 
   private void live(int steps, boolean last) {
     for (int i = 0; i < steps && !disk.ended(); i++) {
+      if (aged && wear.nextInt(50) == 0) {
+        SimulationAge.apply(broker, wear);
+      }
       actions.step();
       if (!disk.ended()) {
         noteTrouble();
@@ -420,6 +433,9 @@ final class Simulation implements SimulationWorld {
   private void drain() {
     SimulationTrace.say("the end: all that is owed");
     pump();
+    if (plan.calm() && wear.nextInt(3) == 0) {
+      new SimulationDamage(plan, time, wear).check(journal);
+    }
     clients.finish();
     for (String topic : topics) {
       readLate(topic);

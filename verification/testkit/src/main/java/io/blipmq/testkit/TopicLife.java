@@ -1,12 +1,15 @@
 package io.blipmq.testkit;
 
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A topic from its creation to its deletion. Guarded by its {@link Promises}. */
 public final class TopicLife {
+  private static final int PAGE = 256;
+
   final String name;
 
   /** The least number of messages that its retention keeps. */
@@ -29,8 +32,8 @@ public final class TopicLife {
   /** When the log stored the deletion, by the model's clock; 0 if that is not known. */
   long deletionRecordedAt;
 
-  /** For each partition and offset the number of the message there, plus one. */
-  private final List<int[]> places = new ArrayList<>();
+  /** For each partition, in pages of offsets, the number of the message there, plus one. */
+  private final List<Map<Long, int[]>> places = new ArrayList<>();
 
   /** For each partition, the offset after the last one that is known to be assigned. */
   private final List<Long> ends = new ArrayList<>();
@@ -51,16 +54,12 @@ public final class TopicLife {
   /** Records a message's offset; returns the number of another message there, or null. */
   @Nullable Integer put(int partition, long offset, int number) {
     while (places.size() <= partition) {
-      places.add(new int[16]);
+      places.add(new HashMap<>());
       ends.add(0L);
     }
     ends.set(partition, Math.max(ends.get(partition), offset + 1));
-    int[] numbers = places.get(partition);
-    int at = Math.toIntExact(offset);
-    if (at >= numbers.length) {
-      numbers = Arrays.copyOf(numbers, Math.max(2 * numbers.length, at + 1));
-      places.set(partition, numbers);
-    }
+    int[] numbers = page(partition, offset);
+    int at = (int) (offset % PAGE);
     if (numbers[at] != 0 && numbers[at] != number + 1) {
       return numbers[at] - 1;
     }
@@ -75,6 +74,10 @@ public final class TopicLife {
 
   /** Frees an offset for another message. */
   void free(int partition, long offset) {
-    places.get(partition)[Math.toIntExact(offset)] = 0;
+    page(partition, offset)[(int) (offset % PAGE)] = 0;
+  }
+
+  private int[] page(int partition, long offset) {
+    return places.get(partition).computeIfAbsent(offset / PAGE, key -> new int[PAGE]);
   }
 }

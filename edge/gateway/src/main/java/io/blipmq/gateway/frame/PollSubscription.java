@@ -20,6 +20,10 @@ final class PollSubscription implements DeliverySink {
   private final ConsumerState consumer;
   private final OutboundBuffer outbound;
   private int[] cursorOfPartition = {0};
+
+  /** The latest delivery of each partition supplies the high bits that a tag has no room for. */
+  private long[] latestOffsets = {0};
+
   private long pollId;
 
   PollSubscription(ConsumerState consumer, OutboundBuffer outbound) {
@@ -45,10 +49,14 @@ final class PollSubscription implements DeliverySink {
     int partition = cursor.partitionIndex();
     if (partition >= cursorOfPartition.length) {
       cursorOfPartition = java.util.Arrays.copyOf(cursorOfPartition, partition + 1);
+      latestOffsets = java.util.Arrays.copyOf(latestOffsets, partition + 1);
     }
     cursorOfPartition[partition] = cursor.id();
+    latestOffsets[partition] = offset;
     long id =
-        qos == QoS.AT_LEAST_ONCE ? ((long) partition << PARTITION_SHIFT) | (offset + 1) : pollId;
+        qos == QoS.AT_LEAST_ONCE
+            ? ((long) partition << PARTITION_SHIFT) | ((offset + 1) & OFFSET_MASK)
+            : pollId;
     PollFrameCodec.publish(outbound.buffer(), id, qos, cursor.topic(), message);
     return true;
   }
@@ -56,9 +64,12 @@ final class PollSubscription implements DeliverySink {
   /** Settles a delivery; false if there is none of that tag. */
   boolean accept(long tag) {
     int partition = (int) (tag >>> PARTITION_SHIFT);
-    long offset = (tag & OFFSET_MASK) - 1;
+    if (partition >= cursorOfPartition.length) {
+      return false;
+    }
+    long latest = latestOffsets[partition];
+    long offset = latest + (((tag - 1 - latest) << Short.SIZE) >> Short.SIZE);
     return offset >= 0
-        && partition < cursorOfPartition.length
         && cursorOfPartition[partition] != 0
         && consumer.settle(cursorOfPartition[partition], offset, offset, Disposition.ACCEPT) == 0;
   }

@@ -5,6 +5,7 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.delivery.Worker;
+import io.blipmq.core.port.Serials;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.FeedScheduler;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -133,7 +134,7 @@ final class PushSession implements FrameSession {
   }
 
   private void subscribe(long correlationId, ClientFrame.Subscribe frame) {
-    int id = lastSubscription + 1;
+    int id = Serials.nextNumber(lastSubscription, subscriptions::containsKey);
     PushSubscription subscription =
         frame.bookmark().isPresent()
             ? new ResumableSubscription(id, this, outbound, services.limits())

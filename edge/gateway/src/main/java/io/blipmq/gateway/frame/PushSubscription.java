@@ -15,9 +15,10 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.ServerFrameEncoder;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A subscription of version 2, which writes its messages as DELIVER frames, one for each cursor. On
@@ -25,6 +26,7 @@ import java.util.List;
  */
 sealed class PushSubscription extends Feed permits ResumableSubscription {
   private static final int NO_CURSOR = 0;
+  private static final int MIN_SWEEP_SIZE = 64;
 
   /** The most ranges in one REVOKED frame. */
   private static final int MAX_RANGES = 8_192;
@@ -33,7 +35,11 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
   private final PushSession session;
   private final OutboundBuffer outbound;
   private final Limits limits;
-  private final BitSet announced = new BitSet();
+
+  /** The cursors that the client knows. */
+  private final Set<Integer> announced = new HashSet<>(2);
+
+  private int sweepAtSize = MIN_SWEEP_SIZE;
   private int cursorId = NO_CURSOR;
   private final List<ClientFrame.Range> revoked = new ArrayList<>(0);
   private int frameStart;
@@ -80,13 +86,17 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
 
   /** Notes that SUBSCRIBED has told the client which partition a cursor's number stands for. */
   void announced(int cursor) {
-    announced.set(cursor);
+    announced.add(cursor);
   }
 
   @Override
   protected void polled() {
     endFrame();
     tellRevoked();
+    if (announced.size() >= sweepAtSize) {
+      consumer().removeGoneCursors(announced);
+      sweepAtSize = MIN_SWEEP_SIZE + 2 * announced.size();
+    }
   }
 
   @Override
@@ -108,7 +118,7 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
 
   @Override
   public void gone(Cursor cursor) {
-    if (announced.get(cursor.id())) {
+    if (announced.remove(cursor.id())) {
       tellRevoked();
       ServerFrameEncoder.encode(
           outbound.buffer(), 0, new ServerFrame.Cursor(id, cursor.id(), 0, ""));
@@ -162,8 +172,7 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
 
   private void beginFrame(ByteBuf out, Cursor cursor) {
     tellRevoked();
-    if (!announced.get(cursor.id())) {
-      announced.set(cursor.id());
+    if (announced.add(cursor.id())) {
       ServerFrameEncoder.encode(
           out, 0, new ServerFrame.Cursor(id, cursor.id(), cursor.partitionIndex(), cursor.topic()));
     }

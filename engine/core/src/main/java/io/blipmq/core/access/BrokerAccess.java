@@ -356,7 +356,7 @@ public final class BrokerAccess {
       return topic.origin() == TopicOrigin.DECLARED;
     }
     Message id = registry.tables().table(DECLARED_STREAMS).get(topic.name());
-    return id != null && id.text().equals(Integer.toString(topic.id()));
+    return id != null && id.text().equals(Long.toString(topic.serial()));
   }
 
   /** Throws unless {@link #mayDestroy}. */

@@ -74,7 +74,7 @@ public final class Fetch {
 
   /** Returns the receipt of a lease that {@link Lease#needsSettling}. */
   public Receipt receipt(Lease lease) {
-    return receipts.issue(consumer.subscription().id(), lease);
+    return receipts.issue(consumer.subscription(), lease);
   }
 
   /** Returns whether the client must not see its messages until {@link #afterLeasesRecorded}. */

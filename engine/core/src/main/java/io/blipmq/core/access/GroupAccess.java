@@ -31,8 +31,8 @@ public final class GroupAccess {
   }
 
   /** Returns the group's id, which the broker never reuses. */
-  public int id() {
-    return group.id();
+  public long id() {
+    return group.serial();
   }
 
   public String name() {

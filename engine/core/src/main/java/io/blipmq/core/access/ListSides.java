@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.table.Table;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * after the partition's, so the class calls nothing but its table.
  *
  * <p>The table is written only when the side changes, just before the push. A row's key is the
- * group's number and the row's first offset, in hexadecimal. Its value lists the <i>runs</i>,
+ * group's serial and the row's first offset, in hexadecimal. Its value lists the <i>runs</i>,
  * consecutive offsets with the same side, from that offset on: {@code L12 N1 R} means 12 left
  * pushes, one message without a side, and right pushes up to the next row. A restart closes the
  * last run at the end of the partition. So after a crash, the last few seconds of messages from
@@ -58,15 +59,15 @@ final class ListSides implements MessageLog.AppendListener {
   /** Whether the current row has changes that still have to be written to the journal. */
   private volatile boolean unwritten;
 
-  ListSides(Table table, MemoryBudget budget, int group) {
+  ListSides(Table table, MemoryBudget budget, long group) {
     this.table = table;
     this.budget = budget;
-    this.prefix = HEX.toHexDigits(group) + "/";
+    this.prefix = prefix(group);
   }
 
-  /** Returns the number of the group that a row's key belongs to. */
-  static int group(String key) {
-    return HexFormat.fromHexDigits(key, 0, key.indexOf('/'));
+  /** Returns how the keys of the group with this serial begin. */
+  static String prefix(long group) {
+    return (Serials.lap(group) == 0 ? HEX.toHexDigits((int) group) : HEX.toHexDigits(group)) + "/";
   }
 
   /** Loads the runs from the table; {@code visible} is the partition's end offset. */

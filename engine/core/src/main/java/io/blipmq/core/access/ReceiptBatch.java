@@ -122,15 +122,15 @@ final class ReceiptBatch implements RecordedListener {
    * and topic still exist.
    */
   private @Nullable Place place(Receipt receipt) {
-    if (!receipts.isGenuine(receipt)) {
-      return null;
-    }
+
     Subscription group = registry.subscriptions().byId(receipt.group()).orElse(null);
-    if (group == null || !group.pattern().equals(pattern)) {
+    if (group == null || !group.pattern().equals(pattern) || !receipts.isGenuine(receipt, group)) {
       return null;
     }
     BrokerTopic topic = registry.topics().byId(receipt.topic()).orElse(null);
-    return topic == null || receipt.partition() >= topic.partitions().size()
+    return topic == null
+            || receipt.partition() >= topic.partitions().size()
+            || topic.isOfEarlierLap(receipt.offset())
         ? null
         : new Place(
             group, receipts.leases(registry, group), topic.partitions().get(receipt.partition()));

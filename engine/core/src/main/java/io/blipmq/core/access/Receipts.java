@@ -7,6 +7,7 @@ import io.blipmq.core.delivery.Lease;
 import io.blipmq.core.delivery.LeaseClaim;
 import io.blipmq.core.delivery.Leases;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.port.Serials;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.table.Table;
 import java.nio.ByteBuffer;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A receipt is signed with a secret that the journal keeps. So nobody can guess one, and a later
  * run or another leader accepts it without having stored it. Each request owns its leases under a
- * number whose high half identifies the run.
+ * number whose high half identifies the run, and rises by one after every 2³¹ requests.
  */
 public final class Receipts {
   private static final String TABLE = "receipts";
@@ -55,7 +57,7 @@ public final class Receipts {
   private final int maxOwners;
   private final RandomGenerator random;
   private final int run;
-  private final AtomicInteger requests = new AtomicInteger();
+  private final AtomicLong requests = new AtomicLong();
   private final AtomicInteger owners = new AtomicInteger();
   private final Leases.Terms terms =
       new Leases.Terms(LeaseHolders.HTTP, Duration.ZERO, this::revoked);
@@ -123,10 +125,8 @@ public final class Receipts {
   }
 
   String newOwner() {
-    return name(
-        ((long) run << Integer.SIZE)
-            | DIGESTED
-            | Integer.toUnsignedLong(requests.incrementAndGet()));
+    long request = requests.incrementAndGet();
+    return name(((run + request / DIGESTED) << Integer.SIZE) | DIGESTED | (request % DIGESTED));
   }
 
   static String name(long owner) {
@@ -138,7 +138,8 @@ public final class Receipts {
   }
 
   boolean isOfEarlierRun(Receipt receipt) {
-    return (int) (receipt.owner() >>> Integer.SIZE) != run;
+    int sinceStart = (int) (receipt.owner() >>> Integer.SIZE) - run;
+    return sinceStart < 0 || sinceStart > requests.get() / DIGESTED;
   }
 
   static LeaseClaim claim(Receipt receipt, Disposition disposition) {
@@ -152,25 +153,30 @@ public final class Receipts {
 
   // ---- signatures
 
-  Receipt issue(int group, Lease lease) {
+  Receipt issue(Subscription group, Lease lease) {
     var receipt =
         new Receipt(
             0,
-            group,
+            group.id(),
             lease.topicId(),
             (short) lease.partition(),
             lease.tag(),
             number(lease),
             lease.offset());
-    return receipt.withSignature(sign(receipt));
+    return receipt.withSignature(sign(receipt, group));
   }
 
-  boolean isGenuine(Receipt receipt) {
-    return sign(receipt) == receipt.signature();
+  boolean isGenuine(Receipt receipt, Subscription group) {
+    return sign(receipt, group) == receipt.signature();
   }
 
-  private synchronized long sign(Receipt receipt) {
+  private synchronized long sign(Receipt receipt, Subscription group) {
     Mac opened = Objects.requireNonNull(mac);
+    int lap = Serials.lap(group.serial());
+    if (lap > 0) {
+      // The receipts of an earlier group with this number must not fit.
+      opened.update(ByteBuffer.allocate(Integer.BYTES).putInt(lap).array());
+    }
     return ByteBuffer.wrap(opened.doFinal(receipt.signedBytes())).getLong();
   }
 

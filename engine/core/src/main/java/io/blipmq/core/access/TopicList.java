@@ -16,6 +16,7 @@ import io.blipmq.core.topic.table.Table;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,9 +116,10 @@ public final class TopicList {
   }
 
   /** Removes the {@link ListSides} rows of every group whose id is not in the set. */
-  public static void keepSides(Table sides, Set<Integer> groups) {
+  public static void keepSides(Table sides, Set<Long> groups) {
+    Set<String> kept = groups.stream().map(ListSides::prefix).collect(Collectors.toSet());
     sides.entries().keySet().stream()
-        .filter(key -> !groups.contains(ListSides.group(key)))
+        .filter(key -> !kept.contains(key.substring(0, key.indexOf('/') + 1)))
         .forEach(key -> sides.remove(key, Table.NOBODY));
   }
 
@@ -281,7 +283,7 @@ public final class TopicList {
   /** Returns whether another reader of the topic may still need messages before an offset. */
   public boolean isNeededBy(Set<Subscription> readers, long end) {
     return readers.stream()
-        .filter(reader -> reader.id() != group.id())
+        .filter(reader -> reader.serial() != group.id())
         .anyMatch(reader ->
             reader.pattern().equals(group.topic())
                 || (reader.positions().position(partition) >= 0

@@ -34,7 +34,8 @@ record KeySearch(Registry registry, MessageFinder finder, BrokerTopic topic, Str
    */
   Optional<JobId> newestJob(boolean includesDelayed) {
     var named = new RecentEntries(registry, "jobs/named");
-    String name = topic.id() + "/" + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
+    String name =
+        topic.serial() + "/" + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     Optional<JobId> before = named.get(name).map(JobId::parse);
     List<Subscription> groups = groups();
     Optional<JobId> stored =

@@ -67,9 +67,9 @@ record PurgedDelays(Registry registry) {
     return message.isDelayed() && message.headers().getOrNull(Publication.ONLY_FOR) == null;
   }
 
-  /** A topic that is created again has another number, so it does not inherit the entries. */
+  /** A topic that is created again has another serial, so it does not inherit the entries. */
   private static String name(BrokerTopic topic, JobId id) {
-    return topic.id() + "/" + id.text();
+    return topic.serial() + "/" + id.text();
   }
 
   private RecentEntries entries() {

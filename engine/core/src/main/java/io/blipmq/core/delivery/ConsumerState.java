@@ -597,6 +597,15 @@ public final class ConsumerState implements AutoCloseable {
     role.removed(unacked, byItself);
   }
 
+  /** Removes the numbers of cursors that are gone, unless the sink is told of those anyway. */
+  public void removeGoneCursors(Set<Integer> numbers) {
+    subscription.lock.run(() -> {
+      if (!inFlight.reported) {
+        numbers.removeIf(id -> subscription.cursors.byId(id) == null);
+      }
+    });
+  }
+
   /** Forgets a cursor whose topic is gone. */
   void cursorGone(Cursor cursor) {
     owed.remove(cursor);

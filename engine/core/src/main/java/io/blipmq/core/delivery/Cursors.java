@@ -5,6 +5,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.delivery.attempt.AttemptStore;
+import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
@@ -44,8 +45,9 @@ final class Cursors {
   }
 
   Cursor add(Partition partition, StartPosition start) {
-    Cursor cursor = new Cursor(subscription, partition, ++last, place(partition, start));
-    cursors.add(cursor);
+    last = Serials.nextNumber(last, id -> indexOf(id) >= 0);
+    Cursor cursor = new Cursor(subscription, partition, last, place(partition, start));
+    cursors.add(~indexOf(last), cursor);
     byPartition.put(partition, cursor);
     charge(1);
     return cursor;
@@ -109,6 +111,7 @@ final class Cursors {
     return index < 0 ? null : cursors.get(index);
   }
 
+  /** Returns the index of a cursor, or the complement of the index at which it would be. */
   private int indexOf(int id) {
     int low = 0;
     int high = cursors.size() - 1;
@@ -123,7 +126,7 @@ final class Cursors {
         high = middle - 1;
       }
     }
-    return -1;
+    return ~low;
   }
 
   List<Cursor> of(BrokerTopic topic) {

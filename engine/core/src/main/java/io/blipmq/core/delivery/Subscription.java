@@ -7,6 +7,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.port.Serials;
 import io.blipmq.core.runtime.DeferringLock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DropReason;
@@ -108,9 +109,14 @@ public final class Subscription {
     return identity;
   }
 
-  /** Returns the subscription's number in the journal. */
+  /** Returns the value that tells this group from every earlier and later one. */
+  public long serial() {
+    return identity.serial();
+  }
+
+  /** Returns the subscription's number in the journal, which a later one may reuse. */
   public int id() {
-    return identity.id();
+    return Serials.number(serial());
   }
 
   /** Returns the topic or pattern. */
@@ -120,7 +126,7 @@ public final class Subscription {
 
   /** Returns the group's name, or {@code #} and a number. */
   public String name() {
-    return identity.group().orElse("#" + id());
+    return identity.group().orElse("#" + serial());
   }
 
   /** Returns whether the subscription is a group. */
@@ -229,7 +235,7 @@ public final class Subscription {
   public void declareFilter(String text) {
     MessageFilter parsed = MessageFilter.parse(text);
     lock.run(() -> {
-      identity = new Identity(id(), pattern(), identity.group(), text);
+      identity = new Identity(serial(), pattern(), identity.group(), text);
       filter.declare(parsed);
     });
   }
@@ -470,17 +476,17 @@ public final class Subscription {
   /**
    * Identifies a subscription.
    *
-   * @param id its number in the journal
+   * @param serial see {@link Serials}
    * @param pattern the topic or pattern
    * @param group the name, if it has one
    * @param filter the stored filter: the one that it was created with, or last declared
    * @param passive whether it loses messages rather than make a publisher wait or fail
    */
   public record Identity(
-      int id, String pattern, Optional<String> group, String filter, boolean passive) {
+      long serial, String pattern, Optional<String> group, String filter, boolean passive) {
     /** Identifies a subscription that is not passive. */
-    public Identity(int id, String pattern, Optional<String> group, String filter) {
-      this(id, pattern, group, filter, false);
+    public Identity(long serial, String pattern, Optional<String> group, String filter) {
+      this(serial, pattern, group, filter, false);
     }
   }
 

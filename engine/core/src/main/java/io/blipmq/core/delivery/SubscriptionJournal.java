@@ -44,7 +44,7 @@ public final class SubscriptionJournal {
     lock.run(() ->
         attempts =
             subscription.durable() && !subscription.pattern().isEmpty()
-                ? new AttemptStore(subscription.id(), table, subscription.services())
+                ? new AttemptStore(subscription.serial(), table, subscription.services())
                 : null);
   }
 

@@ -25,7 +25,7 @@ final class CreatedGroups {
   static void remember(Broker broker, GroupAccess group) {
     Message row = row(group).build();
     try {
-      broker.table(TABLE).put(Integer.toString(group.id()), row, Table.NOBODY);
+      broker.table(TABLE).put(Long.toString(group.id()), row, Table.NOBODY);
     } catch (BlipException.QueueFull e) {
       broker.deleteGroup(group.topic(), group.name());
       throw e;
@@ -33,11 +33,11 @@ final class CreatedGroups {
   }
 
   static boolean isRemembered(Broker broker, GroupAccess group) {
-    return broker.table(TABLE).get(Integer.toString(group.id())) != null;
+    return broker.table(TABLE).get(Long.toString(group.id())) != null;
   }
 
   static void forget(Broker broker, GroupAccess group) {
-    broker.table(TABLE).remove(Integer.toString(group.id()), Table.NOBODY);
-    broker.table(DeliveredMark.TABLE).remove(Integer.toString(group.id()), Table.NOBODY);
+    broker.table(TABLE).remove(Long.toString(group.id()), Table.NOBODY);
+    broker.table(DeliveredMark.TABLE).remove(Long.toString(group.id()), Table.NOBODY);
   }
 }

@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The offsets that XDEL has hidden in one stream, as ranges in a table. Any thread may query them;
  * changes and counts need the stream's lock.
  *
- * <p>The row {@code <topic number>/} has the topic's name and the greatest deleted ID. Each range
- * is a row {@code <topic number>/<first offset in hexadecimal>} that holds its exclusive end. When
+ * <p>The row {@code <topic serial>/} has the topic's name and the greatest deleted ID. Each range
+ * is a row {@code <topic serial>/<first offset in hexadecimal>} that holds its exclusive end. When
  * two ranges merge, the merged one is written first, so neither a reader nor a crash loses
  * anything.
  */
@@ -42,7 +42,7 @@ final class DeletedEntries {
   DeletedEntries(Table table, BrokerTopic topic) {
     this.table = table;
     this.topic = topic.name();
-    this.prefix = topic.id() + "/";
+    this.prefix = topic.serial() + "/";
     this.rows = table.entries().subMap(prefix, false, prefix + Character.MAX_VALUE, false);
     Message head = table.get(prefix);
     if (head != null) {
@@ -61,11 +61,11 @@ final class DeletedEntries {
   }
 
   /** Removes the rows of topics that no longer exist. */
-  static void removeOrphans(Table table, ToIntFunction<String> topicNumber) {
+  static void removeOrphans(Table table, ToLongFunction<String> topicSerial) {
     String live = null;
     for (Map.Entry<String, Message> row : table.entries().entrySet()) {
       String key = row.getKey();
-      if (key.endsWith("/") && key.equals(topicNumber.applyAsInt(row.getValue().text()) + "/")) {
+      if (key.endsWith("/") && key.equals(topicSerial.applyAsLong(row.getValue().text()) + "/")) {
         live = key;
       } else if (live == null || !key.startsWith(live)) {
         table.remove(key, Table.NOBODY);

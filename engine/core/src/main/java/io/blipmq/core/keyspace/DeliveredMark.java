@@ -28,7 +28,7 @@ final class DeliveredMark {
   DeliveredMark(Broker broker, GroupAccess group, long streamEnd) {
     this.table = broker.table(TABLE);
     this.group = group;
-    this.key = Integer.toString(group.id());
+    this.key = Long.toString(group.id());
     Message row = table.get(key);
     if (row != null) {
       end = Math.min(streamEnd, Long.parseLong(row.headers().get(END).orElseThrow()));

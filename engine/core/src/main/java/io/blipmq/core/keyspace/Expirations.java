@@ -85,7 +85,7 @@ final class Expirations {
    */
   synchronized void set(
       BrokerTopic topic, long dueMillis, boolean byManager, MessageLog.AppendListener stored) {
-    var row = new ExpiryRow(topic.id(), dueMillis, byManager);
+    var row = new ExpiryRow(topic.serial(), dueMillis, byManager);
     table.put(topic.name(), row.encode(), stored);
     row.guard(table, topic);
     start(new Expiry(topic.name(), row));
@@ -118,12 +118,12 @@ final class Expirations {
   private final class Expiry extends Timeout {
     final String topic;
     final long dueMillis;
-    private final int topicId;
+    private final long topicSerial;
     private final boolean byManager;
 
     Expiry(String topic, ExpiryRow row) {
       this.topic = topic;
-      this.topicId = row.topicId();
+      this.topicSerial = row.topicSerial();
       this.dueMillis = row.dueMillis();
       this.byManager = row.byManager();
     }
@@ -133,7 +133,7 @@ final class Expirations {
     }
 
     Optional<BrokerTopic> current() {
-      return broker.findTopic(topic).filter(found -> found.id() == topicId);
+      return broker.findTopic(topic).filter(found -> found.serial() == topicSerial);
     }
 
     void cancel() {

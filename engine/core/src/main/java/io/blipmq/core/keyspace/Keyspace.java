@@ -173,7 +173,7 @@ public final class Keyspace {
     // Every stream counts as declared, so a table lists those that were declared beforehand.
     BrokerTopic topic = find(key);
     if (topic != null && engine.isDeclared(topic)) {
-      declared.put(topic.name(), Message.of(Integer.toString(topic.id())), Table.NOBODY);
+      declared.put(topic.name(), Message.of(Long.toString(topic.serial())), Table.NOBODY);
     }
   }
 

@@ -70,7 +70,7 @@ final class ListQueues extends Timeout {
    * pushed to the same end as the last Redis push.
    */
   List<ListQueue> recover() {
-    Set<Integer> groups = new HashSet<>();
+    Set<Long> groups = new HashSet<>();
     for (String name : table.entries().keySet()) {
       ListQueue queue = find(name);
       if (queue == null) {

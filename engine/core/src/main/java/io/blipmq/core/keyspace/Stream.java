@@ -53,9 +53,9 @@ public final class Stream {
     return log.topic();
   }
 
-  /** Returns the number of its topic. A stream that is deleted and created again has another. */
-  public int id() {
-    return topic().id();
+  /** Returns the serial of its topic. A stream that is deleted and created again has another. */
+  public long id() {
+    return topic().serial();
   }
 
   public EntryReader reader() {

@@ -47,7 +47,7 @@ public final class Streams {
     dropStoredDefaults();
     DeletedEntries.removeOrphans(
         broker.table(DeletedEntries.TABLE),
-        topic -> broker.findTopic(topic).map(found -> of(found).topic().id()).orElse(-1));
+        topic -> broker.findTopic(topic).map(found -> of(found).topic().serial()).orElse(-1L));
     for (String name : List.of(CreatedGroups.TABLE, DeliveredMark.TABLE)) {
       Table groups = broker.table(name);
       groups
@@ -84,7 +84,7 @@ public final class Streams {
     return broker
         .findTopic(row.text())
         .map(topic -> of(topic).group(row.key().orElseThrow()))
-        .filter(group -> Integer.toString(group.engine().id()).equals(number))
+        .filter(group -> Long.toString(group.engine().id()).equals(number))
         .isPresent();
   }
 

@@ -244,6 +244,7 @@ public sealed interface LogRecord {
    *
    * @param firstOffset where its partitions begin
    * @param dedupMillis when it last got a deduplication id, in milliseconds since 1970; 0 for never
+   * @param lap see {@link Serials}
    */
   record TopicCreated(
       int topic,
@@ -252,8 +253,22 @@ public sealed interface LogRecord {
       TopicOrigin origin,
       long firstOffset,
       long dedupMillis,
-      TopicSettings settings)
+      TopicSettings settings,
+      int lap)
       implements LogRecord {
+    /** Creates a record of lap 0. */
+    // style: the components of the record
+    public TopicCreated(
+        int topic,
+        String name,
+        TopicOptions options,
+        TopicOrigin origin,
+        long firstOffset,
+        long dedupMillis,
+        TopicSettings settings) {
+      this(topic, name, options, origin, firstOffset, dedupMillis, settings, 0);
+    }
+
     /** Creates a record with the default settings. */
     public TopicCreated(
         int topic,
@@ -268,6 +283,15 @@ public sealed interface LogRecord {
     /** Creates a record as earlier releases wrote it. */
     public TopicCreated(int topic, String name, TopicOptions options) {
       this(topic, name, options, TopicOrigin.UNKNOWN, 0, 0);
+    }
+
+    public TopicCreated inLap(int other) {
+      return new TopicCreated(
+          topic, name, options, origin, firstOffset, dedupMillis, settings, other);
+    }
+
+    public long serial() {
+      return Serials.of(lap, topic);
     }
   }
 
@@ -301,8 +325,17 @@ public sealed interface LogRecord {
   record TopicPurged(int topic, List<Long> before) implements LogRecord {}
 
   /** A named subscription was created. An empty pattern means that it reads a set of filters. */
-  record SubscriptionOpened(int subscription, String pattern, String name, String filter)
-      implements LogRecord {}
+  record SubscriptionOpened(int subscription, String pattern, String name, String filter, int lap)
+      implements LogRecord {
+    /** Creates a record of lap 0; see {@link Serials}. */
+    public SubscriptionOpened(int subscription, String pattern, String name, String filter) {
+      this(subscription, pattern, name, filter, 0);
+    }
+
+    public long serial() {
+      return Serials.of(lap, subscription);
+    }
+  }
 
   /** A filter was added to a named subscription's set of filters. */
   record FilterAdded(int subscription, String filter) implements LogRecord {}
@@ -434,6 +467,9 @@ public sealed interface LogRecord {
   record TablePut(String table, String key, Message value) implements LogRecord {
     /** The table whose entry says that subscribers may hold bookmarks. */
     public static final String EPOCHS = "epochs";
+
+    /** The table of the last {@link Serials}, which only checkpoints write. */
+    public static final String SERIALS = "serials";
   }
 
   /** A key was removed from a table. */

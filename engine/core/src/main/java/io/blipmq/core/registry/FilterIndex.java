@@ -76,7 +76,7 @@ final class FilterIndex {
 
   /** Returns the subscriptions that read a topic, oldest first. */
   Set<Subscription> reading(String topic) {
-    Set<Subscription> found = new TreeSet<>(Comparator.comparingInt(Subscription::id));
+    Set<Subscription> found = new TreeSet<>(Comparator.comparingLong(Subscription::serial));
     for (String filter : shapes.candidates(topic)) {
       found.addAll(readers.getOrDefault(filter, Set.of()));
     }

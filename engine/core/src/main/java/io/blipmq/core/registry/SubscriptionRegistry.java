@@ -9,6 +9,7 @@ import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
@@ -42,7 +43,7 @@ public final class SubscriptionRegistry {
   private final Optional<RetryingLog> log;
   private final Subscription.DeadLetterPublisher deadLetters;
   private final Table attempts;
-  private int lastId;
+  private final SerialCounter serials;
 
   /** The arrival number that followed the last {@link #retainedCleared}. */
   private long lastClear;
@@ -55,6 +56,7 @@ public final class SubscriptionRegistry {
       Table attempts) {
     this.attempts = attempts;
     this.topics = topics;
+    this.serials = topics.numbering().subscriptions();
     this.services = services;
     this.log = log;
     this.filters = new FilterIndex(services.budget());
@@ -101,10 +103,12 @@ public final class SubscriptionRegistry {
       SubscribeOptions options,
       SubscriptionSettings settings,
       boolean passive) {
+    long serial = serials.next(byId::containsKey);
     if (group.isPresent()) {
       log.ifPresent(RetryingLog::refuseIfOwed);
+      topics.numbering().checkStorable(serial, "subscription");
     }
-    var identity = new Subscription.Identity(lastId + 1, pattern, group, options.filter(), passive);
+    var identity = new Subscription.Identity(serial, pattern, group, options.filter(), passive);
     List<BrokerTopic> read = topics.readBy(pattern);
     checkMemory(bytes(identity), read, "a subscription of " + pattern, passive);
     Subscription subscription = add(identity, settings);
@@ -131,10 +135,10 @@ public final class SubscriptionRegistry {
   private Subscription add(Subscription.Identity identity, SubscriptionSettings settings) {
     Subscription subscription = new Subscription(identity, settings, services, deadLetters);
     subscription.journal().storeAttemptsIn(attempts);
-    lastId = Math.max(lastId, identity.id());
+    serials.reach(identity.serial());
     services.budget().takeState(bytes(identity), identity.passive());
     services.budget().take(subscription.times == null ? 0 : TIMES_BYTES);
-    byId.put(identity.id(), subscription);
+    byId.put(subscription.id(), subscription);
     identity.group().ifPresent(name -> named.put(new Name(identity.pattern(), name), subscription));
     if (!identity.pattern().isEmpty()) {
       filters.add(subscription, identity.pattern());
@@ -205,6 +209,7 @@ public final class SubscriptionRegistry {
   /** Removes a subscription, and records that in the journal; the caller ends it. */
   public void remove(Subscription subscription) {
     if (forget(subscription)) {
+      serials.avoid(subscription.id());
       record(subscription, new LogRecord.SubscriptionClosed(subscription.id()));
     }
   }
@@ -274,7 +279,7 @@ public final class SubscriptionRegistry {
 
   /** Forgets a subscription; false if it is not known. */
   public boolean forget(Subscription subscription) {
-    if (byId.remove(subscription.id()) == null) {
+    if (!byId.remove(subscription.id(), subscription)) {
       return false;
     }
     services.budget().takeState(-bytes(subscription.identity()), subscription.identity().passive());
@@ -284,16 +289,6 @@ public final class SubscriptionRegistry {
       named.remove(new Name(subscription.pattern(), subscription.name()));
     }
     return true;
-  }
-
-  /** Returns the largest subscription number so far. Call it under the registry lock. */
-  public int lastId() {
-    return lastId;
-  }
-
-  /** Notes that the subscription ids up to this one are in use. */
-  public void recoverLast(int number) {
-    lastId = Math.max(lastId, number);
   }
 
   /**
@@ -322,7 +317,8 @@ public final class SubscriptionRegistry {
         subscription.id(),
         subscription.pattern(),
         subscription.name(),
-        subscription.identity().filter());
+        subscription.identity().filter(),
+        Serials.lap(subscription.serial()));
   }
 
   /** Returns the subscriptions that read a topic, by its name or by a pattern. */
@@ -362,10 +358,7 @@ public final class SubscriptionRegistry {
     Subscription subscription =
         add(
             new Subscription.Identity(
-                opened.subscription(),
-                opened.pattern(),
-                Optional.of(opened.name()),
-                opened.filter()),
+                opened.serial(), opened.pattern(), Optional.of(opened.name()), opened.filter()),
             topics.settings(opened.pattern(), defaults));
     subscription.journal().recovering(true);
     topics
@@ -397,6 +390,8 @@ public final class SubscriptionRegistry {
             topics.partition(topic, partition).ifPresent(found -> found.wasDelivered(offset)));
     all().forEach(subscription -> subscription.journal().reportDeliveries());
     all().forEach(subscription -> subscription.journal().recovering(false));
-    AttemptStore.removeOrphans(attempts, byId::containsKey);
+    AttemptStore.removeOrphans(
+        attempts,
+        serial -> byId(Serials.number(serial)).filter(one -> one.serial() == serial).isPresent());
   }
 }

@@ -10,6 +10,7 @@ import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayStore;
 import io.blipmq.core.topic.DormantTopic;
@@ -57,7 +58,7 @@ public final class TopicRegistry {
   private final Optional<RetryingLog> log;
   private final TopicRules rules;
   private final Epochs epochs;
-  private int lastId;
+  private final Numbering numbering;
 
   /** The number of messages published to deleted topics. Guarded by this, as is topic removal. */
   private long publishedToGone;
@@ -68,6 +69,7 @@ public final class TopicRegistry {
     this.log = log;
     this.rules = rules;
     this.epochs = new Epochs(registry);
+    this.numbering = new Numbering(log);
   }
 
   public @Nullable BrokerTopic find(String name) {
@@ -178,9 +180,8 @@ public final class TopicRegistry {
     return topic == null ? defaults : defaults.with(topic.options());
   }
 
-  /** Returns the highest topic id so far. Requires the registry lock. */
-  public int lastId() {
-    return lastId;
+  public Numbering numbering() {
+    return numbering;
   }
 
   public TopicExpiry expiry() {
@@ -224,10 +225,8 @@ public final class TopicRegistry {
   BrokerTopic create(String name, TopicOptions options, TopicOrigin origin) {
     TopicName.check(name);
     log.ifPresent(RetryingLog::refuseIfOwed);
-    if (lastId == Integer.MAX_VALUE) {
-      throw new BlipException.QueueFull(
-          "this broker has created " + lastId + " topics and has run out of topic ids");
-    }
+    long serial = numbering.topics().next(byId::containsKey);
+    numbering.checkStorable(serial, "topic");
     Collection<Subscription> readers = registry.subscriptions().reading(name);
     long cursors =
         options.partitions() * readers.stream().filter(one -> !one.identity().passive()).count();
@@ -236,8 +235,15 @@ public final class TopicRegistry {
         .checkContent(
             bytes(name, options.partitions()) + cursors * Subscription.CURSOR_BYTES,
             "topic " + name);
-    long firstOffset = floors.of(name, origin == TopicOrigin.DECLARED);
-    var created = new LogRecord.TopicCreated(++lastId, name, options, origin, firstOffset, 0);
+    int lap = Serials.lap(serial);
+    long firstOffset =
+        lap == 0
+            ? floors.of(name, origin == TopicOrigin.DECLARED)
+            : Math.max(floors.of(name, false), numbering.freshOffset());
+    numbering.topics().reach(serial);
+    var created =
+        new LogRecord.TopicCreated(Serials.number(serial), name, options, origin, firstOffset, 0)
+            .inLap(lap);
     BrokerTopic topic = new BrokerTopic(created, rules);
     record(topic, created);
     readers.forEach(reader -> follow(reader, topic, new StartPosition.Earliest()));
@@ -301,6 +307,8 @@ public final class TopicRegistry {
       topic.delete();
       rules.delayed().topicDeleted(topic);
     }
+    numbering.retireOffsets(entry.endOffset());
+    numbering.topics().avoid(entry.id());
     epochs.deleted(entry);
   }
 
@@ -374,14 +382,9 @@ public final class TopicRegistry {
 
   public BrokerTopic recover(LogRecord.TopicCreated record) {
     BrokerTopic topic = new BrokerTopic(record, rules);
-    lastId = Math.max(lastId, record.topic());
+    numbering.topics().reach(record.serial());
     put(topic);
     return topic;
-  }
-
-  /** Notes that the ids up to this one are in use. */
-  public void recoverLast(int number) {
-    lastId = Math.max(lastId, number);
   }
 
   public Optional<BrokerTopic> byId(int id) {

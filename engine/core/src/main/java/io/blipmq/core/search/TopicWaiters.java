@@ -29,7 +29,7 @@ final class TopicWaiters implements TopicObservers.Observer<Partition> {
   /** For each partition, the offset up to which new messages have been matched with the keys. */
   private final Map<Integer, Long> matched = new HashMap<>();
 
-  private int topicId;
+  private long topicSerial;
   private int size;
 
   /** Lets publishers skip the monitor while only jobs are awaited. */
@@ -78,8 +78,8 @@ final class TopicWaiters implements TopicObservers.Observer<Partition> {
       return;
     }
     synchronized (monitor) {
-      if (topicId != partition.topic().id()) {
-        topicId = partition.topic().id();
+      if (topicSerial != partition.topic().serial()) {
+        topicSerial = partition.topic().serial();
         matched.clear();
       }
       long end = partition.visible();

@@ -38,6 +38,7 @@ public final class BrokerTopic implements TopicEntry {
   private static final long FRESH_RESULT_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final int id;
+  private final int lap;
   private final boolean forResults;
   private final String name;
   private final long firstOffset;
@@ -63,6 +64,7 @@ public final class BrokerTopic implements TopicEntry {
   /** Creates an empty topic. */
   public BrokerTopic(LogRecord.TopicCreated created, TopicRules rules) {
     this.id = created.topic();
+    this.lap = created.lap();
     this.name = created.name();
     this.firstOffset = created.firstOffset();
     this.origin = created.origin();
@@ -87,6 +89,16 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   @Override
+  public int lap() {
+    return lap;
+  }
+
+  @Override
+  public long endOffset() {
+    return partitions.stream().mapToLong(Partition::nextOffset).max().orElseThrow();
+  }
+
+  @Override
   public String name() {
     return name;
   }
@@ -96,6 +108,11 @@ public final class BrokerTopic implements TopicEntry {
     return origin;
   }
 
+  /** Returns whether an offset belongs to a deleted topic that had the same number. */
+  public boolean isOfEarlierLap(long offset) {
+    return lap > 0 && offset < firstOffset;
+  }
+
   long firstOffset() {
     return firstOffset;
   }
@@ -103,7 +120,7 @@ public final class BrokerTopic implements TopicEntry {
   /** Returns the record that recreates the topic, for a checkpoint. */
   public LogRecord.TopicCreated created() {
     return new LogRecord.TopicCreated(
-        id, name, options, origin, firstOffset, dedupMillis, settings());
+        id, name, options, origin, firstOffset, dedupMillis, settings(), lap);
   }
 
   public TopicOptions options() {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A message's deduplication id within its topic: the first 128 bits of the SHA-256 of the topic's
- * number and the header's value. Checkpoints hold it, so it is part of the journal's format.
+ * serial and the header's value. Checkpoints hold it, so it is part of the journal's format.
  */
 record DedupId(long high, long low) implements Comparable<DedupId> {
   /** Whether any of the messages has a deduplication id. */
@@ -27,7 +27,7 @@ record DedupId(long high, long low) implements Comparable<DedupId> {
   }
 
   /** The ids of those messages that have one. */
-  static List<DedupId> of(int topic, List<Message> messages) {
+  static List<DedupId> of(long topic, List<Message> messages) {
     List<DedupId> ids = new ArrayList<>();
     for (Message message : messages) {
       String text = text(message);

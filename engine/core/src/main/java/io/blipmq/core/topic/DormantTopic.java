@@ -25,6 +25,7 @@ import java.util.List;
  */
 public record DormantTopic(
     int id,
+    int lap,
     String name,
     long first,
     long next,
@@ -41,7 +42,13 @@ public record DormantTopic(
   /** Returns the record that recreates this topic. */
   public LogRecord.TopicCreated created() {
     return new LogRecord.TopicCreated(
-        id, name, TopicOptions.defaults(), LogRecord.TopicOrigin.IMPLICIT, first, 0);
+            id, name, TopicOptions.defaults(), LogRecord.TopicOrigin.IMPLICIT, first, 0)
+        .inLap(lap);
+  }
+
+  @Override
+  public long endOffset() {
+    return next;
   }
 
   /** Returns the record of its partition's state. */

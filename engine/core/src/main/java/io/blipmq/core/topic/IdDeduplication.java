@@ -70,7 +70,7 @@ public final class IdDeduplication {
 
   /** Stores a publication if all its ids are new. A publication is never stored in part. */
   void publish(Partition partition, Publication publication, PublishListener listener) {
-    List<DedupId> ids = DedupId.of(partition.topic().id(), publication.messages());
+    List<DedupId> ids = DedupId.of(partition.topic().serial(), publication.messages());
     if (ids.size() > 1 && Set.copyOf(ids).size() < ids.size()) {
       listener.refused(
           ErrorCode.INVALID_REQUEST,
@@ -121,16 +121,16 @@ public final class IdDeduplication {
   }
 
   /** Restores the ids of stored messages. */
-  public void recover(LogRecord.Publish record) {
+  public void recover(long topicSerial, LogRecord.Publish record) {
     if (record.dedupMillis() != 0) {
-      remember(DedupId.of(record.topic(), record.messages()), record.dedupMillis());
+      remember(DedupId.of(topicSerial, record.messages()), record.dedupMillis());
     }
   }
 
   /** Restores the id of a delayed message. */
-  public void recover(LogRecord.Delay record) {
+  public void recover(long topicSerial, LogRecord.Delay record) {
     if (!record.isAgain()) {
-      remember(DedupId.of(record.topic(), List.of(record.message())), record.receivedMillis());
+      remember(DedupId.of(topicSerial, List.of(record.message())), record.receivedMillis());
     }
   }
 

@@ -725,6 +725,11 @@ public final class Partition {
     return all.stream().allMatch(PartitionReader::isCaughtUp) ? contents : TopicContents.IN_USE;
   }
 
+  /** Returns the offset after the last message, confirmed or not. */
+  long nextOffset() {
+    return locked(chain::next);
+  }
+
   private boolean isBusy() {
     return visible < chain.next() || appender.publishersWait() || topic.isHeld() || stamps != null;
   }

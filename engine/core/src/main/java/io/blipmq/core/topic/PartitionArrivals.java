@@ -367,6 +367,7 @@ public final class PartitionArrivals {
     Bounds bounds = before(first);
     return new DormantTopic(
         partition.topic().id(),
+        partition.topic().lap(),
         partition.topic().name(),
         first,
         partition.visible(),

@@ -1,9 +1,22 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.core.port.Serials;
+
 /** A topic as the broker lists it: ready for use, or dormant. */
 public sealed interface TopicEntry permits BrokerTopic, DormantTopic {
-  /** Returns the topic's id, as used in the journal. */
+  /** Returns the topic's number in the journal, which a later topic may reuse. */
   int id();
+
+  /** Returns the lap of that number. */
+  int lap();
+
+  /** Returns the value that tells this topic from every earlier and later one. */
+  default long serial() {
+    return Serials.of(lap(), id());
+  }
+
+  /** Returns the offset after the highest one that any partition has assigned. */
+  long endOffset();
 
   String name();
 }

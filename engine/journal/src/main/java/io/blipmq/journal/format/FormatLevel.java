@@ -30,8 +30,11 @@ public final class FormatLevel {
   /** Adds the arrival numbers of all messages and partitions, by which subscribers resume. */
   public static final int BOOKMARKS = 5;
 
+  /** Adds topics and groups with reused numbers. Their records cannot be lowered. */
+  public static final int LAPS = 6;
+
   /** The level that this release reads. */
-  public static final int NEWEST = BOOKMARKS;
+  public static final int NEWEST = LAPS;
 
   /** Changes nothing, and keeps the place of an omitted record in the order of confirmations. */
   private static final LogRecord NO_OP = new LogRecord.DedupIds(List.of());
@@ -42,6 +45,9 @@ public final class FormatLevel {
   public static int of(LogRecord record) {
     return switch (record) {
       case LogRecord.Publish publish -> publish.arrival() == 0 ? OLDEST : SETTINGS;
+      case LogRecord.TopicCreated created when created.lap() > 0 -> LAPS;
+      case LogRecord.SubscriptionOpened opened when opened.lap() > 0 -> LAPS;
+      case LogRecord.TablePut put when put.table().equals(LogRecord.TablePut.SERIALS) -> LAPS;
       case LogRecord.TopicCreated created ->
           created.origin() == LogRecord.TopicOrigin.UNKNOWN
                   && created.firstOffset() == 0

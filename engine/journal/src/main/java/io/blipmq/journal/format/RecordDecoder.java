@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Decodes payloads to records; the inverse of {@link RecordEncoder}. Stateless. */
@@ -79,15 +80,7 @@ public final class RecordDecoder {
               version == 1 ? null : OutcomeUpdate.decode(payload));
       case RecordDescriptor.DELAY_STORED -> storedDelay(payload);
       case RecordDescriptor.DELAYED_POSITIONS -> positions(payload);
-      case RecordDescriptor.TOPIC_CREATED ->
-          new LogRecord.TopicCreated(
-              payload.getInt(),
-              StoredMessageDecoder.text(payload),
-              options(version, payload),
-              version < 3 ? LogRecord.TopicOrigin.UNKNOWN : OptionCodes.origin(payload.get()),
-              version < 3 ? 0 : payload.getLong(),
-              version < 3 ? 0 : payload.getLong(),
-              TopicSettings.of(RecordTail.decode(payload)));
+      case RecordDescriptor.TOPIC_CREATED -> topicCreated(version, payload);
       case RecordDescriptor.TOPIC_ALTERED ->
           new LogRecord.TopicAltered(
               payload.getInt(),
@@ -107,7 +100,8 @@ public final class RecordDecoder {
               payload.getInt(),
               StoredMessageDecoder.text(payload),
               StoredMessageDecoder.text(payload),
-              StoredMessageDecoder.text(payload));
+              StoredMessageDecoder.text(payload),
+              RecordTail.takeLap(RecordTail.decode(payload, RecordTail.LAP)));
       case RecordDescriptor.SUBSCRIPTION_CLOSED ->
           new LogRecord.SubscriptionClosed(payload.getInt());
       case RecordDescriptor.CHECKPOINT_BEGIN ->
@@ -285,5 +279,19 @@ public final class RecordDecoder {
           record.rows().size() + " numbers do not make whole rows of attempts");
     }
     return record;
+  }
+
+  private static LogRecord topicCreated(byte version, ByteBuffer payload)
+      throws MalformedRecordException, NewerRecordException {
+    int topic = payload.getInt();
+    String name = StoredMessageDecoder.text(payload);
+    TopicOptions options = options(version, payload);
+    var origin = version < 3 ? LogRecord.TopicOrigin.UNKNOWN : OptionCodes.origin(payload.get());
+    long firstOffset = version < 3 ? 0 : payload.getLong();
+    long dedupMillis = version < 3 ? 0 : payload.getLong();
+    Map<String, String> tags = RecordTail.decode(payload, RecordTail.LAP);
+    int lap = RecordTail.takeLap(tags);
+    return new LogRecord.TopicCreated(
+        topic, name, options, origin, firstOffset, dedupMillis, TopicSettings.of(tags), lap);
   }
 }

@@ -52,7 +52,8 @@ public final class RecordEncoder {
                   + TextEncoder.bytes(created.name())
                   + optionBytes(created.options())
                   + (isOldest(created) ? 0 : 1 + 2 * Long.BYTES)
-                  + RecordTail.bytes(created.settings().toMap());
+                  + RecordTail.bytes(created.settings().toMap())
+                  + RecordTail.bytes(RecordTail.ofLap(created.lap()));
           case LogRecord.TopicAltered altered ->
               Integer.BYTES
                   + optionBytes(altered.options())
@@ -70,7 +71,8 @@ public final class RecordEncoder {
               Integer.BYTES
                   + TextEncoder.bytes(opened.pattern())
                   + TextEncoder.bytes(opened.name())
-                  + TextEncoder.bytes(opened.filter());
+                  + TextEncoder.bytes(opened.filter())
+                  + RecordTail.bytes(RecordTail.ofLap(opened.lap()));
           case LogRecord.SubscriptionClosed ignored -> Integer.BYTES;
           case LogRecord.FilterAdded added -> Integer.BYTES + TextEncoder.bytes(added.filter());
           case LogRecord.FilterRemoved gone -> Integer.BYTES + TextEncoder.bytes(gone.filter());
@@ -147,6 +149,7 @@ public final class RecordEncoder {
             .putLong(created.firstOffset())
             .putLong(created.dedupMillis());
         RecordTail.encode(created.settings().toMap(), target);
+        RecordTail.encode(RecordTail.ofLap(created.lap()), target);
       }
       case LogRecord.TopicAltered altered -> {
         begin(RecordDescriptor.TOPIC_ALTERED, target).putInt(altered.topic());
@@ -187,6 +190,7 @@ public final class RecordEncoder {
         TextEncoder.encode(opened.pattern(), target);
         TextEncoder.encode(opened.name(), target);
         TextEncoder.encode(opened.filter(), target);
+        RecordTail.encode(RecordTail.ofLap(opened.lap()), target);
       }
       case LogRecord.SubscriptionClosed closed ->
           begin(RecordDescriptor.SUBSCRIPTION_CLOSED, target).putInt(closed.subscription());

@@ -1,6 +1,7 @@
 package io.blipmq.journal.format;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -16,7 +17,25 @@ import java.util.TreeMap;
  * refuses to start, and reports the name.
  */
 public final class RecordTail {
+  /** The lap of a topic's or group's number, unless it is 0. */
+  static final String LAP = "!lap";
+
   private RecordTail() {}
+
+  /** Returns the named values that store a lap. */
+  static Map<String, String> ofLap(int lap) {
+    return lap == 0 ? Map.of() : Map.of(LAP, Integer.toString(lap));
+  }
+
+  /** Removes the lap from decoded values, and returns it. */
+  static int takeLap(Map<String, String> tags) throws MalformedRecordException {
+    String text = tags.remove(LAP);
+    int lap = text == null ? 0 : Integer.parseInt(text);
+    if (lap < 0) {
+      throw new MalformedRecordException("the lap " + lap + " is negative");
+    }
+    return lap;
+  }
 
   public static long bytes(Map<String, String> tags) {
     long bytes = 0;
@@ -33,8 +52,8 @@ public final class RecordTail {
     });
   }
 
-  /** Reads the rest of the payload. */
-  static Map<String, String> decode(ByteBuffer payload)
+  /** Reads the rest of the payload; {@code known} are the names with {@code !} that it may have. */
+  static Map<String, String> decode(ByteBuffer payload, String... known)
       throws MalformedRecordException, NewerRecordException {
     int bytes = payload.remaining();
     Map<String, String> tags = new TreeMap<>();
@@ -47,7 +66,7 @@ public final class RecordTail {
       tags.put(name, StoredMessageDecoder.text(payload));
     }
     for (String name : tags.keySet()) {
-      if (name.startsWith("!")) {
+      if (name.startsWith("!") && !List.of(known).contains(name)) {
         throw new NewerRecordException("the option " + name.substring(1));
       }
     }

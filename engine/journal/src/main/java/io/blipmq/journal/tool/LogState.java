@@ -28,14 +28,17 @@ final class LogState {
 
   private final Map<Place, SettledRanges> settled = new HashMap<>();
 
-  /** The numbers of delayed messages that are not released. */
-  private final Set<Long> delayed = new HashSet<>();
+  /** The topics of the delayed messages that are not released, by the message's number. */
+  private final Map<Long, Integer> delayed = new HashMap<>();
 
   /** The numbers of delayed messages that were seen since the last checkpoint began. */
   private final Set<Long> repeated = new HashSet<>();
 
   /** For each purged topic, the first remaining offset of each partition. */
   private final Map<Integer, List<Long>> purged = new HashMap<>();
+
+  /** For each reused topic number, the offset below which its messages are a deleted topic's. */
+  private final Map<Integer, Long> firstOffsets = new HashMap<>();
 
   /** A subscription in a partition. */
   private record Place(int subscription, int topic, int partition) {}
@@ -47,7 +50,7 @@ final class LogState {
 
   void learn(LogRecord record) {
     switch (record) {
-      case LogRecord.TopicCreated created -> topicNames.put(created.topic(), created.name());
+      case LogRecord.TopicCreated created -> create(created);
       case LogRecord.TopicDeleted deleted -> deletedTopics.add(deleted.topic());
       case LogRecord.SubscriptionOpened opened -> {
         subscriptionNames.put(opened.subscription(), opened.name() + " (" + opened.pattern() + ")");
@@ -64,12 +67,12 @@ final class LogState {
           settled.computeIfAbsent(place, key -> new SettledRanges(0)).add(settle);
         }
       }
-      case LogRecord.Delay delay -> pending(delay.delayed());
+      case LogRecord.Delay delay -> pending(delay.delayed(), delay.topic());
       case LogRecord.DelayedPositions stored ->
-          stored.positions().forEach(one -> pending(one.delayed()));
+          stored.positions().forEach(one -> pending(one.delayed(), one.topic()));
       case LogRecord.CheckpointBegin ignored -> repeated.clear();
       // A message's segment can outlast the segment of its release.
-      case LogRecord.CheckpointEnd ignored -> delayed.retainAll(repeated);
+      case LogRecord.CheckpointEnd ignored -> delayed.keySet().retainAll(repeated);
       case LogRecord.Release release -> delayed.remove(release.delayed());
       case LogRecord.DelayCancelled cancelled -> delayed.remove(cancelled.delayed());
       case LogRecord.TopicPurged gone -> purged.put(gone.topic(), gone.before());
@@ -82,8 +85,18 @@ final class LogState {
     return open.getOrDefault(subscription, new HashSet<>());
   }
 
-  private void pending(long number) {
-    delayed.add(number);
+  private void create(LogRecord.TopicCreated created) {
+    topicNames.put(created.topic(), created.name());
+    if (created.lap() > 0) {
+      if (deletedTopics.remove(created.topic())) {
+        delayed.values().removeIf(topic -> topic == created.topic());
+      }
+      firstOffsets.put(created.topic(), created.firstOffset());
+    }
+  }
+
+  private void pending(long number, int topic) {
+    delayed.put(number, topic);
     repeated.add(number);
   }
 
@@ -114,7 +127,8 @@ final class LogState {
 
   boolean isPurged(int topic, int partition, long offset) {
     List<Long> before = purged.getOrDefault(topic, List.of());
-    return partition < before.size() && offset < before.get(partition);
+    return offset < firstOffsets.getOrDefault(topic, 0L)
+        || (partition < before.size() && offset < before.get(partition));
   }
 
   /**
@@ -136,6 +150,6 @@ final class LogState {
 
   /** Returns whether a delayed message is still pending; true only on the first call. */
   boolean takeDelayed(long number) {
-    return delayed.remove(number);
+    return delayed.remove(number) != null;
   }
 }

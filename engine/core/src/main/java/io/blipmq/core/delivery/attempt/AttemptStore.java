@@ -5,6 +5,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.table.Table;
 import java.util.ArrayDeque;
@@ -15,7 +16,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,7 @@ public final class AttemptStore {
       new LogRecord.AttemptRows(0, 0, 0, false, 0, List.of(), 0);
 
   final EngineServices services;
-  private final int group;
+  private final long group;
   private final MessageLog log;
   private final Table table;
   private final String prefix;
@@ -52,8 +53,8 @@ public final class AttemptStore {
   private int embeddedConsumers;
   private int watched;
 
-  /** Creates the store of a group. Requires a journal. */
-  public AttemptStore(int group, Table table, EngineServices services) {
+  /** Creates the store of the group with this serial. Requires a journal. */
+  public AttemptStore(long group, Table table, EngineServices services) {
     this.group = group;
     this.table = table;
     this.services = services;
@@ -62,9 +63,9 @@ public final class AttemptStore {
   }
 
   /** Removes the entries of groups that no longer exist. */
-  public static void removeOrphans(Table table, IntPredicate groupExists) {
+  public static void removeOrphans(Table table, LongPredicate groupExists) {
     for (String key : table.entries().keySet()) {
-      if (!groupExists.test(Integer.parseInt(key.substring(0, key.indexOf('/'))))) {
+      if (!groupExists.test(Long.parseLong(key.substring(0, key.indexOf('/'))))) {
         table.remove(key, Table.NOBODY);
       }
     }
@@ -134,7 +135,8 @@ public final class AttemptStore {
   }
 
   LogRecord record(int topic, int partition, boolean reset, int seeks, List<Long> rows) {
-    return new LogRecord.AttemptRows(group, topic, partition, reset, errors().next(), rows, seeks);
+    return new LogRecord.AttemptRows(
+        Serials.number(group), topic, partition, reset, errors().next(), rows, seeks);
   }
 
   /** Appends rows. The settlement record that follows tells whether they were stored. */

@@ -7,6 +7,7 @@ import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
+import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,9 @@ public final class ErrorLog {
 
   private static final int BLOCK_BYTES = 64;
 
+  /** Each lap of a group's number has offsets of its own, above those of the earlier laps. */
+  private static final int LAP_SHIFT = 44;
+
   private final int group;
   private final MessageLog log;
   private final MemoryBudget budget;
@@ -38,12 +42,18 @@ public final class ErrorLog {
   /** The errors that the journal has not answered yet. Its thread removes them. */
   private final Map<Long, Failure> unwritten = new ConcurrentHashMap<>();
 
-  private long next = 1;
+  private long next;
 
-  ErrorLog(int group, MessageLog log, MemoryBudget budget) {
-    this.group = group;
+  ErrorLog(long serial, MessageLog log, MemoryBudget budget) {
+    this.group = Serials.number(serial);
+    this.next = ((long) Serials.lap(serial) << LAP_SHIFT) + 1;
     this.log = log;
     this.budget = budget;
+  }
+
+  /** Returns the lap of the group that wrote the error at an offset. */
+  public static int lap(long offset) {
+    return (int) (offset >> LAP_SHIFT);
   }
 
   long next() {

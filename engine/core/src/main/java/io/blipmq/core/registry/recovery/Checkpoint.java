@@ -108,8 +108,8 @@ public final class Checkpoint extends Timeout {
           registry.expiry().checkpointBegun();
           return new LogRecord.CheckpointBegin(
               next,
-              registry.topics().lastId(),
-              registry.subscriptions().lastId(),
+              registry.topics().numbering().topics().highestNumber(),
+              registry.topics().numbering().subscriptions().highestNumber(),
               registry.delayed().last());
         });
     append(log, begin, Durability.MEMORY, this::soon);
@@ -211,6 +211,7 @@ public final class Checkpoint extends Timeout {
       parts.add(log -> write(delayed, log));
     }
     parts.add(log -> locked(() -> registry.topics().floors().checkpoint(log)));
+    parts.add(log -> locked(() -> registry.topics().numbering().checkpoint(log)));
     parts.addAll(producers.checkpoint());
     parts.add(log -> writeSlice(registry.dedup().checkpoint(), log));
     for (Tables.Slices slices : tables.checkpoint()) {

@@ -8,6 +8,7 @@ import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.Epochs;
+import io.blipmq.core.registry.Numbering;
 import io.blipmq.core.registry.OffsetFloors;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.SubscriptionRegistry;
@@ -51,6 +52,7 @@ public final class Recovery implements MessageLog.Reader {
   private final ProducerDeduplication producers;
   private final Tables tables;
   private final Epochs epochs;
+  private final Numbering numbering;
   private final Scheduler scheduler;
   private final EngineServices services;
   private final EngineNeeds needs;
@@ -60,6 +62,9 @@ public final class Recovery implements MessageLog.Reader {
   private long messages;
   private volatile boolean finished;
   private boolean endsWithEpochs;
+
+  /** The offset after the highest one among the messages of unknown topics. */
+  private long orphanEnd;
 
   /** The bytes in use after memory was last reclaimed. */
   private long leftBytes;
@@ -74,6 +79,7 @@ public final class Recovery implements MessageLog.Reader {
     this.dedup = registry.dedup();
     this.tables = registry.tables();
     this.epochs = registry.topics().epochs();
+    this.numbering = topics.numbering();
     this.scheduler = scheduler;
     this.needs = new EngineNeeds(topics, subscriptions, services.pins());
     services.arrivals().replaying();
@@ -102,10 +108,7 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.SubscriptionPaused paused ->
           subscriptions.byId(paused.subscription()).ifPresent(one -> one.pause(paused.paused()));
       case LogRecord.DelayCancelled cancelled -> delayed.forget(cancelled.delayed());
-      case LogRecord.SubscriptionOpened opened -> {
-        topics.wake(opened.pattern());
-        subscriptions.recover(opened, settings);
-      }
+      case LogRecord.SubscriptionOpened opened -> open(opened);
       case LogRecord.MessageFilterChanged changed -> subscriptions.recover(changed);
       case LogRecord.SubscriptionAltered altered -> subscriptions.recover(altered);
       case LogRecord.FilterAdded added -> {
@@ -120,6 +123,8 @@ public final class Recovery implements MessageLog.Reader {
         epochs.recover(put);
         endsWithEpochs = true;
       }
+      case LogRecord.TablePut put when put.table().equals(LogRecord.TablePut.SERIALS) ->
+          numbering.recover(put);
       case LogRecord.TablePut put -> tables.recover(put);
       case LogRecord.TableRemoved removed -> {
         tables.recover(removed);
@@ -167,13 +172,19 @@ public final class Recovery implements MessageLog.Reader {
     dedup.expire();
     rounds.next(topics, topic -> topic.tend(services.budget().pressure()));
     leftBytes = Math.min(leftBytes, services.budget().usedBytes());
-    return new FollowerNeeds(needs, topics.lastId(), subscriptions.lastId(), () -> !finished);
+    return new FollowerNeeds(
+        needs,
+        numbering.topics().highestNumber(),
+        numbering.subscriptions().last(),
+        numbering.freshOffset(),
+        () -> !finished);
   }
 
   @Override
   public void lost(int topic, int partition, long from, long to) {
     topics
         .partition(topic, partition)
+        .filter(found -> !found.topic().isOfEarlierLap(to - 1))
         .ifPresent(found -> {
           // If these were its last messages, their offsets must not go to new ones.
           found.skipTo(to);
@@ -184,6 +195,7 @@ public final class Recovery implements MessageLog.Reader {
   /** Ends recovery, after the last record. */
   public void finish() {
     finished = true;
+    numbering.retireOffsets(orphanEnd);
     for (BrokerTopic topic : topics.all()) {
       topic.partitions().forEach(partition -> partition.arrivals().refresh());
     }
@@ -206,11 +218,24 @@ public final class Recovery implements MessageLog.Reader {
     return messages;
   }
 
+  /**
+   * Returns the serial of a record's topic. If damage has taken the topic's creation, this keeps a
+   * new topic from inheriting its records.
+   */
+  private long noteTopic(int number, long endOffset) {
+    TopicEntry known = topics.entry(number);
+    if (known != null) {
+      return known.serial();
+    }
+    numbering.topics().avoid(number);
+    orphanEnd = Math.max(orphanEnd, endOffset);
+    return number;
+  }
+
   private void publish(LogRecord.Publish publish) {
-    // If damage has taken the topic's creation, a new topic must not inherit its records.
-    topics.recoverLast(publish.topic());
+    long serial = noteTopic(publish.topic(), publish.firstOffset() + publish.messages().size());
     producers.recover(publish.producer(), publish.sequence());
-    dedup.recover(publish);
+    dedup.recover(serial, publish);
     scheduler.recover(publish);
     if (publish.dedupMillis() != 0) {
       topics.byId(publish.topic()).ifPresent(topic -> topic.gotDedupId(publish.dedupMillis()));
@@ -223,9 +248,9 @@ public final class Recovery implements MessageLog.Reader {
   }
 
   private void delay(LogRecord.Delay delay) {
-    topics.recoverLast(delay.topic());
+    long serial = noteTopic(delay.topic(), 0);
     producers.recover(delay.producer(), delay.sequence());
-    dedup.recover(delay);
+    dedup.recover(serial, delay);
     messages++;
     topics
         .byId(delay.topic())
@@ -250,10 +275,12 @@ public final class Recovery implements MessageLog.Reader {
   }
 
   private void settle(LogRecord.Settle settle) {
-    subscriptions.recoverLast(settle.subscription());
+
     Optional<Subscription> subscription = subscriptions.byId(settle.subscription());
     Optional<Partition> partition = topics.partition(settle.topic(), settle.partition());
-    if (subscription.isPresent() && partition.isPresent()) {
+    if (subscription.isEmpty()) {
+      numbering.subscriptions().avoid(settle.subscription());
+    } else if (partition.isPresent()) {
       subscription.get().journal().recover(partition.get(), settle);
     }
   }
@@ -271,13 +298,27 @@ public final class Recovery implements MessageLog.Reader {
   private void begin(LogRecord.CheckpointBegin begin) {
     lastCheckpoint = begin.number();
     topics.expiry().checkpointBegun();
-    topics.recoverLast(begin.lastTopic());
-    subscriptions.recoverLast(begin.lastSubscription());
+    numbering.topics().reach(begin.lastTopic());
+    numbering.subscriptions().reach(begin.lastSubscription());
     delayed.recoverLast(begin.lastDelayed());
   }
 
+  private void open(LogRecord.SubscriptionOpened opened) {
+    // Damage may have taken the deletion of the number's last owner.
+    subscriptions
+        .byId(opened.subscription())
+        .filter(known -> known.serial() != opened.serial())
+        .ifPresent(this::close);
+    topics.wake(opened.pattern());
+    subscriptions.recover(opened, settings);
+  }
+
   private void create(LogRecord.TopicCreated created) {
-    if (topics.entry(created.topic()) != null) {
+    TopicEntry known = topics.entry(created.topic());
+    if (known != null && known.lap() != created.lap()) {
+      // Damage has taken the deletion of the number's last owner.
+      delete(new LogRecord.TopicDeleted(known.id()));
+    } else if (known != null) {
       if (!created.settings().isEmpty()) {
         // A checkpoint supplies the settings that a leader left out during a rolling upgrade.
         var altered =
@@ -297,6 +338,7 @@ public final class Recovery implements MessageLog.Reader {
     TopicEntry entry = topics.entry(deleted.topic());
     if (entry != null) {
       topics.floors().raise(entry.name(), deleted.nextOffset());
+      numbering.retireOffsets(entry.endOffset());
       topics.expiry().removed();
       topics.remove(entry);
     }

@@ -12,17 +12,17 @@ import java.util.function.Function;
  * @param dueMillis in milliseconds since 1970
  * @param byManager whether the client that set it may manage
  */
-public record ExpiryRow(int topicId, long dueMillis, boolean byManager) {
+public record ExpiryRow(long topicSerial, long dueMillis, boolean byManager) {
   public static final String TABLE = "redis/expirations";
 
   public static ExpiryRow decode(Message row) {
     String[] words = row.text().split(" ", -1);
     return new ExpiryRow(
-        Integer.parseInt(words[0]), Long.parseLong(words[1]), Boolean.parseBoolean(words[2]));
+        Long.parseLong(words[0]), Long.parseLong(words[1]), Boolean.parseBoolean(words[2]));
   }
 
   public Message encode() {
-    return Message.of(topicId + " " + dueMillis + " " + byManager);
+    return Message.of(topicSerial + " " + dueMillis + " " + byManager);
   }
 
   /** Guards the topics of all rows at startup, as publishes can precede the Redis listener. */
@@ -30,7 +30,7 @@ public record ExpiryRow(int topicId, long dueMillis, boolean byManager) {
     for (var entry : table.entries().entrySet()) {
       ExpiryRow row = decode(entry.getValue());
       Optional<BrokerTopic> topic = topics.apply(entry.getKey());
-      topic.filter(one -> one.id() == row.topicId).ifPresent(one -> row.guard(table, one));
+      topic.filter(one -> one.serial() == row.topicSerial).ifPresent(one -> row.guard(table, one));
     }
   }
 
