@@ -2,8 +2,10 @@ package io.blipmq.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Message;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -27,5 +29,17 @@ class MemoryStatsTest {
 
   private void publishMany() {
     IntStream.range(0, 100_000).forEach(_ -> engine.publish("t", Engine.qos0("")).confirmed());
+  }
+
+  @Test
+  void aReleasedMessageNoLongerCountsAsDelayed() {
+    Engine delaying = Engine.journaled();
+    delaying.publish("t", Message.builder("later").delay(Duration.ofSeconds(1)).build());
+    assertThat(delaying.broker.memoryStats().heldBytes().get(MemoryStats.Holder.DELAYED))
+        .isPositive();
+
+    delaying.advance(Duration.ofSeconds(2));
+
+    assertThat(delaying.broker.memoryStats().heldBytes().get(MemoryStats.Holder.DELAYED)).isZero();
   }
 }

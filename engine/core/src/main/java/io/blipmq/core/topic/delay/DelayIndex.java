@@ -101,6 +101,7 @@ final class DelayIndex {
   void handOver(Delayed one, Message message) {
     hold(one, message);
     payloadBytes -= message.memoryBytes();
+    chargedBytes -= message.memoryBytes();
     one.handedOver = true;
   }
 
