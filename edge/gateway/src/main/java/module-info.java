@@ -6,6 +6,7 @@ module io.blipmq.gateway {
   requires static org.jspecify;
   requires transitive io.netty.transport;
   requires transitive io.netty.buffer;
+  requires jdk.net;
   requires io.netty.codec;
   requires transitive io.netty.codec.http;
   requires transitive io.netty.common;

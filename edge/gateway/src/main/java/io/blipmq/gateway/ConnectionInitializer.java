@@ -59,10 +59,12 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
                 new TlsFailures(services.stats()));
           }
           boolean told = listener.encryption() == Listener.Encryption.TOLD;
-          pipeline.addLast(
-              protocols.size() == 1 && services.admits(protocols.getFirst())
-                  ? protocols.getFirst().handler(services)
-                  : new ProtocolSelector(services, protocols, told ? tls : null));
+          if (protocols.size() == 1 && services.admits(protocols.getFirst())) {
+            KeepAliveProbes.configure(pipeline.channel(), protocols.getFirst());
+            pipeline.addLast(protocols.getFirst().handler(services));
+          } else {
+            pipeline.addLast(new ProtocolSelector(services, protocols, told ? tls : null));
+          }
         });
   }
 

@@ -113,6 +113,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
           protocol.name() + " clients cannot send an API key, which this broker requires");
       return;
     }
+    KeepAliveProbes.configure(ctx.channel(), protocol);
     ctx.pipeline().replace(this, null, protocol.handler(services));
     // Fires from this context, not from the pipeline's head, because a TLS handler may precede it.
     // Events from a replaced handler go to its replacement.
