@@ -104,6 +104,27 @@ final class Backpressure {
     }
   }
 
+  /**
+   * Returns the offset from which the history must stay in memory, at most {@code visible}. A topic
+   * that holds publishers back keeps its unread messages, and the log has none with QoS 0.
+   */
+  long heldInMemoryFrom(long visible) {
+    PartitionReader last = topicHoldsBack() ? last() : null;
+    if (last == null || last.position() >= visible) {
+      return visible;
+    }
+    for (Chunk chunk = history.head();
+        chunk != null && chunk.droppableBefore < chain.droppable();
+        chunk = chunk.next) {
+      Chunk next = chunk.next;
+      if (next == null
+          || (next.base > last.position() && next.droppableBefore > chunk.droppableBefore)) {
+        return Math.min(visible, chunk.base);
+      }
+    }
+    return visible;
+  }
+
   /** The reader that is furthest behind, without the passive ones; null if there is none. */
   @Nullable PartitionReader last() {
     PartitionReader last = null;

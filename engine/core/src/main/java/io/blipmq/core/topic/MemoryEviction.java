@@ -48,7 +48,8 @@ public final class MemoryEviction {
    * @param end the offset after them
    * @param bytes their estimated memory
    * @param journaled whether the journal has them all, so that the reader loses none by eviction
-   * @param evictable false without a journal, unless the reader is passive
+   * @param evictable false without a journal, and for QoS 0 messages of a topic that holds
+   *     publishers back, unless the reader is passive
    */
   public record Unread(
       PartitionReader reader,
@@ -97,7 +98,9 @@ public final class MemoryEviction {
     // Messages may be packed, so adding up their sizes would be slow.
     double share = (double) (chain.next() - position) / Math.max(1, chain.next() - chunk.base);
     long bytes = (long) (Math.min(1, share) * (chain.bytes() - chunk.bytesBefore));
-    boolean evictable = partition.services().journaled() || reader.isPassive();
+    boolean mayLose = partition.topic().options().whenFull() == WhenFull.EVICT_OLDEST;
+    boolean evictable =
+        reader.isPassive() || isJournaled(chunk) || (mayLose && partition.services().journaled());
     return new Unread(reader, position, partition.visible(), bytes, isJournaled(chunk), evictable);
   }
 
@@ -165,12 +168,13 @@ public final class MemoryEviction {
     if (from < endBytes && chain.bytes() - chain.tail().bytesBefore >= step) {
       chain.divide();
     }
+    long held = partition.heldInMemoryFrom();
     Chunk first = history.head();
     for (Chunk next = first.next;
         next != null
             && first.bytesBefore < from + step
             && next.bytesBefore <= endBytes
-            && next.base <= partition.visible();
+            && next.base <= held;
         next = first.next) {
       first = next;
     }
@@ -231,7 +235,7 @@ public final class MemoryEviction {
   /** Evicts the history up to the end of an offset's chunk. */
   private void leaveThrough(long offset) {
     Chunk next = offset < history.head().base ? null : history.following(offset).next;
-    if (next != null && next.base <= partition.visible()) {
+    if (next != null && next.base <= partition.heldInMemoryFrom()) {
       history.leaveMemoryBefore(next);
     }
   }

@@ -466,7 +466,7 @@ public final class Partition {
     try {
       chain.tended();
       history.trim(visible, chain.bytes(), topic);
-      memory.leave(pressure, visible);
+      memory.leave(pressure, heldInMemoryFrom());
       eviction.countDropped();
       if (retireTail) {
         memory.retireTail();
@@ -638,7 +638,8 @@ public final class Partition {
    * @param place the log position that the previous page returned; 0 for none
    */
   public void read(long from, long to, long place, int maxBytes, MessageLog.PageListener listener) {
-    var request = new ReadRequest(topic.id(), index, from, to, place, maxBytes);
+    long own = topic.isOfEarlierLap(from) ? Math.min(to, topic.firstOffset()) : from;
+    var request = new ReadRequest(topic.id(), index, own, to, place, maxBytes);
     services.log().orElseThrow().read(request, listener);
   }
 
@@ -728,6 +729,11 @@ public final class Partition {
   /** Returns the offset after the last message, confirmed or not. */
   long nextOffset() {
     return locked(chain::next);
+  }
+
+  /** Returns the offset from which the history must stay in memory. Requires the lock. */
+  long heldInMemoryFrom() {
+    return services.journaled() ? backpressure.heldInMemoryFrom(visible) : visible;
   }
 
   private boolean isBusy() {

@@ -10,15 +10,19 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
+import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Answer;
 import io.blipmq.core.Engine.Reader;
+import io.blipmq.core.MemoryLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BoundedTopicTest {
   private static final SubscribeOptions EARLIEST =
@@ -307,5 +311,34 @@ class BoundedTopicTest {
       }
       assertThat(fewest).as("seed " + seed).isPositive();
     }
+  }
+
+  /** With journaled messages first, the group is reading the journal when the others arrive. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1_000})
+  void shortMemoryRefusesMessagesInsteadOfDroppingUnreadOnes(int journaledFirst) {
+    Engine small = Engine.on(BrokerConfig.defaults(8 << 20), new MemoryLog());
+    small.broker.admin().create("t", most(10_000, WhenFull.FAIL));
+    small.reader("t", SubscribeOptions.group("g")).close();
+    String text = "x".repeat(4_000);
+    int accepted = 0;
+    for (int i = 0; i < journaledFirst + 3_000; i++) {
+      Answer answer = small.publish("t", i < journaledFirst ? Message.of(text) : Engine.qos0(text));
+      accepted += answer.refusal == null ? 1 : 0;
+      small.advance(Duration.ofMillis(5));
+    }
+    small.publish("other", "fits").confirmed();
+
+    Reader reader = small.reader("t", SubscribeOptions.group("g"));
+    reader.consumer.addCredit(accepted, 0);
+    int received = 0;
+    for (int i = 0; i < 2_000; i++) {
+      List<Engine.Got> some = reader.poll(100);
+      received += some.size();
+      reader.ackAll(some);
+      small.advance(Duration.ofMillis(5));
+    }
+    assertThat(received).isEqualTo(accepted).isGreaterThan(journaledFirst + 1_500);
+    small.publish("t", Engine.qos0(text)).confirmed();
   }
 }
