@@ -26,6 +26,9 @@ final class Maintenance extends Timeout {
   private static final long FAILURE_LOG_PERIOD_NANOS = 60_000_000_000L;
   private static final long PERIOD_NANOS = 1_000_000_000;
 
+  /** Bridges get this long after a start to see which retained values have expired meanwhile. */
+  private static final long SWEEP_DELAY_NANOS = 5_000_000_000L;
+
   private final Registry registry;
   private final Checkpoint checkpoint;
   private final LeaderNeeds needs;
@@ -36,6 +39,7 @@ final class Maintenance extends Timeout {
   private final TopicRounds rounds = new TopicRounds();
   private final BusyLog busyLog = new BusyLog();
   private volatile @Nullable HistoryPacker packer;
+  private volatile long startedNanos;
   private long failures;
   private long lastFailureLogNanos;
 
@@ -56,6 +60,7 @@ final class Maintenance extends Timeout {
   /** Schedules the first round; later calls do nothing. */
   void start() {
     if (started.compareAndSet(false, true)) {
+      startedNanos = registry.services().nanos();
       schedule();
     }
   }
@@ -73,6 +78,7 @@ final class Maintenance extends Timeout {
     try {
       attempt(jumps::round);
       attempt(registry.dedup()::expire);
+      attempt(this::sweepRetained);
       attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), topic -> attempt(() -> tend(topic, pressure)));
@@ -88,6 +94,13 @@ final class Maintenance extends Timeout {
       attempt(busyLog::nextPeriod);
     } finally {
       schedule();
+    }
+  }
+
+  private void sweepRetained() {
+    if (registry.services().nanos() - startedNanos >= SWEEP_DELAY_NANOS
+        && !registry.isShuttingDown()) {
+      registry.tables().retained().sweep(registry.services().clock());
     }
   }
 

@@ -1,6 +1,7 @@
 package io.blipmq.journal;
 
 import io.blipmq.journal.workload.ConnectedWorkload;
+import io.blipmq.journal.workload.ExpiringValueWorkload;
 import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.MemoryWorkload;
@@ -53,6 +54,9 @@ public final class SimulationClients {
     // Rare, because such a history costs as much as twenty others.
     if (random.nextInt(40) == 0) {
       add(new SparseWorkload(world, random));
+    }
+    if (random.nextInt(6) == 0) {
+      add(new ExpiringValueWorkload(world, random));
     }
   }
 

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * missing value is cleared remotely only if a message may have been lost meanwhile.
  *
  * <p>A value that expires before it has crossed is cleared remotely, because the remote broker
- * still has the value that it replaced. An expired value stays in the local table.
+ * still has the value that it replaced. A value that expires after it has crossed is only
+ * forgotten, because the remote broker may have a newer one by then.
  */
 final class RetainedRepair {
   /** The notes of the outgoing patterns. The text is "1" while the pattern's digests are kept. */
@@ -61,6 +63,9 @@ final class RetainedRepair {
   /** The incoming topics whose local value the first copy has left out, until it has crossed. */
   private final Set<String> leftOut = new HashSet<>();
 
+  /** The confirmed values that have a TTL. */
+  private final Map<String, Expiry> expiries = new HashMap<>();
+
   private final SequencedMap<String, Difference> differences = new LinkedHashMap<>();
   private @Nullable BiConsumer<String, Message> remote;
 
@@ -69,6 +74,8 @@ final class RetainedRepair {
 
   private long nextScanNanos = System.nanoTime();
   private long storedNanos = System.nanoTime();
+
+  private record Expiry(long digest, long sinceNanos, long leftNanos) {}
 
   /** A topic whose value the remote broker lacks. Each run takes it one step further. */
   private static final class Difference {
@@ -134,6 +141,34 @@ final class RetainedRepair {
         state.put(PATTERN_NOTE + pattern, "1");
       }
     }
+    state.retained().forEach(this::noteExpiry);
+  }
+
+  /** Notes when a value ends, if it is the one that the remote broker has confirmed. */
+  private void noteExpiry(String topic, Message value) {
+    if (value.ttlMillis() > 0
+        && value.size() > 0
+        && digests.get(topic) == RetainedDigests.of(value)) {
+      long ageMillis =
+          Math.max(0, System.currentTimeMillis() - state.withTrueAge(value).createdMillis());
+      long leftNanos = TimeUnit.MILLISECONDS.toNanos(value.ttlMillis() - ageMillis);
+      expiries.put(topic, new Expiry(digests.get(topic), System.nanoTime(), leftNanos));
+    }
+  }
+
+  /**
+   * Returns the confirmed digest, and forgets it once the local broker has removed the expired
+   * value.
+   */
+  private long confirmed(String topic) {
+    Expiry expiry = expiries.get(topic);
+    if (expiry != null
+        && expiry.digest == digests.get(topic)
+        && System.nanoTime() - expiry.sinceNanos >= expiry.leftNanos
+        && !state.retained().containsKey(topic)) {
+      digests.put(topic, RetainedDigests.NONE);
+    }
+    return digests.get(topic);
   }
 
   private boolean isOutgoing(String topic) {
@@ -170,7 +205,7 @@ final class RetainedRepair {
   }
 
   private boolean isConfirmed(String topic) {
-    return digests.get(topic) == RetainedDigests.of(state.retained().get(topic));
+    return confirmed(topic) == RetainedDigests.of(state.retained().get(topic));
   }
 
   /** Returns an outgoing message that also records its outcome here. */
@@ -212,6 +247,7 @@ final class RetainedRepair {
     underWay.remove(one.topic());
     if (answered) {
       digests.put(one.topic(), RetainedDigests.of(one.message()));
+      noteExpiry(one.topic(), one.message());
       if (leftOut.contains(one.topic()) && isConfirmed(one.topic())) {
         leftOut.remove(one.topic());
       }
@@ -272,6 +308,7 @@ final class RetainedRepair {
       mayBeLost = interrupted;
       interrupted = remote == null;
       known = digests.topics();
+      expiries.entrySet().removeIf(one -> one.getValue().digest != digests.get(one.getKey()));
     }
     known.stream()
         .filter(topic -> !state.retained().containsKey(topic))
@@ -291,13 +328,13 @@ final class RetainedRepair {
 
   /** Returns whether the remote broker has the local value, or none in place of an expired one. */
   private boolean agrees(String topic, long digest, boolean expired) {
-    long confirmed = digests.get(topic);
+    long confirmed = confirmed(topic);
     return confirmed == digest || (expired && confirmed == RetainedDigests.NONE);
   }
 
   private synchronized void compare(String topic, long digest, boolean expired, boolean mayBeLost) {
     if (!agrees(topic, digest, expired)) {
-      difference(topic).mayBeLost |= mayBeLost;
+      difference(topic).mayBeLost |= mayBeLost || expired;
       if (digests.get(topic) == RetainedDigests.NONE) {
         // The value's message may still cross, even if the message that clears it is lost.
         digests.put(topic, RetainedDigests.UNKNOWN);

@@ -7,6 +7,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.connectors.bridge.CloudBroker.Publish;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,6 +68,33 @@ final class RetainedCopyIT {
         assertThat(texts(cloud, "up/a")).containsExactly("old", "new");
         assertThat(texts(cloud, "up/b")).containsExactly("1", "2");
       }
+    }
+  }
+
+  @Test
+  void aRemovedValueIsClearedRemotelyOnlyIfItExpiredBeforeItCrossed() throws Exception {
+    try (CloudBroker cloud = new CloudBroker();
+        BlipMQ local = BlipMQ.open();
+        Bridge bridge = Bridge.start(local, out(cloud))) {
+      local.topic("up/a").publish(Message.builder("old").retained().build());
+      await().atMost(LONG).until(() -> bridge.stats().sent() >= 1);
+      local.topic("up/0").publish(Message.builder("crossed").retained().ttlMillis(4_000).build());
+      await().atMost(LONG).until(() -> bridge.stats().sent() >= 2);
+      cloud.levels = Set.of();
+      cloud.onPublish = _ -> SHUTTING_DOWN;
+      local.publish("up/cut", "");
+      await().atMost(LONG).until(() -> cloud.publishes.get() > cloud.accepted.size());
+      local.topic("up/a").publish(Message.builder("late").retained().ttlMillis(1).build());
+      await()
+          .atMost(LONG)
+          .until(() -> ((BrokerTables<?>) local).entries(BrokerTables.RETAINED).isEmpty());
+
+      cloud.onPublish = _ -> 0;
+      cloud.levels = Set.of(5);
+      await().atMost(LONG).until(() -> texts(cloud, "up/a").contains(""));
+      local.publish("up/last", "");
+      await().atMost(LONG).until(() -> !texts(cloud, "up/last").isEmpty());
+      assertThat(texts(cloud, "up/0")).containsOnly("crossed");
     }
   }
 }

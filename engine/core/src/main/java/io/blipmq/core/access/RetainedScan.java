@@ -90,14 +90,9 @@ public final class RetainedScan {
       return false;
     }
     Message message = value.confirmed();
-    if (message != null && !isExpired(message) && filter.test(message)) {
+    if (message != null && !RetainedStore.hasExpired(message, clock) && filter.test(message)) {
       visitor.see(topic, value.partition(), value.offset(), message);
     }
     return true;
-  }
-
-  private boolean isExpired(Message message) {
-    return message.ttlMillis() > 0
-        && clock.ageMillis(message.createdMillis()) >= message.ttlMillis();
   }
 }

@@ -6,6 +6,7 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.core.topic.TopicRules;
 import java.util.ArrayList;
@@ -28,6 +29,11 @@ public final class RetainedStore implements TopicRules.Retainer {
   /** A placeholder for the absence of a retained message. */
   private static final Message NONE = Message.of("");
 
+  /** How many values one sweep passes over, and how many it removes, at most. */
+  private static final int MAX_PASSED = 2_000;
+
+  private static final int MAX_REMOVED = 20_000;
+
   private final Table table;
 
   /**
@@ -41,6 +47,12 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   /** The tasks that wait for the outcome of the next publish, by topic. */
   private final Map<String, Set<Runnable>> waiting = new HashMap<>();
+
+  /** Whether a value may have a TTL that the current pass over the table will not see end. */
+  private volatile boolean passDue = true;
+
+  /** The topic after which the pass continues; empty between passes. Timer thread only. */
+  private String swept = "";
 
   private record Place(int partition, long offset) {
     static final Place UNKNOWN = new Place(0, -1);
@@ -68,6 +80,7 @@ public final class RetainedStore implements TopicRules.Retainer {
       table.remove(topic, Table.NOBODY);
     } else {
       table.put(topic, message, Table.NOBODY);
+      noteTtl(message);
     }
     List<Message> candidates = unconfirmed.computeIfAbsent(topic, key -> new ArrayList<>(2));
     if (candidates.isEmpty()) {
@@ -128,6 +141,7 @@ public final class RetainedStore implements TopicRules.Retainer {
       table.remove(topic, refusal);
     } else {
       table.putBack(topic, candidates.getLast(), refusal);
+      noteTtl(candidates.getLast());
     }
     answered(topic);
   }
@@ -183,6 +197,48 @@ public final class RetainedStore implements TopicRules.Retainer {
     public void failed(BlipException reason) {
       tell();
     }
+  }
+
+  private void noteTtl(Message value) {
+    if (value.ttlMillis() > 0) {
+      passDue = true;
+    }
+  }
+
+  /** Removes the expired values from the next part of the table. Runs on the timer thread. */
+  public void sweep(EngineClock clock) {
+    if (swept.isEmpty()) {
+      if (!passDue) {
+        return;
+      }
+      passDue = false;
+    }
+    int passed = 0;
+    int removed = 0;
+    for (Map.Entry<String, Message> entry : table.entries().tailMap(swept, false).entrySet()) {
+      Message value = entry.getValue();
+      if (hasExpired(value, clock) && removeIfConfirmed(entry.getKey(), value)) {
+        removed++;
+      } else {
+        noteTtl(value);
+        passed++;
+      }
+      if (passed == MAX_PASSED || removed == MAX_REMOVED) {
+        swept = entry.getKey();
+        return;
+      }
+    }
+    swept = "";
+  }
+
+  /** An unconfirmed value stays, because its refusal must still restore the previous one. */
+  private synchronized boolean removeIfConfirmed(String topic, Message value) {
+    return !unconfirmed.containsKey(topic) && remove(topic, value, Table.NOBODY);
+  }
+
+  /** Returns whether a value is older than its time to live. */
+  public static boolean hasExpired(Message value, EngineClock clock) {
+    return value.ttlMillis() > 0 && clock.ageMillis(value.createdMillis()) >= value.ttlMillis();
   }
 
   /** Returns the number of topics that have a retained message. */

@@ -1,0 +1,70 @@
+package io.blipmq.core.topic.table;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.Engine;
+import io.blipmq.core.MemoryLog;
+import java.time.Duration;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+final class RetainedExpiryTest {
+  private final MemoryLog log = new MemoryLog();
+  private Engine engine = Engine.on(log);
+
+  private void retain(String topic, int ttlSeconds) {
+    long now = engine.services().millis();
+    engine
+        .publish(
+            topic,
+            Message.builder("v")
+                .retained()
+                .createdMillis(now)
+                .ttlMillis(ttlSeconds * 1_000L)
+                .build())
+        .confirmed();
+  }
+
+  private Set<String> retainedAfter(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      engine.advance(Duration.ofSeconds(1));
+    }
+    return engine.broker.table(Tables.RETAINED).entries().keySet();
+  }
+
+  @Test
+  void anExpiredValueGoesForGoodAndFreesItsTopic() {
+    retain("lasting", 0);
+    retainedAfter(20);
+    retain("brief", 5);
+    retain("renewed", 5);
+    retain("renewed", 500);
+
+    assertThat(retainedAfter(4)).contains("brief");
+    assertThat(retainedAfter(2)).containsExactly("lasting", "renewed");
+    retainedAfter(70);
+    assertThat(engine.broker.hasTopic("brief")).isFalse();
+    engine = engine.restart();
+    assertThat(retainedAfter(0)).containsExactly("lasting", "renewed");
+  }
+
+  @Test
+  void storedValuesExpireBehindManyLastingOnes() {
+    for (int i = 0; i < 5_000; i++) {
+      engine.broker.table(Tables.RETAINED).put("a" + i, Message.of("v"), Table.NOBODY);
+    }
+    retain("z", 10);
+    engine = Engine.on(engine.config, log.crash(0), engine.time);
+
+    assertThat(retainedAfter(15)).hasSize(5_000).doesNotContain("z");
+  }
+
+  @Test
+  void aJumpOfTheClockRemovesNothing() {
+    retain("t", 60);
+    engine.time.jumpWall(Duration.ofDays(1));
+
+    assertThat(retainedAfter(20)).containsExactly("t");
+  }
+}
