@@ -1,12 +1,8 @@
 package io.blipmq.journal;
 
-import io.blipmq.core.port.LogNeeds;
-import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
-import io.blipmq.api.BlipException;
-import io.blipmq.core.topic.Partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
@@ -17,10 +13,14 @@ import io.blipmq.core.access.Receipt;
 import io.blipmq.core.access.Receipts;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.Disposition;
+import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.LogPage;
+import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.Serials;
 import io.blipmq.core.registry.Numbering;
 import io.blipmq.core.registry.SerialCounter;
 import io.blipmq.core.registry.recovery.EngineNeeds;
+import io.blipmq.core.topic.Partition;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -154,24 +154,37 @@ final class ReusedNumbersTest {
     assertThat(on.broker().topic("t").id()).isEqualTo(2);
   }
 
-@Test
-void aReadFromOffsetZeroFindsNothingOfTheNumbersLastOwner() {
-on.publish("old", "secret");
-on.broker().admin().delete("old");
-useUpNumbers();
-on.subscribe("new", GROUP);
-on.publish("new", "own");
-Partition partition = on.broker().topic("new").partitions().getFirst();
-List<String> read = new ArrayList<>();
+  @Test
+  void aReadFromOffsetZeroFindsNothingOfTheNumbersLastOwner() {
+    on.publish("old", "secret");
+    on.broker().admin().delete("old");
+    useUpNumbers();
+    on.subscribe("new", GROUP);
+    on.publish("new", "own");
+    Partition partition = on.broker().topic("new").partitions().getFirst();
+    List<String> read = new ArrayList<>();
 
-partition.read(0, partition.visible(), 0, Integer.MAX_VALUE, new MessageLog.PageListener() {
-@Override public void read(LogPage page) { for (int i = 0; i < page.size(); i++) { read.add(page.message(i).text()); } }
+    partition.read(
+        0,
+        partition.visible(),
+        0,
+        Integer.MAX_VALUE,
+        new MessageLog.PageListener() {
+          @Override
+          public void read(LogPage page) {
+            for (int i = 0; i < page.size(); i++) {
+              read.add(page.message(i).text());
+            }
+          }
 
-@Override public void failed(BlipException reason) { read.add(reason.toString()); }
-});
-on.pump();
+          @Override
+          public void failed(BlipException reason) {
+            read.add(reason.toString());
+          }
+        });
+    on.pump();
 
-assertThat(read).containsExactly("own");
-assertThat(partition.need(0, 0)).isEqualTo(LogNeeds.Need.NONE);
-}
+    assertThat(read).containsExactly("own");
+    assertThat(partition.need(0, 0)).isEqualTo(LogNeeds.Need.NONE);
+  }
 }

@@ -76,7 +76,9 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
     try (Broker broker = Broker.open(plan.broker(), Optional.of(journal), time.environment())) {
       Map<Place, String> messages = new HashMap<>();
       for (BrokerTopic topic : broker.explainer().engine().topics()) {
-        topic.partitions().forEach(one -> messages.putAll(read(journal, one, one.firstKept(), one.visible())));
+        topic
+            .partitions()
+            .forEach(one -> messages.putAll(read(journal, one, one.firstKept(), one.visible())));
       }
       SimulationAge.apply(broker, random);
       for (int i = 0;
@@ -92,7 +94,8 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
     }
   }
 
-  private static Map<Place, String> read(Journal journal, Partition partition, long from, long end) {
+  private static Map<Place, String> read(
+      Journal journal, Partition partition, long from, long end) {
     Map<Place, String> messages = new HashMap<>();
     partition.read(
         from,
