@@ -198,6 +198,10 @@ boot_project boot3 $boot3 ''
 boot_prints 'received shoes' "$url"
 boot_prints "add the dependency com.fasterxml.jackson.core:jackson-annotations:$(grep -oE '[0-9][0-9.]+' <<<"$jackson") " "$url" $json
 boot_prints 'needs Netty 4.2' $listen
+# The client has a fallback for these two.
+home=$JAVA_HOME run $'io/netty/channel/SingleThreadIoEventLoop.<init>\nio/netty/channel/nio/NioIoHandler.newFactory' \
+  -XX:TieredStopAtLevel=1 -cp 'lib/*' "$root/verification/third-party-clients/MissingMembers.java" \
+  lib/blipmq-{client,wire,micrometer}-*.jar
 boot_project boot3-json $boot3 "$jackson"
 boot_prints "$both" "$url" $json
 boot_project boot3-port $boot3 '' "-Dnetty.version=$(version_of netty)"

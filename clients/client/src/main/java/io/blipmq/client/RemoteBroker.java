@@ -18,6 +18,7 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
 import io.blipmq.wire.TokenCall;
 import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -94,7 +95,9 @@ final class RemoteBroker implements BlipMQ, ConnectionClaims {
     try {
       return new SingleThreadIoEventLoop(null, threads, NioIoHandler.newFactory());
     } catch (NoClassDefFoundError olderNetty) {
-      return new NioEventLoopGroup(1, threads).next();
+      // Only the interface declares next() alike in both versions.
+      EventLoopGroup group = new NioEventLoopGroup(1, threads);
+      return group.next();
     }
   }
 
