@@ -25,14 +25,16 @@ public final class StandardCodecs implements CodecProvider {
       if (!(mismatch + " " + mismatch.getCause()).contains("jackson")) {
         throw mismatch;
       }
-      throw new IllegalStateException(
-          "the versions of Jackson's jars do not fit together, as under Spring Boot 3; add the"
-              + " dependency com.fasterxml.jackson.core:jackson-annotations:"
-              + ANNOTATIONS_VERSION
-              + " ("
-              + mismatch
-              + ")",
-          mismatch);
+      var explained =
+          new NoClassDefFoundError(
+              "the versions of Jackson's jars do not fit together, as under Spring Boot 3; add the"
+                  + " dependency com.fasterxml.jackson.core:jackson-annotations:"
+                  + ANNOTATIONS_VERSION
+                  + " ("
+                  + mismatch
+                  + ")");
+      explained.initCause(mismatch);
+      throw explained;
     }
   }
 

@@ -53,11 +53,13 @@ public final class EmbeddedServerProvider implements BrokerProvider {
     try {
       Class.forName("io.netty.channel.IoHandler");
     } catch (ClassNotFoundException e) {
-      throw new IllegalStateException(
-          "an embedded broker with a port needs Netty 4.2, but this program has an older one, as"
-              + " under Spring Boot 3; set netty.version to a 4.2 release, or import that"
-              + " io.netty:netty-bom first",
-          e);
+      var explained =
+          new NoClassDefFoundError(
+              "an embedded broker with a port needs Netty 4.2, but this program has an older one,"
+                  + " as under Spring Boot 3; set netty.version to a 4.2 release, or import that"
+                  + " io.netty:netty-bom first");
+      explained.initCause(e);
+      throw explained;
     }
   }
 
