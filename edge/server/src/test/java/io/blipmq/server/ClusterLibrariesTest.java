@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.Replicator;
 import io.blipmq.cluster.ReplicatorProvider;
+import io.blipmq.cluster.StoredRaft;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,11 @@ final class ClusterLibrariesTest {
 
   /** Found only by the jar that names it. */
   public static final class Provider implements ReplicatorProvider {
+    @Override
+    public StoredRaft stored(ClusterConfig config) {
+      throw new UnsupportedOperationException();
+    }
+
     @Override
     public Replicator open(ClusterConfig config) {
       throw new UnsupportedOperationException();

@@ -23,6 +23,11 @@ public interface Applier {
    */
   boolean mayJoinAnotherCluster();
 
+  /** Returns whether this node has a journal with which it could found a cluster. Any thread. */
+  default boolean mayFoundCluster() {
+    return true;
+  }
+
   /**
    * Copies the leader's journal, because the leader no longer has the entries that this node needs.
    *

@@ -17,6 +17,7 @@ final class Applying implements Applier {
 
   private final Monitor monitor;
   private final Exchange exchange;
+  private final Copier copier;
 
   // All guarded by the monitor.
 
@@ -25,9 +26,11 @@ final class Applying implements Applier {
   private long leads;
   private boolean failed;
   private boolean over;
+  private boolean skipping;
   private String problem = "";
 
-  Applying(Monitor monitor, Exchange exchange) {
+  Applying(Monitor monitor, Exchange exchange, Copier copier) {
+    this.copier = copier;
     this.monitor = monitor;
     this.exchange = exchange;
   }
@@ -36,10 +39,10 @@ final class Applying implements Applier {
 
   @Override
   public void committed(LogPosition at, ByteBuffer entry) {
-    Optional<ClusterLog> next = awaitLogBut(null);
+    Optional<ClusterLog> next = awaitLogBut(null, at);
     try {
       while (next.isPresent() && !next.get().apply(at, entry)) {
-        next = awaitLogBut(next.get());
+        next = awaitLogBut(next.get(), at);
       }
       monitor.change(() -> applied = over ? applied : at);
     } catch (NewerRecordException e) {
@@ -53,10 +56,15 @@ final class Applying implements Applier {
     }
   }
 
-  /** Waits for the next engine's log, not the one that ended. Returns empty after {@link #end}. */
-  private Optional<ClusterLog> awaitLogBut(@Nullable ClusterLog ended) {
+  /**
+   * Waits for the next engine's log, not the one that ended. Returns empty after {@link #end}, or
+   * if the entry is skipped.
+   */
+  private Optional<ClusterLog> awaitLogBut(@Nullable ClusterLog ended, LogPosition at) {
     return monitor.await(() -> {
-      if (over) {
+      // Count a skipped entry at once, or a log that lacks it could be accepted meanwhile.
+      applied = skipping ? at : applied;
+      if (over || skipping) {
         return Optional.of(Optional.empty());
       }
       ClusterLog now = log;
@@ -111,8 +119,13 @@ final class Applying implements Applier {
   }
 
   @Override
+  public boolean mayFoundCluster() {
+    return monitor.locked(() -> log != null);
+  }
+
+  @Override
   public CompletableFuture<LogPosition> farBehind(String leader) {
-    CompletableFuture<LogPosition> copied = exchange.order(leader);
+    CompletableFuture<LogPosition> copied = copier.order(leader);
     // End the current log, so that the copy can run. A later log finds the pending copy itself.
     boolean late =
         monitor.locked(() -> {
@@ -122,7 +135,7 @@ final class Applying implements Applier {
           return over;
         });
     if (late) {
-      exchange.cancel();
+      copier.cancel();
     }
     return copied;
   }
@@ -147,11 +160,20 @@ final class Applying implements Applier {
         return false;
       }
       log = next;
+      skipping = false;
       if (leads != 0) {
         next.lead(leads);
       }
       monitor.wake();
       return true;
+    });
+  }
+
+  /** Skips entries until the next log, because there is no journal. The Raft log keeps them. */
+  void skip() {
+    monitor.change(() -> {
+      skipping = true;
+      log = null;
     });
   }
 

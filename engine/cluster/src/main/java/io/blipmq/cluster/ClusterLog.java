@@ -35,7 +35,7 @@ final class ClusterLog implements MessageLog {
   private static final Logger LOG = Logger.of(ClusterLog.class);
 
   /** How far a follower's engine may lag behind its journal, in bytes. */
-  private static final long MAX_BYTES = 32L << 20;
+  private static final long MAX_BYTES = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 32);
 
   /** How often a follower's engine releases memory and journal space. */
   private static final long PAUSE_NANOS = 1_000_000_000;
@@ -53,6 +53,9 @@ final class ClusterLog implements MessageLog {
      * @return the replicator that takes its proposals
      */
     Replicator leads(long term);
+
+    /** Returns whether no other node can supply the messages that damage has taken. Any thread. */
+    boolean isLossFinal();
   }
 
   private enum State {
@@ -174,8 +177,8 @@ final class ClusterLog implements MessageLog {
   }
 
   /**
-   * {@inheritDoc} A single broker skips damaged messages. In a cluster other nodes have them, so
-   * this engine ends and the node copies another's journal.
+   * {@inheritDoc} A single broker skips damaged messages. In a cluster the read fails for as long
+   * as another node may have them.
    */
   @Override
   public void read(ReadRequest request, PageListener listener) {
@@ -186,10 +189,9 @@ final class ClusterLog implements MessageLog {
             new PageListener() {
               @Override
               public void read(LogPage page) {
-                if (page.lost().isEmpty() || !store.isDamaged()) {
+                if (page.lost().isEmpty() || !store.isDamaged() || owner.isLossFinal()) {
                   listener.read(page);
                 } else {
-                  end();
                   listener.failed(
                       new BlipException.StorageFailed(
                           "this node's journal is damaged; another node will take over as leader"));
@@ -203,17 +205,12 @@ final class ClusterLog implements MessageLog {
             });
   }
 
-  /** Whether the journal has to be replaced. */
-  boolean isDamaged() {
-    return store.isDamaged();
+  LocalStore local() {
+    return store;
   }
 
-  /** {@inheritDoc} A compaction can find damage too, which ends this engine as a read does. */
   @Override
   public void reclaim(LogNeeds needs) {
-    if (store.isDamaged()) {
-      end();
-    }
     store.journal().reclaim(needs);
   }
 
@@ -250,7 +247,7 @@ final class ClusterLog implements MessageLog {
     return format.needsCheckpoint() ? withCheckpointDue(now) : now;
   }
 
-  private static LogStats withCheckpointDue(LogStats stats) {
+  static LogStats withCheckpointDue(LogStats stats) {
     return new LogStats(
         stats.appends(),
         stats.bytes(),

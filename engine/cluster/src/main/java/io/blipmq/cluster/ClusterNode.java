@@ -4,24 +4,23 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Standing.Role;
-import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.journal.recovery.RecoveryPolicy;
 import java.nio.channels.SocketChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
+// style: one life cycle, splitting it would hide the order in which journal, engine and replicator
+// start
 /**
  * A cluster node: its journal, its replicator, and a succession of engines.
  *
@@ -37,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A proposal has no timeout: either it is applied, or its engine ends. So no client is told "not
  * stored" about a record that the next leader may have. Two engines of one node never lead in the
  * same term; the node restarts its replicator instead.
+ *
+ * <p>A member whose journal is unusable runs its replicator without an engine until it has a copy.
+ * The majority may need its vote and its Raft log, so damage to the journal touches neither.
  */
 public final class ClusterNode implements AutoCloseable {
   private static final Logger LOG = Logger.of(ClusterNode.class);
@@ -50,6 +52,9 @@ public final class ClusterNode implements AutoCloseable {
 
   private static final long HANDOVER_NANOS = 3_000_000_000L;
 
+  /** Below this heap, the entries that a leader sends at once may not fit. */
+  private static final long MIN_HEAP_BYTES = 240L << 20;
+
   private final ClusterConfig config;
   private final Lives lives;
   private final Parts parts;
@@ -58,6 +63,10 @@ public final class ClusterNode implements AutoCloseable {
   private final Monitor monitor;
   private final Supervision supervision;
   private final Exchange exchange;
+  private final StoredRaft raft;
+  private final Admission admission;
+  private final OwnJournal own;
+  private final Copier copier;
   private final NodeCounters counters = new NodeCounters();
 
   /** The running replicator and its applier; null until the journal has been read. */
@@ -71,6 +80,9 @@ public final class ClusterNode implements AutoCloseable {
 
   /** The last term in which an engine of this node has led. Used only by the node's thread. */
   private long led;
+
+  /** The last entry that the Raft log may have deleted. Used only by the node's thread. */
+  private long purged;
 
   private volatile String problem = "";
 
@@ -121,26 +133,9 @@ public final class ClusterNode implements AutoCloseable {
   record Parts(
       ReplicatorProvider replicators,
       Function<JournalConfig, Journal> journals,
-      Receiver receiver,
+      JournalReceiver receiver,
       LongSupplier freeBytes,
       NodeThreads threads) {}
-
-  /** Replaces this node's closed journal with another node's. */
-  interface Receiver {
-    /**
-     * Copies a snapshot, and reports the size of each piece.
-     *
-     * @throws BlipException if either side fails; the old journal then remains
-     */
-    void receive(LogSnapshot source, LongConsumer copied);
-
-    /**
-     * Moves a damaged journal away, and deletes the node's Raft state.
-     *
-     * @param agreed the folder of the Raft log
-     */
-    void setAside(Path agreed);
-  }
 
   /** A replicator that has been started. */
   private record Participation(Replicator replicator, Applying applying) {}
@@ -158,12 +153,12 @@ public final class ClusterNode implements AutoCloseable {
     monitor = threads.monitor();
     startedNanos = threads.nanos() - SOON_NANOS;
     supervision = new Supervision(config, threads, counters, parts.freeBytes());
-    exchange =
-        new Exchange(
-            threads,
-            this::introduction,
-            this::snapshot,
-            source -> parts.receiver().receive(source, counters.copiedBytes::addAndGet));
+    raft = parts.replicators().stored(config);
+    admission = new Admission(raft);
+    var sources = new CopySources();
+    own = new OwnJournal(sources, threads, supervision::answers);
+    copier = new Copier(config.node(), threads, own, sources, parts.receiver(), counters);
+    exchange = new Exchange(threads, this::introduction, own);
   }
 
   /**
@@ -174,17 +169,19 @@ public final class ClusterNode implements AutoCloseable {
    */
   public static ClusterNode start(ClusterConfig config, JournalConfig journal, Lives lives) {
     config.members().forEach(config::checkHost);
-    ReplicatorProvider found =
+    ReplicatorProvider replicators =
         ServiceLoader.load(ReplicatorProvider.class)
             .findFirst()
             .orElseThrow(() ->
                 new BlipException.InvalidRequest(
                     "the cluster libraries are missing: add blipmq-ratis to the class path"));
-    return start(config, journal, lives, found);
-  }
-
-  static ClusterNode start(
-      ClusterConfig config, JournalConfig journal, Lives lives, ReplicatorProvider replicators) {
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    if (heapBytes < MIN_HEAP_BYTES) {
+      LOG.warn(
+          "event=cluster_heap_small heap_bytes={} a node can run out of memory while it catches"
+              + " up; set BLIPMQ_HEAP to 256M or more",
+          heapBytes);
+    }
     var parts =
         new Parts(
             replicators,
@@ -245,20 +242,48 @@ public final class ClusterNode implements AutoCloseable {
 
   /** Transfers leadership, so that the other nodes need not wait for an election timeout. */
   private void handOver() {
+    handOver("");
+  }
+
+  /** Transfers leadership to a node; an empty name means the most advanced one. */
+  private void handOver(String to) {
     Participation now = participation;
     if (now == null || now.replicator().standing().role() != Role.LEADER) {
       return;
     }
-    CompletableFuture<Void> moved = now.replicator().change(new Change.MoveLeader(""));
-    var unused = moved.whenComplete((ignored, failure) -> monitor.change(() -> {}));
-    monitor.until(moved::isDone, HANDOVER_NANOS);
+    monitor.untilDone(now.replicator().change(new Change.MoveLeader(to)), HANDOVER_NANOS);
   }
 
   private void live() {
+    if (own.isUnusable()) {
+      replicateWithoutJournal();
+    }
     Participation part = participation;
     if (part != null) {
-      exchange.copyIfOrdered(part.replicator());
+      if (own.isUnusable() || copier.isRepairDue()) {
+        own.successor().ifPresent(this::handOver);
+      }
+      copier.copyIfDue(part.replicator(), purged);
     }
+    if (own.isUnusable()) {
+      monitor.until(() -> closing, ROUND_NANOS);
+    } else {
+      runEngine();
+    }
+  }
+
+  private void replicateWithoutJournal() {
+    Participation now = participation;
+    if (now != null && !now.applying().hasFailed()) {
+      now.applying().skip();
+    } else {
+      leaveToRejoin();
+      join(raft.base().orElse(LogPosition.NONE), Applying::skip);
+    }
+    problem = "";
+  }
+
+  private void runEngine() {
     Journal journal = parts.journals().apply(journalConfig);
     var next = new ClusterLog(journal, threads, counters, supervision.format(), new Engine());
     try {
@@ -280,38 +305,43 @@ public final class ClusterNode implements AutoCloseable {
     } finally {
       serves = false;
       next.close();
-      // A node that has never joined may have the only copy of its data.
-      if (next.isDamaged() && config.members().size() > 1 && Files.exists(config.folder())) {
-        replaceJournal();
+      purged = Math.max(purged, next.synced().index());
+      if (journal.refusesDamage() && isReplaceable()) {
+        own.unusable("is too damaged to be opened");
       }
     }
   }
 
-  /** Sets a damaged journal aside, so that this node rejoins like one with a new disk. */
-  private void replaceJournal() {
-    LOG.error(
-        "event=cluster_journal_damaged node={} setting the journal aside and copying"
-            + " another node's",
-        config.node());
-    handOver();
-    leave();
-    parts.receiver().setAside(config.folder());
+  /** A node that has never joined may have the only copy of its data. */
+  private boolean isReplaceable() {
+    return config.members().size() > 1 && raft.hasJoined();
   }
 
   /** Receives the events of an engine's log, on the node's thread. */
   private final class Engine implements ClusterLog.Owner {
     @Override
     public void replayed(ClusterLog next, LogPosition stored) {
+      LocalStore store = next.local();
+      if (copier.isUnread()) {
+        admission.admit(store);
+      } else if (admission.ranAlone(store.position())) {
+        stayOut();
+      }
+      own.opened(store);
       Participation now = participation;
       if (now == null || !now.applying().passTo(next, stored, led)) {
-        leave();
-        if (now != null && now.applying().hasFailed()) {
-          awaitRejoin();
+        leaveToRejoin();
+        if (isReplaceable() && admission.lacksRecords(store.position())) {
+          own.unusable("lacks records that it once had");
+          throw new BlipException.StorageFailed(own.problem().orElseThrow());
         }
-        join(next, stored);
+        admission.admit(store);
+        join(stored, applying -> applying.passTo(next, stored, 0));
       }
-      exchange.read(stored);
-      if (exchange.isOrdered()) {
+      // An ordered copy takes the place of the entries that it has.
+      purged = copier.isOrdered() ? Math.max(purged, stored.index()) : purged;
+      copier.read(stored);
+      if (copier.isOrdered()) {
         // A journal copy was requested while this journal was being opened.
         next.end();
       }
@@ -324,13 +354,40 @@ public final class ClusterNode implements AutoCloseable {
       LOG.info("event=cluster_leads node={} term={}", config.node(), term);
       return Optional.ofNullable(participation).orElseThrow().replicator();
     }
+
+    @Override
+    public boolean isLossFinal() {
+      return own.isLossFinal(
+          standing().members().stream()
+              .map(Member::node)
+              .filter(node -> !node.equals(config.node()))
+              .toList());
+    }
   }
 
-  private void join(ClusterLog next, LogPosition stored) {
+  /** Keeps a node that has run alone out of the cluster, until it is stopped. */
+  private void stayOut() {
+    admission.keepOut();
+    problem = Admission.RAN_ALONE;
+    LOG.error("event=cluster_journal_diverged node={} reason=\"{}\"", config.node(), problem);
+    monitor.until(() -> closing);
+    throw new BlipException.ShuttingDown("this node is shutting down");
+  }
+
+  private void leaveToRejoin() {
+    Participation now = participation;
+    leave();
+    if (now != null && now.applying().hasFailed()) {
+      awaitRejoin();
+    }
+  }
+
+  private void join(LogPosition stored, Consumer<Applying> prepare) {
+    purged = raft.base().orElse(stored).index();
     Replicator replicator = parts.replicators().open(config);
     replicator.onRelay(lives::relayed);
-    var applying = new Applying(monitor, exchange);
-    applying.passTo(next, stored, 0);
+    var applying = new Applying(monitor, exchange, copier);
+    prepare.accept(applying);
     participation = new Participation(replicator, applying);
     startedNanos = threads.nanos();
     try {
@@ -368,7 +425,7 @@ public final class ClusterNode implements AutoCloseable {
     if (now != null) {
       participation = null;
       now.applying().end();
-      exchange.cancel();
+      copier.cancel();
       now.replicator().close();
     }
   }
@@ -399,10 +456,13 @@ public final class ClusterNode implements AutoCloseable {
         && supervision.look(now.replicator(), current, serves, exchange.isCopied())) {
       now.applying().fail();
     }
+    if (current != null && !own.isUnusable() && copier.isRepairDue()) {
+      current.end();
+    }
   }
 
   private Introduction introduction() {
-    return supervision.introduce(standing(), serves, threads.wall().millis());
+    return supervision.introduce(standing(), serves, threads.wall().millis(), own.condition());
   }
 
   /**
@@ -411,14 +471,6 @@ public final class ClusterNode implements AutoCloseable {
    */
   public void compareKeys(String fingerprint) {
     supervision.keys(fingerprint);
-  }
-
-  private LogSnapshot snapshot() {
-    ClusterLog now = monitor.locked(() -> log);
-    if (now == null) {
-      throw new BlipException.ShuttingDown("the journal is not open");
-    }
-    return now.snapshot();
   }
 
   /** Returns this node's view of the cluster. Any thread; does not block. */
@@ -449,7 +501,7 @@ public final class ClusterNode implements AutoCloseable {
         supervision.logBytes(),
         counters.copiedBytes.get(),
         supervision.others(),
-        supervision.isCaughtUp(now, serves),
+        !own.isUnusable() && supervision.isCaughtUp(now, serves),
         problem(now));
   }
 
@@ -461,7 +513,7 @@ public final class ClusterNode implements AutoCloseable {
     if (part != null && !part.applying().problem().isEmpty()) {
       return Optional.of(part.applying().problem());
     }
-    return supervision.problem(now);
+    return own.problem().or(() -> supervision.problem(now));
   }
 
   /** Adds a node, removes one, or transfers leadership. Any node accepts the request. */
@@ -490,7 +542,7 @@ public final class ClusterNode implements AutoCloseable {
         log.stop();
       }
     });
-    exchange.cancel();
+    copier.stop();
   }
 
   /** Returns whether the shutdown is complete. */

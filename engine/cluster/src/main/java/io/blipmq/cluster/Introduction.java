@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
  * @param keys the fingerprint of its API keys; empty if not reported
  * @param format the newest {@link FormatLevel} that it reads; if not reported, the number of texts
  *     implies it
+ * @param journal the condition of its journal
  */
 record Introduction(
     long wallMillis,
@@ -25,11 +26,18 @@ record Introduction(
     String advertise,
     boolean caughtUp,
     String keys,
-    int format) {
+    int format,
+    JournalCondition journal) {
   ByteBuffer encode(Question.Introduce question) {
     String texts =
         question.detailed()
-            ? String.join("\0", advertise, caughtUp ? "1" : "0", keys, Integer.toString(format))
+            ? String.join(
+                "\0",
+                advertise,
+                caughtUp ? "1" : "0",
+                keys,
+                Integer.toString(format),
+                journal.name())
             : advertise;
     byte[] bytes = texts.getBytes(UTF_8);
     return ByteBuffer.allocate(3 * Long.BYTES + bytes.length)
@@ -55,6 +63,7 @@ record Introduction(
         texts[0],
         !detailed || texts[1].equals("1"),
         detailed ? texts[2] : "",
-        texts.length >= 4 ? Integer.parseInt(texts[3]) : implied);
+        texts.length >= 4 ? Integer.parseInt(texts[3]) : implied,
+        JournalCondition.of(texts.length >= 5 ? texts[4] : ""));
   }
 }

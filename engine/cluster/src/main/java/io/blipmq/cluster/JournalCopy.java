@@ -2,23 +2,23 @@ package io.blipmq.cluster;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.api.internal.RecordCheck;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogSnapshot.StoredFile;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
+import io.blipmq.journal.format.SegmentDescriptor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.LongConsumer;
-import java.util.stream.Stream;
 
 /**
  * Replaces this node's closed journal with another node's. One thread.
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * <p>Every new node copies, even if the leader still has all entries, because a founder's journal
  * may be older than the Raft log.
  */
-final class JournalCopy implements ClusterNode.Receiver {
+final class JournalCopy implements JournalReceiver {
   private final Path folder;
 
   JournalCopy(Path folder) {
@@ -53,56 +53,45 @@ final class JournalCopy implements ClusterNode.Receiver {
 
   /** {@inheritDoc} Resumes where an earlier attempt stopped. */
   @Override
-  public void receive(LogSnapshot source, LongConsumer copied) {
+  public boolean receive(LogSnapshot source, Terms terms, LongConsumer copied) {
     try (IncomingJournal incoming = IncomingJournal.open(folder)) {
       Map<String, String> sums = new TreeMap<>();
       for (StoredFile file : source.files()) {
         String sum = HexFormat.of().formatHex(source.sha256(file));
         sums.put(file.name(), sum);
-        if (!isThere(incoming.current(file.name()), file, sum)) {
-          receive(source, file, incoming.incoming(file.name()), copied);
-          check(incoming.incoming(file.name()), file, sum);
+        Path path = incoming.current(file.name());
+        if (!isThere(path, file, sum)) {
+          path = incoming.incoming(file.name());
+          fetch(source, file, path, sum, copied);
+        }
+        if (!terms.acceptsDamage() && isDamaged(path)) {
+          return false;
         }
       }
+      // An interrupted switch may have left files that were to be kept.
+      setAside(incoming.replaced());
       incoming.complete(sums);
       incoming.forgetSums();
-      incoming.deleteReplaced();
+      if (terms.keepsOld()) {
+        setAside(incoming.replaced());
+      } else {
+        incoming.deleteReplaced();
+      }
+      return true;
     } catch (IOException e) {
       throw new BlipException.StorageFailed("can't copy a journal to " + folder + ": " + e);
     }
   }
 
-  /**
-   * {@inheritDoc} Leaves the marker {@value ClusterConfig#LOST}, so that the node rejoins instead
-   * of founding a new cluster.
-   */
-  @Override
-  public void setAside(Path agreed) {
-    try {
-      Files.createDirectories(agreed);
-      Files.writeString(agreed.resolve(ClusterConfig.LOST), "");
-      Path aside = Files.createTempDirectory(folder, "damaged-");
-      for (Path file : filesIn(folder)) {
-        if (IncomingJournal.isName(String.valueOf(file.getFileName()))) {
-          Files.move(file, aside.resolve(file.getFileName()));
-        }
-      }
-      try (Stream<Path> below = Files.walk(agreed)) {
-        for (Path path : below.sorted(Comparator.reverseOrder()).toList()) {
-          if (!path.equals(agreed) && !path.endsWith(ClusterConfig.LOST)) {
-            Files.delete(path);
-          }
-        }
-      }
-    } catch (IOException e) {
-      throw new BlipException.StorageFailed("can't set aside the journal in " + folder + ": " + e);
+  private void setAside(Path replaced) throws IOException {
+    if (Files.exists(replaced)) {
+      Files.move(replaced, folder.resolve("damaged-" + UUID.randomUUID()));
     }
   }
 
-  private static List<Path> filesIn(Path folder) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
-      return files.toList();
-    }
+  private static boolean isDamaged(Path path) throws IOException {
+    return SegmentDescriptor.firstId(String.valueOf(path.getFileName())).isPresent()
+        && RecordCheck.of(path).isDamaged();
   }
 
   private static boolean isThere(Path path, StoredFile file, String sum) throws IOException {
@@ -129,8 +118,19 @@ final class JournalCopy implements ClusterNode.Receiver {
     }
   }
 
-  private static void check(Path path, StoredFile file, String sum) throws IOException {
-    if (!IncomingJournal.sha256(path).equals(sum)) {
+  private static void fetch(
+      LogSnapshot source, StoredFile file, Path path, String sum, LongConsumer copied)
+      throws IOException {
+    if (Files.exists(path)) {
+      receive(source, file, path, copied);
+      if (isThere(path, file, sum)) {
+        return;
+      }
+      // Its beginning came from another node, or from before a compaction.
+      Files.delete(path);
+    }
+    receive(source, file, path, copied);
+    if (!isThere(path, file, sum)) {
       Files.delete(path);
       throw new IOException("the checksum of " + file.name() + " does not match the source node's");
     }

@@ -1,6 +1,10 @@
 package io.blipmq.cluster;
 
+import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Tracks the journal's position in the Raft log, from the {@link LogRecord.Applied} that precedes
@@ -15,6 +19,10 @@ final class JournalPosition {
   private LogPosition entry = LogPosition.NONE;
   private int missing;
   private boolean empty = true;
+  private boolean unannounced;
+
+  /** The records since the last announcement, as far as it covers them. */
+  private final List<LogRecord> announced = new ArrayList<>();
 
   /** Advances over the journal's next record. */
   void see(LogRecord record) {
@@ -25,8 +33,13 @@ final class JournalPosition {
         entry = new LogPosition(applied.term(), applied.index());
       }
       missing = applied.count();
+      unannounced = false;
+      announced.clear();
     } else if (missing > 0) {
       missing--;
+      announced.add(record);
+    } else {
+      unannounced = true;
     }
   }
 
@@ -45,5 +58,37 @@ final class JournalPosition {
 
   boolean isEmpty() {
     return empty;
+  }
+
+  /** Returns the last entry of which the journal has any part. */
+  LogPosition last() {
+    return entry;
+  }
+
+  /** Returns whether the last record belongs to no entry, so that a single broker wrote it. */
+  boolean endsUnannounced() {
+    return unannounced;
+  }
+
+  /** Returns whether the last records are those that the {@link #last} entry has there. */
+  boolean endsWithPartOf(List<LogRecord> records) {
+    int end = records.size() - missing;
+    int start = end - announced.size();
+    return start >= 0
+        && IntStream.range(start, end)
+            .allMatch(i -> essence(records.get(i)).equals(essence(announced.get(i - start))));
+  }
+
+  /** Leaves out the details that an earlier release may have dropped when it stored the record. */
+  private static Object essence(LogRecord record) {
+    return switch (record) {
+      case LogRecord.Publish publish ->
+          List.of(
+              publish.topic(),
+              publish.partition(),
+              publish.messages().stream().map(Message::buffer).toList());
+      case LogRecord.TopicCreated created -> created.name();
+      default -> record.getClass();
+    };
   }
 }

@@ -34,12 +34,6 @@ final class LocalStore {
   private LogPosition waiting = LogPosition.NONE;
   private volatile LogPosition synced = LogPosition.NONE;
 
-  /**
-   * The number of damaged ranges that predate the cluster. No other node has that data, so a copy
-   * would not help.
-   */
-  private volatile int knownDamages = Integer.MAX_VALUE;
-
   /** Guarded by the monitor. */
   private boolean closed;
 
@@ -67,16 +61,35 @@ final class LocalStore {
 
           @Override
           public void lost(int topic, int partition, long from, long to) {
-            reader.lost(topic, partition, from, to);
+            // Another node may have these messages, so only keep their offsets from being reused.
+            reader.lost(topic, partition, isDamaged() ? to : from, to);
           }
         });
-    knownDamages = journal.damages().size();
+
     return position.whole();
   }
 
-  /** Returns whether the journal has damage beyond {@link #knownDamages}. */
+  /** Returns whether damage has been found in the journal, now or in an earlier run. */
   boolean isDamaged() {
-    return journal.refusesDamage() || journal.damages().size() > knownDamages;
+    return !journal.damages().isEmpty();
+  }
+
+  JournalPosition position() {
+    return position;
+  }
+
+  /**
+   * Ends the records that a single broker has written, as {@link Admission} describes.
+   *
+   * @throws BlipException if the journal refuses
+   */
+  void seal() {
+    if (position.endsUnannounced()) {
+      announceSynced(position.last(), 0)
+          .ifPresent(refusal -> {
+            throw refusal;
+          });
+    }
   }
 
   /**
@@ -91,19 +104,50 @@ final class LocalStore {
     int missing = position.missing(at, records.size());
     int left = missing;
     while (left > 0) {
-      int first = records.size() - left;
-      List<LogRecord> wanted = withPositions(at, records.subList(first, records.size()));
-      var answers = new Answers(wanted, listener);
-      journal.appendAgreed(wanted, answers);
-      monitor.until(() -> answers.complete);
-      Optional<BlipException> refusal = answers.refusal;
+      Optional<BlipException> refusal =
+          storeSome(at, records.subList(records.size() - left, records.size()), listener);
       left = position.missing(at, records.size());
       if (refusal.isPresent() && !mayTryAgain(at, refusal.get())) {
         return Optional.empty();
       }
     }
-    syncIfDue(at, bytes);
+    // A copied journal can be ahead of the entries, and its position must not go back.
+    if (at.equals(position.whole())) {
+      syncIfDue(at, bytes);
+    }
     return Optional.of(missing);
+  }
+
+  /**
+   * Stores the rest of an entry, up to the next end of a checkpoint; returns the first refusal.
+   *
+   * <p>A checkpoint ends only once the earlier records are synced. Otherwise it could survive a
+   * power cut without them, and the journal's position would claim entries that it lacks.
+   */
+  private Optional<BlipException> storeSome(
+      LogPosition at, List<LogRecord> rest, Runnable listener) {
+    if (rest.getFirst() instanceof LogRecord.CheckpointEnd) {
+      Optional<BlipException> refusal = announceSynced(at, rest.size());
+      if (refusal.isPresent()) {
+        return refusal;
+      }
+    }
+    int count = 1;
+    while (count < rest.size() && !(rest.get(count) instanceof LogRecord.CheckpointEnd)) {
+      count++;
+    }
+    List<LogRecord> wanted = withPositions(at, rest.subList(0, count), rest.size());
+    var answers = new Answers(wanted, listener);
+    journal.appendAgreed(wanted, answers);
+    return answers.await();
+  }
+
+  /** Announces an entry's last records, and waits for the sync; returns the refusal, if any. */
+  private Optional<BlipException> announceSynced(LogPosition at, int count) {
+    var announcement = new LogRecord.Applied(at.term(), at.index(), count);
+    var answers = new Answers(List.of(announcement), () -> {});
+    journal.append(announcement, Durability.SYNCED, answers);
+    return answers.await();
   }
 
   /** Syncs the journal periodically, so that the Raft log can be purged up to that entry. */
@@ -142,9 +186,10 @@ final class LocalStore {
   /**
    * Adds an {@link LogRecord.Applied} before the records, and after each checkpoint's beginning.
    */
-  private static List<LogRecord> withPositions(LogPosition at, List<LogRecord> records) {
+  private static List<LogRecord> withPositions(
+      LogPosition at, List<LogRecord> records, int missing) {
     List<LogRecord> all = new ArrayList<>(records.size() + 2);
-    int left = records.size();
+    int left = missing;
     all.add(new LogRecord.Applied(at.term(), at.index(), left));
     for (LogRecord record : records) {
       all.add(record);
@@ -207,6 +252,12 @@ final class LocalStore {
         refusal = Optional.of(reason);
       }
       answer();
+    }
+
+    /** Waits for all answers; returns the first refusal. */
+    Optional<BlipException> await() {
+      monitor.until(() -> complete);
+      return refusal;
     }
 
     private void answer() {

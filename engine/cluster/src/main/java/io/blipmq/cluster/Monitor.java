@@ -1,6 +1,7 @@
 package io.blipmq.cluster;
 
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -31,6 +32,12 @@ interface Monitor {
   default boolean until(BooleanSupplier condition, long nanos) {
     return await(() -> condition.getAsBoolean() ? Optional.of(true) : Optional.empty(), nanos)
         .isPresent();
+  }
+
+  /** Waits until a future is complete or the time is up. */
+  default void untilDone(CompletableFuture<?> future, long nanos) {
+    var unused = future.whenComplete((ignored, failure) -> change(() -> {}));
+    until(future::isDone, nanos);
   }
 
   /** Makes a change under the lock, and wakes the waiting threads. */

@@ -142,6 +142,13 @@ final class Neighbours {
         .filter(address -> !address.isEmpty());
   }
 
+  /** Returns the latest answers of the nodes that answer, by name. */
+  synchronized Map<String, Introduction> answers() {
+    Map<String, Introduction> answers = new TreeMap<>(lastAnswers);
+    answers.keySet().retainAll(stats().keySet());
+    return answers;
+  }
+
   /** The nodes that answer, by name. */
   synchronized Map<String, NodeStats.OtherNode> stats() {
     Map<String, NodeStats.OtherNode> all = new HashMap<>();

@@ -2,6 +2,7 @@ package io.blipmq.cluster;
 
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
@@ -47,6 +48,11 @@ public interface Replicator extends AutoCloseable {
 
   /** Returns this node's view of the cluster. Any thread; does not block. */
   Standing standing();
+
+  /** Returns the names of the cluster's members, even while this node is only joining them. */
+  default List<String> memberNames() {
+    return standing().members().stream().map(Member::node).toList();
+  }
 
   /** Adds a node, removes one, or transfers leadership; one change at a time. */
   CompletableFuture<Void> change(Change wanted);

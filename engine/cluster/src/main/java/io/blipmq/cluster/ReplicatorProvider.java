@@ -8,4 +8,7 @@ public interface ReplicatorProvider {
    * @throws io.blipmq.api.BlipException.StorageFailed if its folder cannot be used
    */
   Replicator open(ClusterConfig config);
+
+  /** Returns what earlier replicators of a node have left on its disk. */
+  StoredRaft stored(ClusterConfig config);
 }

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 
 /**
  * Serves snapshots of this node's journal to other nodes. Any thread that may block on the disk.
@@ -19,7 +18,19 @@ import java.util.function.Supplier;
 final class SnapshotServer {
   static final int PIECE_BYTES = 4 << 20;
 
-  private final Supplier<LogSnapshot> journal;
+  /** The journal that is served. */
+  interface Source {
+    LogSnapshot snapshot();
+
+    /**
+     * Checks the records of a file.
+     *
+     * @throws BlipException if the journal must not be handed on
+     */
+    void prove(StoredFile file);
+  }
+
+  private final Source journal;
   private final AtomicLong last;
   private final Map<Long, LogSnapshot> open = new ConcurrentHashMap<>();
 
@@ -28,14 +39,14 @@ final class SnapshotServer {
    *
    * @param first the base for snapshot numbers, which must not repeat those of a recent run
    */
-  SnapshotServer(Supplier<LogSnapshot> journal, long first) {
+  SnapshotServer(Source journal, long first) {
     this.journal = journal;
     last = new AtomicLong(first);
   }
 
   /** Takes a snapshot; returns its number and the list of its files. */
   ByteBuffer begin() {
-    LogSnapshot snapshot = journal.get();
+    LogSnapshot snapshot = journal.snapshot();
     long number = last.incrementAndGet();
     open.put(number, snapshot);
     List<StoredFile> files = snapshot.files();
@@ -62,7 +73,10 @@ final class SnapshotServer {
 
   ByteBuffer digest(Question.Digest question) {
     LogSnapshot snapshot = snapshot(question.snapshot());
-    return ByteBuffer.wrap(snapshot.sha256(snapshot.files().get(question.file())));
+    StoredFile file = snapshot.files().get(question.file());
+    // Every release asks for each file's digest before it takes the file.
+    journal.prove(file);
+    return ByteBuffer.wrap(snapshot.sha256(file));
   }
 
   ByteBuffer end(Question.End question) {

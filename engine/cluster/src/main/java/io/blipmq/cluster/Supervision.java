@@ -195,6 +195,11 @@ final class Supervision {
     return format;
   }
 
+  /** Returns what the other nodes that answer say of themselves. */
+  Map<String, Introduction> answers() {
+    return neighbours.answers();
+  }
+
   /** Returns the state of the other nodes that answer. */
   Map<String, NodeStats.OtherNode> others() {
     return neighbours.stats();
@@ -217,15 +222,16 @@ final class Supervision {
   }
 
   /** Describes this node to another one. */
-  Introduction introduce(Standing now, boolean serves, long wallMillis) {
+  Introduction introduce(Standing now, boolean serves, long wallMillis, JournalCondition journal) {
     return new Introduction(
         wallMillis,
         now.applied().index(),
         freeBytes.getAsLong(),
         config.advertise(),
-        isCaughtUp(now, serves),
+        journal != JournalCondition.UNUSABLE && isCaughtUp(now, serves),
         keys,
-        FormatLevel.NEWEST);
+        FormatLevel.NEWEST,
+        journal);
   }
 
   /** Whether the founding node is still the cluster's only member. */

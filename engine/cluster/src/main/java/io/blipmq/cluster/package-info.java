@@ -13,8 +13,10 @@
  *   ClusterLog.replay ◀──────────────────── LocalStore ◀─┘
  *
  *   blipmq-cluster, once a second: Supervision ─▶ Neighbours, HealthLog, ClusterFormat
- *   a node that is too far behind: Exchange ─▶ RemoteSnapshot ═══ SnapshotServer of the leader
- *                                              JournalCopy
+ *   before a journal takes part: Admission ─▶ StoredRaft, and OwnJournal ─▶ JournalProof
+ *   a node that is too far behind, or damaged:
+ *     Copier ─▶ CopySources, RemoteSnapshot ═══ Exchange ─▶ SnapshotServer of a healthy node
+ *               JournalCopy
  * </pre>
  *
  * <p>Threads wait for each other only at a {@link io.blipmq.cluster.Monitor}, and come from {@link

@@ -50,6 +50,10 @@ final class ClusterSimulation implements SimulationWorld {
   private final SimulatedRaft raft;
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final int steps;
+
+  /** The nodes whose journals get damaged or used alone. At least one node is spared. */
+  private final List<SimulatedNode> victims;
+
   private final SimulationActions actions;
   private final SimulationClients clients;
 
@@ -81,6 +85,11 @@ final class ClusterSimulation implements SimulationWorld {
     for (Member member : members) {
       nodes.add(new SimulatedNode(member, members, raft, fibers, time, random));
     }
+    victims = nodes.subList(0, random.nextBoolean() ? 0 : 1 + random.nextInt(2));
+    if (victims.size() == 2) {
+      // The spared node must be able to get every confirmed record.
+      raft.keepForAll();
+    }
     publisher = new SimulationPublisher(this, random);
     boolean messages = random.nextBoolean();
     topics = messages ? List.of(TOPICS) : List.of();
@@ -99,10 +108,12 @@ final class ClusterSimulation implements SimulationWorld {
       step(random.nextInt(1_000));
       nodes.forEach(node -> node.broker().ifPresent(Broker::checkInvariants));
     }
-    if (!topics.isEmpty() && random.nextInt(3) == 0) {
+    if (victims.isEmpty() && !topics.isEmpty() && random.nextInt(3) > 0) {
       overlap();
     }
+    damageBacklog();
     drain();
+    restartVictims();
     for (SimulatedNode node : nodes) {
       if (node.problem().isPresent()) {
         throw new AssertionError(node.name() + " is well, and says " + node.problem().get());
@@ -118,6 +129,41 @@ final class ClusterSimulation implements SimulationWorld {
       led.start();
     }
     nodes.forEach(node -> node.crash(false));
+  }
+
+  /** Damages records that are only on disk, before the groups read all that they are owed. */
+  private void damageBacklog() {
+    if (victims.isEmpty() || topics.isEmpty()) {
+      return;
+    }
+    findLeader();
+    for (int i = 0; i < 60; i++) {
+      publisher.publish(anyTopic());
+    }
+    findLeader().requestCheckpoint();
+    advance(Duration.ofSeconds(2));
+    findLeader();
+    victims.forEach(node -> node.crash(false));
+    findLeader();
+    for (int i = 0; i < 5; i++) {
+      victims.forEach(SimulatedNode::damage);
+    }
+  }
+
+  /** A start finds the damage that no read has met. */
+  private void restartVictims() {
+    victims.forEach(node -> node.crash(false));
+    findLeader();
+    for (SimulatedNode node : nodes) {
+      if (node.isDamaged()) {
+        throw new AssertionError(node.name() + " still has damaged records");
+      }
+    }
+  }
+
+  /** Returns how many nodes have replaced a damaged journal. */
+  long repairedNodes() {
+    return nodes.stream().filter(node -> node.repairs() > 0).count();
   }
 
   /** Returns whether clients have used a cut-off leader after its successor. */
@@ -143,6 +189,9 @@ final class ClusterSimulation implements SimulationWorld {
       advance(Duration.ofMillis(random.nextInt(random.nextInt(4) == 0 ? 60_000 : 500)));
     } else if (dice < 720) {
       settle(random.nextInt(30));
+    } else if (dice < 724 && !victims.isEmpty()) {
+      victims.get(random.nextInt(victims.size())).damage();
+      nodes.get(random.nextInt(nodes.size())).requestCheckpoint();
     } else if (broker != null) {
       use();
     }
@@ -174,6 +223,7 @@ final class ClusterSimulation implements SimulationWorld {
 
   private SimulatedNode awaitBrokerAmong(List<SimulatedNode> some) {
     for (int i = 0; i < 200; i++) {
+      nodes.forEach(SimulatedNode::mendIfKeptOut);
       nodes.stream()
           .filter(node -> node.hasStopped() || !node.isUp())
           .forEach(SimulatedNode::start);
@@ -192,8 +242,10 @@ final class ClusterSimulation implements SimulationWorld {
   /** A process ends, or begins again. */
   private void fail(SimulatedNode node) {
     if (!node.isUp()) {
-      if (random.nextInt(4) == 0) {
+      if (random.nextInt(4) == 0 && victims.size() < 2) {
         node.wipe();
+      } else if (victims.contains(node) && random.nextInt(4) == 0) {
+        node.runAlone();
       }
       node.start();
     } else if (random.nextInt(3) == 0) {
@@ -237,6 +289,7 @@ final class ClusterSimulation implements SimulationWorld {
   /** Clients lose their broker, and find the next one. */
   private void followLeader() {
     nodes.stream().filter(SimulatedNode::hasStopped).forEach(node -> {});
+    nodes.forEach(SimulatedNode::mendIfKeptOut);
     if (broker != null && leader != null && leader.broker().equals(Optional.of(broker))) {
       return;
     }
@@ -348,7 +401,7 @@ final class ClusterSimulation implements SimulationWorld {
       settle(MAX_ROUNDS);
       followLeader();
       settle(MAX_ROUNDS);
-      if (broker != null && leader != null && raft.isLevel()) {
+      if (broker != null && leader != null && raft.isLevel() && isMended()) {
         return leader;
       }
       if (!raft.hasLeader()) {
@@ -358,6 +411,11 @@ final class ClusterSimulation implements SimulationWorld {
     }
     throw new AssertionError(
         "nobody leads, or a node stays behind, though all see each other: " + nodes);
+  }
+
+  /** Returns whether no repair, and no change of leader for one, is under way. */
+  private boolean isMended() {
+    return victims.isEmpty() || nodes.stream().allMatch(node -> node.problem().isEmpty());
   }
 
   /** In the end everything that is owed comes. */

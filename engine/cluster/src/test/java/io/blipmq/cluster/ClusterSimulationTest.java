@@ -23,6 +23,7 @@ final class ClusterSimulationTest {
 
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
   private final AtomicInteger overlaps = new AtomicInteger();
+  private final AtomicInteger majoritiesRepaired = new AtomicInteger();
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -38,6 +39,9 @@ final class ClusterSimulationTest {
     }
     if (System.getProperty("blipmq.seed") == null) {
       assertThat(overlaps).as("histories with an overlap of leaders").hasValueGreaterThan(10);
+      assertThat(majoritiesRepaired)
+          .as("histories with two repaired nodes")
+          .hasValueGreaterThan(10);
     }
   }
 
@@ -46,6 +50,7 @@ final class ClusterSimulationTest {
       var simulation = new ClusterSimulation(seed);
       SimulationTrace.digesting("seed=" + seed, () -> SimulationThread.history(simulation::run));
       overlaps.addAndGet(simulation.hasOverlapped() ? 1 : 0);
+      majoritiesRepaired.addAndGet(simulation.repairedNodes() > 1 ? 1 : 0);
     } catch (RuntimeException | AssertionError e) {
       String failure = "-Dblipmq.seed=" + seed + ": " + e.getMessage();
       System.out.println(failure);

@@ -57,7 +57,15 @@ final class OtherNodes implements Replicator {
   public CompletableFuture<ByteBuffer> ask(String node, ByteBuffer question) {
     return theirs.containsKey(node)
         ? CompletableFuture.completedFuture(
-            new Introduction(0, theirs.get(node), freeBytes, "", true, keys, format)
+            new Introduction(
+                    0,
+                    theirs.get(node),
+                    freeBytes,
+                    "",
+                    true,
+                    keys,
+                    format,
+                    JournalCondition.HEALTHY)
                 .encode((Question.Introduce) Question.decode(question)))
         : new CompletableFuture<>();
   }

@@ -3,7 +3,9 @@ package io.blipmq.cluster;
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogSnapshot;
+import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
@@ -13,6 +15,9 @@ import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import io.blipmq.journal.SteppedJournal;
 import io.blipmq.testkit.Configs;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +42,11 @@ final class SimulatedNode {
   private @Nullable SteppedJournal journal;
   private @Nullable Broker broker;
   private long brokerTerm;
+  private int repairs;
+  private boolean checkpointWanted;
+
+  /** Whether the journal has records that a single broker wrote. */
+  private boolean ranAlone;
 
   SimulatedNode(
       Member member,
@@ -80,9 +90,9 @@ final class SimulatedNode {
     process = threads;
     var parts =
         new ClusterNode.Parts(
-            ignored -> raft.open(name, threads),
+            raft.provider(threads),
             wanted -> open(wanted, threads),
-            new Receiver(),
+            this::receive,
             () -> Long.MAX_VALUE,
             threads);
     node = new ClusterNode(config, journalConfig, this::begin, parts);
@@ -96,22 +106,69 @@ final class SimulatedNode {
     return journal.journal();
   }
 
-  /** Journals of this node are replaced as a whole, and never damaged. */
-  private final class Receiver implements ClusterNode.Receiver {
-    @Override
-    public void receive(LogSnapshot source, LongConsumer copied) {
-      SimulationTrace.say("%s copies a journal", name);
-      disk = SimulationDisk.of(random, source);
+  private boolean receive(LogSnapshot source, JournalReceiver.Terms terms, LongConsumer copied) {
+    SimulationTrace.say("%s copies a journal: %s", name, terms);
+    source.files().forEach(source::sha256);
+    SimulationDisk copy = SimulationDisk.of(random, source);
+    if (!terms.acceptsDamage() && DiskDamage.isOn(copy)) {
+      return false;
     }
+    repairs += terms.keepsOld() ? 1 : 0;
+    disk = copy;
+    return true;
+  }
 
-    @Override
-    public void setAside(Path agreed) {
-      throw new AssertionError("the journal of " + name + " is damaged");
+  /** Flips a bit in a member's journal, whether the node runs or not. */
+  void damage() {
+    if (!ranAlone && raft.hasJoined(name)) {
+      SimulationTrace.say("%s is damaged", name);
+      DiskDamage.flipBit(disk, random);
+    }
+  }
+
+  boolean isDamaged() {
+    return DiskDamage.isOn(disk);
+  }
+
+  /** How often a copy has replaced its damaged journal. */
+  int repairs() {
+    return repairs;
+  }
+
+  /** Has a single broker create a topic in the journal of a member that is down. */
+  void runAlone() {
+    if (isUp() || !raft.hasJoined(name) || isDamaged()) {
+      return;
+    }
+    SimulationTrace.say("%s runs alone", name);
+    journal = SteppedJournal.open(journalConfig, disk);
+    Broker alone = Broker.open(brokerConfig, Optional.of(journal.journal()), time.environment());
+    alone.topic("alone");
+    journal.stepWriter();
+    alone.abandon();
+    journal.journal().close();
+    journal = null;
+    ranAlone = true;
+  }
+
+  /** Fails if the node has joined after running alone, and applies the remedy that it names. */
+  void mendIfKeptOut() {
+    if (!ranAlone || node == null) {
+      return;
+    }
+    if (node.standing().term() > 0) {
+      throw new AssertionError(name + " has joined, though it ran alone");
+    }
+    if (problem().equals(Optional.of(Admission.RAN_ALONE))) {
+      crash(false);
+      disk = new SimulationDisk(random);
+      ranAlone = false;
     }
   }
 
   private ClusterNode.Life begin(MessageLog log, Journal local) {
-    Broker opened = Broker.open(brokerConfig, Optional.of(log), time.environment());
+    Broker opened =
+        Broker.open(brokerConfig, Optional.of(withCheckpointsOnRequest(log)), time.environment());
     opened.enableHistoryPacking();
     SimulationTrace.say("%s has a broker: %s", name, opened.recovered());
     if (random.nextInt(10) == 0) {
@@ -135,6 +192,30 @@ final class SimulatedNode {
         opened.close();
       }
     };
+  }
+
+  /** Makes records old: a start does not replay those before a checkpoint. */
+  void requestCheckpoint() {
+    checkpointWanted = true;
+  }
+
+  private MessageLog withCheckpointsOnRequest(MessageLog log) {
+    InvocationHandler forward =
+        (_, method, arguments) -> {
+          checkpointWanted &=
+              !(arguments != null && arguments[0] instanceof LogRecord.CheckpointBegin);
+          try {
+            Object result = method.invoke(log, arguments);
+            return checkpointWanted && result instanceof LogStats stats
+                ? ClusterLog.withCheckpointDue(stats)
+                : result;
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (MessageLog)
+        Proxy.newProxyInstance(
+            MessageLog.class.getClassLoader(), new Class<?>[] {MessageLog.class}, forward);
   }
 
   /** That of the node while it leads, or has not noticed that it does not. */
@@ -170,6 +251,7 @@ final class SimulatedNode {
   void wipe() {
     if (raft.forget(name)) {
       SimulationTrace.say("%s has lost its disk", name);
+      ranAlone = false;
       disk = new SimulationDisk(random);
     }
   }

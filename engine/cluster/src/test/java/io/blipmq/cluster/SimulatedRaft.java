@@ -19,6 +19,7 @@ final class SimulatedRaft {
   private final Random random;
   private final List<Peer> peers = new ArrayList<>();
   private boolean healed;
+  private boolean keepsForAll;
 
   /** One without bytes is what a leader begins its term with. */
   private record Entry(long term, @Nullable ByteBuffer bytes) {}
@@ -28,10 +29,28 @@ final class SimulatedRaft {
     members.forEach(member -> peers.add(new Peer(member, members)));
   }
 
-  /** That node, as it takes part from now on. */
-  Replicator open(String node, NodeThreads threads) {
-    Peer peer = peer(node);
-    return new Participant(peer, threads);
+  /** Makes the replicators of one process. */
+  ReplicatorProvider provider(NodeThreads threads) {
+    return new ReplicatorProvider() {
+      @Override
+      public Replicator open(ClusterConfig config) {
+        return new Participant(peer(config.node()), threads);
+      }
+
+      @Override
+      public StoredRaft stored(ClusterConfig config) {
+        return peer(config.node());
+      }
+    };
+  }
+
+  /** Keeps every entry until all nodes have it, as a large catch-up log does. */
+  void keepForAll() {
+    keepsForAll = true;
+  }
+
+  boolean hasJoined(String node) {
+    return peer(node).hasJoined();
   }
 
   private Peer peer(String node) {
@@ -69,6 +88,7 @@ final class SimulatedRaft {
     lost.log.clear();
     lost.committed = 0;
     lost.purged = 0;
+    lost.admitted = StoredRaft.Admitted.UNKNOWN;
     peers.forEach(other -> other.matches[peers.indexOf(lost)] = 0);
     return true;
   }
@@ -118,7 +138,7 @@ final class SimulatedRaft {
   }
 
   /** A node and what is on its disk. */
-  private final class Peer {
+  private final class Peer implements StoredRaft {
     private final Member member;
     private final List<Member> members;
     private final List<Entry> log = new ArrayList<>();
@@ -126,6 +146,7 @@ final class SimulatedRaft {
     private long term;
     private int committed;
     private int purged;
+    private Admitted admitted = Admitted.UNKNOWN;
     private boolean leads;
     private boolean connected = true;
     private @Nullable Participant part;
@@ -134,6 +155,42 @@ final class SimulatedRaft {
       this.member = member;
       this.members = members;
       matches = new int[members.size()];
+    }
+
+    @Override
+    public boolean hasJoined() {
+      return admitted != Admitted.UNKNOWN;
+    }
+
+    @Override
+    public Optional<LogPosition> base() {
+      return log.isEmpty()
+          ? Optional.empty()
+          : Optional.of(new LogPosition(purged == 0 ? 0 : log.get(purged - 1).term, purged));
+    }
+
+    @Override
+    public boolean hasProposals() {
+      return log.stream().skip(purged).anyMatch(entry -> entry.bytes != null);
+    }
+
+    @Override
+    public Optional<ByteBuffer> proposal(LogPosition at) {
+      return at.index() <= purged || at.index() > log.size()
+          ? Optional.empty()
+          : Optional.of(log.get((int) at.index() - 1))
+              .filter(entry -> entry.term == at.term())
+              .map(Entry::bytes);
+    }
+
+    @Override
+    public Admitted admitted() {
+      return admitted;
+    }
+
+    @Override
+    public void admit(boolean hasRecords) {
+      admitted = hasRecords ? Admitted.RECORDS : Admitted.EMPTY;
     }
 
     boolean sees(Peer other) {
@@ -216,7 +273,7 @@ final class SimulatedRaft {
       return more > 0 || news || other.committed > before;
     }
 
-    /** Its process ended when it had copied a journal, and the log did not know yet. */
+    /** Makes the log continue after the last entry of a copied journal. */
     private void begin(LogPosition stored) {
       int index = (int) stored.index();
       Peer other =
@@ -316,7 +373,9 @@ final class SimulatedRaft {
       if (!closed && !copied.isCompletedExceptionally()) {
         int stored = (int) copied.join().index();
         SimulationTrace.say("%s has copied up to %d", peer.member.node(), stored);
-        peer.adopt(leader, stored);
+        if (stored > 0) {
+          peer.begin(copied.join());
+        }
         applied = stored;
       }
       monitor.change(() -> copying = false);
@@ -362,7 +421,10 @@ final class SimulatedRaft {
       if (random.nextInt(50) == 0) {
         throw new IllegalStateException("the log is closed");
       }
-      peer.purged = Math.max(peer.purged, (int) kept.index());
+      int slowest = peers.stream().mapToInt(one -> one.committed).min().orElseThrow();
+      peer.purged =
+          Math.max(
+              peer.purged, Math.min((int) kept.index(), keepsForAll ? slowest : peer.committed));
     }
 
     @Override
@@ -385,7 +447,9 @@ final class SimulatedRaft {
     @Override
     public CompletableFuture<Void> change(Change wanted) {
       for (Peer other : peers) {
-        if (other != peer && other.elect()) {
+        boolean named =
+            !(wanted instanceof Change.MoveLeader(String to)) || to.isEmpty() || other == peer(to);
+        if (other != peer && named && other.elect()) {
           return CompletableFuture.completedFuture(null);
         }
       }

@@ -87,6 +87,11 @@ final class SupervisionTest {
           public Replicator leads(long term) {
             return others;
           }
+
+          @Override
+          public boolean isLossFinal() {
+            return false;
+          }
         };
     var config = JournalConfig.of(folder.resolve(name), new FsyncPolicy.None());
     return new ClusterLog(
@@ -177,11 +182,13 @@ final class SupervisionTest {
   @Test
   void answersAnOlderNodeInItsOwnFormat() {
     var older = (Question.Introduce) Question.decode(ByteBuffer.wrap(new byte[] {1}));
-    ByteBuffer answer = new Introduction(1, 2, 3, "b:7878", false, "keys", 7).encode(older);
+    ByteBuffer answer =
+        new Introduction(1, 2, 3, "b:7878", false, "keys", 7, JournalCondition.DAMAGED)
+            .encode(older);
 
     assertThat(answer.remaining()).isEqualTo(24 + "b:7878".length());
     assertThat(Introduction.decode(answer))
-        .isEqualTo(new Introduction(1, 2, 3, "b:7878", true, "", 1));
+        .isEqualTo(new Introduction(1, 2, 3, "b:7878", true, "", 1, JournalCondition.UNKNOWN));
   }
 
   @Test

@@ -11,10 +11,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
  * Checks Ratis' log before Ratis opens it, because Ratis does not start with any bad entry, not
@@ -52,14 +55,7 @@ final class LogRepair {
    * @param applied the index of the last entry that the journal has
    */
   static void repair(Path folder, String node, long applied) throws IOException {
-    List<Path> groups;
-    try (Stream<Path> all = Files.list(folder)) {
-      groups =
-          all.filter(group -> !group.getFileName().toString().startsWith(ASIDE))
-              .filter(group -> Files.isDirectory(group.resolve("current")))
-              .toList();
-    }
-    for (Path group : groups) {
+    for (Path group : groups(folder)) {
       if (!TermNote.restore(folder, group, node)) {
         setAside(folder, group, group.resolve("current/raft-meta"));
         continue;
@@ -72,6 +68,32 @@ final class LogRepair {
       }
     }
     TermNote.clear(folder);
+  }
+
+  /** Returns the folders of the Raft groups, except those that were set aside. */
+  static List<Path> groups(Path folder) throws IOException {
+    try (Stream<Path> all = Files.list(folder)) {
+      return all.filter(group -> !group.getFileName().toString().startsWith(ASIDE))
+          .filter(group -> Files.isDirectory(group.resolve("current")))
+          .toList();
+    }
+  }
+
+  /** Returns a segment's first entry that passes a test, unless a bad entry comes before it. */
+  static Optional<LogEntryProto> find(LogSegment segment, Predicate<LogEntryProto> wanted)
+      throws IOException {
+    byte[] bytes = Files.readAllBytes(segment.file());
+    int at = HEADER.length;
+    for (long end = endOfEntry(bytes, at); isIntact(bytes, at, end); end = endOfEntry(bytes, at)) {
+      int body = endOfLength(bytes, at);
+      at = (int) end;
+      LogEntryProto entry =
+          LogEntryProto.parser().parseFrom(bytes, body, at - Integer.BYTES - body);
+      if (wanted.test(entry)) {
+        return Optional.of(entry);
+      }
+    }
+    return Optional.empty();
   }
 
   private static void setAside(Path folder, Path group, Path damaged) throws IOException {

@@ -46,6 +46,7 @@ final class Membership implements Runnable {
   private final Path lost;
   private final CountDownLatch closed = new CountDownLatch(1);
   private String waitsFor = "";
+  private volatile List<String> joined = List.of();
 
   /**
    * Prepares to join or found a cluster.
@@ -107,7 +108,7 @@ final class Membership implements Runnable {
     if (others.stream().anyMatch(other -> name(other).compareTo(name(self)) < 0)) {
       return false;
     }
-    if (Files.exists(lost)) {
+    if (Files.exists(lost) || !own.mayFound()) {
       waitFor("a node that has data, because its own data was damaged");
       return false;
     }
@@ -135,7 +136,13 @@ final class Membership implements Runnable {
     return Optional.empty();
   }
 
+  /** Returns the members of the group that this node last asked to join. Any thread. */
+  List<String> joined() {
+    return joined;
+  }
+
   private boolean join(RaftGroup group) {
+    joined = group.getPeers().stream().map(Membership::name).toList();
     try {
       Optional<Division> entered = own.division();
       if (entered.isPresent()

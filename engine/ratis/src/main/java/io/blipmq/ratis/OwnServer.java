@@ -117,6 +117,9 @@ final class OwnServer implements AutoCloseable {
     if (found.getGroup().getPeers().isEmpty()) {
       // The node stopped before it became a member, or before its first entry.
       forget(found);
+    } else if (log.getLastEntryTermIndex() == null && stored.equals(LogPosition.NONE)) {
+      // Only the journal knew how far this node had come, so it must not vote.
+      forget(found);
     } else if (log.getStartIndex() > stored.index() + 1) {
       LOG.warn(
           "the journal ends at {}, but the Raft log begins later, at {}; starting without data",
@@ -165,6 +168,10 @@ final class OwnServer implements AutoCloseable {
     add(RaftGroup.valueOf(RaftGroupId.randomId(), self));
   }
 
+  boolean mayFound() {
+    return applier.mayFoundCluster();
+  }
+
   /** Returns whether this node's journal may be replaced by a copy from that group. */
   boolean mayEnter(RaftGroupId group) {
     return Files.exists(markOf(group)) || applier.mayJoinAnotherCluster();
@@ -172,7 +179,7 @@ final class OwnServer implements AutoCloseable {
 
   /** Returns the marker file that names the journal's group, even if the Raft log is lost. */
   private Path markOf(RaftGroupId group) {
-    return config.folder().resolve("member-of-" + group.getUuid());
+    return config.folder().resolve(RaftFolder.MEMBER_OF + group.getUuid());
   }
 
   private void remember(RaftGroupId group) throws IOException {

@@ -247,6 +247,13 @@ final class RatisReplicator implements Replicator {
         group.get().getGroup().getPeers().stream().map(Peers::member).toList());
   }
 
+  @Override
+  public List<String> memberNames() {
+    List<String> known = Replicator.super.memberNames();
+    Membership joins = membership;
+    return joins == null || known.contains(config.node()) ? known : joins.joined();
+  }
+
   private static Role role(DivisionInfo info) {
     if (!info.isAlive()) {
       return Role.CLOSED;

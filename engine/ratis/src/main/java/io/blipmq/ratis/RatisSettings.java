@@ -81,7 +81,11 @@ final class RatisSettings {
     RaftServerConfigKeys.Log.setWriteBufferSize(
         settings, SizeInBytes.valueOf(largest.getSize() + FRAME_BYTES));
     RaftServerConfigKeys.Write.setByteLimit(settings, MAX_QUEUED_BYTES);
-    RaftServerConfigKeys.Log.setQueueByteLimit(settings, MAX_QUEUED_BYTES);
+    // Entries wait for the disk on the heap, and the queue must take the largest one.
+    long queuedBytes =
+        Math.clamp(
+            Runtime.getRuntime().maxMemory() / 8, largest.getSize(), MAX_QUEUED_BYTES.getSize());
+    RaftServerConfigKeys.Log.setQueueByteLimit(settings, SizeInBytes.valueOf(queuedBytes));
     // Skip the extra entry after each commit: a starting node learns the commit index from the
     // leader.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);

@@ -13,6 +13,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.api.internal.RecordCheck;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.ClusterNode;
 import io.blipmq.cluster.Member;
@@ -46,25 +47,40 @@ import org.jspecify.annotations.Nullable;
 final class BrokerNode implements AutoCloseable {
   private final ClusterConfig config;
   private final Path folder;
+  private JournalConfig wal;
   private volatile @Nullable Broker broker;
   private volatile @Nullable Journal journal;
   private @Nullable ClusterNode node;
 
   BrokerNode(Member member, List<Member> members, Path folder) {
     this.folder = folder;
+    wal = JournalConfig.of(folder.resolve("wal"), new FsyncPolicy.None());
     config =
         ClusterConfig.of(
             member.node(), members, member.node() + ":7878", folder.resolve("cluster"));
   }
 
   void start() {
-    JournalConfig wal = JournalConfig.of(folder.resolve("wal"), new FsyncPolicy.None());
+
     node = ClusterNode.start(config, wal, this::begin);
+  }
+
+  /** Makes checkpoints come early, so that a start does not replay the first segment. */
+  void useSmallJournal() {
+    wal = wal.withSegmentBytes(32 << 10).withMaxBytes(1 << 20).withHistoryPercent(100);
+  }
+
+  void awaitCheckpoint() {
+    await()
+        .until(() -> {
+          broker().orElseThrow().runTimers();
+          return !Optional.ofNullable(journal).orElseThrow().stats().checkpointDue();
+        });
   }
 
   /** Has a single broker with the same journal meanwhile. */
   void runAlone(Runnable meanwhile) {
-    Journal alone = Journal.open(JournalConfig.of(folder.resolve("wal"), new FsyncPolicy.None()));
+    Journal alone = Journal.open(wal);
     ClusterNode.Life life = begin(alone, alone);
     meanwhile.run();
     life.close();
@@ -156,6 +172,26 @@ final class BrokerNode implements AutoCloseable {
     try (FileChannel channel = FileChannel.open(firstSegment(), StandardOpenOption.WRITE)) {
       channel.write(ByteBuffer.wrap("damaged".getBytes(UTF_8)), 5_000);
     }
+  }
+
+  /** Returns whether the journal has the bytes of {@link #damage}. */
+  boolean hasDamage() throws IOException {
+    return RecordCheck.of(firstSegment()).isDamaged();
+  }
+
+  /** Returns how many folders with replaced files there are. */
+  long foldersSetAside() throws IOException {
+    try (Stream<Path> files = Files.list(folder.resolve("wal"))) {
+      return files
+          .filter(Files::isDirectory)
+          .filter(file -> file.toFile().getName().startsWith("damaged-"))
+          .count();
+    }
+  }
+
+  /** Keeps only the Raft state. */
+  void loseJournal() throws IOException {
+    delete(folder.resolve("wal"));
   }
 
   /** Zeroes the journal from a position to its end. */

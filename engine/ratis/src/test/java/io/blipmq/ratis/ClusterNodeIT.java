@@ -155,6 +155,88 @@ class ClusterNodeIT {
   }
 
   @Test
+  void twoDamagedNodesCopyFromTheThirdThoughItIsBehind() throws Exception {
+    start();
+    BrokerNode leader = leader();
+    BrokerNode healthy = followerOf(leader);
+    List<BrokerNode> damaged = nodes.stream().filter(node -> !node.equals(healthy)).toList();
+    healthy.close();
+    leader.publish("orders", 0, 500);
+    await().until(() -> damaged.stream().allMatch(node -> node.isCaughtUp(leader)));
+    close();
+    for (BrokerNode node : damaged) {
+      node.damage();
+    }
+
+    start();
+
+    assertThat(leader().read("orders", 500)).isEqualTo(texts(0, 500));
+    for (BrokerNode node : damaged) {
+      assertLeadsWith(node, 500);
+      assertThat(node.foldersSetAside()).isOne();
+    }
+  }
+
+  @Test
+  void aNewNodeDoesNotGetTheLeadersDamage() throws Exception {
+    start();
+    BrokerNode leader = leader();
+    leader.publish("orders", 0, 500);
+    BrokerNode wiped = followerOf(leader);
+    wiped.close();
+    wiped.wipe();
+    leader.damage();
+
+    wiped.start();
+
+    await().until(() -> leader.foldersSetAside() == 1 && wiped.node().stats().caughtUp());
+    assertThat(leader.hasDamage()).isFalse();
+    assertThat(wiped.hasDamage()).isFalse();
+    assertThat(wiped.foldersSetAside()).isZero();
+    assertLeadsWith(wiped, 500);
+  }
+
+  @Test
+  void aMemberThatRanAloneStaysOutUntilItsJournalIsMovedAway() throws Exception {
+    BrokerNode founder = nodes.getFirst();
+    founder.runAlone(() -> founder.publish("orders", 0, 100));
+    start();
+    BrokerNode other = followerOf(leader());
+    other.close();
+    other.runAlone(() -> other.publish("test", 0, 1));
+    leader().publish("orders", 100, 500);
+
+    other.start();
+
+    awaitProblem(other, "while it ran without the cluster");
+    assertThat(other.node().standing().leader()).isEmpty();
+    other.close();
+    other.runAlone(() -> assertThat(other.read("test", 1)).containsExactly("0"));
+    other.loseJournal();
+    other.start();
+    assertLeadsWith(other, 500);
+  }
+
+  @Test
+  void aRescuedClusterRepairsANodeWhileAnotherIsDown() throws Exception {
+    start();
+    BrokerNode rescued = nodes.getFirst();
+    loseAllButTheJournalOf(rescued);
+    rescued.runAlone(() -> rescued.publish("orders", 500, 600));
+    start();
+    leader().publish("orders", 600, 700);
+    await().until(() -> nodes.stream().allMatch(node -> node.isCaughtUp(leader())));
+    close();
+    // Its Raft log begins in the middle, as after a purge.
+    rescued.damage();
+
+    rescued.start();
+    nodes.getLast().start();
+
+    assertLeadsWith(rescued, 700);
+  }
+
+  @Test
   void theJournalOfASingleBrokerFoundsACluster() throws Exception {
     BrokerNode single = nodes.getFirst();
     single.runAlone(() -> single.publish("orders", 0, 1_000));
@@ -179,6 +261,25 @@ class ClusterNodeIT {
     single.start();
     awaitProblem(single, "damage");
     assertThat(single.hasJournal()).isTrue();
+  }
+
+  @Test
+  void aClusterInWhichNoNodeIsHealthyServesWhatIsLeft() throws Exception {
+    BrokerNode single = nodes.getFirst();
+    single.useSmallJournal();
+    single.runAlone(() -> {
+      single.publish("orders", 0, 5_000);
+      single.awaitCheckpoint();
+    });
+    single.damage();
+
+    start();
+
+    assertThat(leader().read("orders", 1_000)).startsWith("0").contains("1000");
+    for (BrokerNode node : nodes) {
+      awaitProblem(node, "journal is damaged");
+      assertThat(node.foldersSetAside()).isZero();
+    }
   }
 
   @Test
