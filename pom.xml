@@ -58,6 +58,7 @@
     <module>verification/system-tests</module>
     <module>verification/campaigns/stress</module>
     <module>verification/fuzz</module>
+    <module>verification/threads</module>
     <module>verification/benchmarks</module>
   </modules>
 

@@ -1,0 +1,148 @@
+package io.blipmq.threads;
+
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.QoS;
+import java.util.List;
+
+/** An application that publishes to one topic and consumes it. Immutable. */
+record Program(Route route, List<Style> readers, Behavior behavior, Load load, List<Upset> upsets) {
+  /** How messages reach the consumer. */
+  record Route(boolean remote, QoS qos, boolean grouped) {}
+
+  /** How one reader takes messages from the consumer. */
+  record Style(Way way, boolean typed, Pool pool, int concurrency) {}
+
+  /** What is published; a capacity or prefetch of 0 stands for one that is never reached. */
+  record Load(
+      List<Send> publishers,
+      int each,
+      int keys,
+      int capacity,
+      OverflowPolicy policy,
+      int prefetch) {
+    int total() {
+      return publishers.size() * each;
+    }
+  }
+
+  enum Way {
+    RECEIVE,
+    BATCH,
+    MATCHING,
+    STREAM,
+    FUTURE,
+    CANCELED_FUTURE,
+    CALLBACK,
+    FLOW,
+    LISTEN,
+    ON_MESSAGE,
+    SPRING;
+
+    boolean isListener() {
+      return this == LISTEN || this == ON_MESSAGE || this == SPRING;
+    }
+  }
+
+  /** What the handler does. */
+  enum Behavior {
+    RETURNS,
+    THROWS,
+    BLOCKS,
+    INTERRUPTS,
+    PUBLISHES,
+    CLOSES_READER,
+    CLOSES_CONSUMER
+  }
+
+  enum Send {
+    BLOCKING,
+    ASYNC,
+    BATCH,
+    REQUEST,
+    REQUEST_ASYNC;
+
+    boolean isRequest() {
+      return this == REQUEST || this == REQUEST_ASYNC;
+    }
+  }
+
+  /** What another thread does while messages flow. */
+  enum Upset {
+    REPLACE_READER,
+    CUT
+  }
+
+  boolean isReliable() {
+    return route.qos() == QoS.AT_LEAST_ONCE;
+  }
+
+  boolean uses(Way way) {
+    return readers.stream().anyMatch(style -> style.way() == way);
+  }
+
+  boolean cuts() {
+    return upsets.contains(Upset.CUT);
+  }
+
+  boolean overflows() {
+    return load.capacity() > 0 && !load.policy().holdsPublishersBack();
+  }
+
+  boolean breaksExecutor() {
+    return readers.stream().anyMatch(style -> style.pool().breaks());
+  }
+
+  /** A failed Flow subscriber and a dropped task keep their messages until the consumer closes. */
+  boolean replacesConsumer() {
+    return behavior == Behavior.CLOSES_CONSUMER
+        || (breaksExecutor() && (uses(Way.FLOW) || readers.getFirst().pool() == Pool.STOPPED));
+  }
+
+  /** Returns whether messages may vanish that the broker does not count as dropped. */
+  boolean mayLoseUncounted() {
+    return (replacesConsumer() && !(route.grouped() && isReliable()))
+        || (!isReliable() && (cuts() || breaksExecutor()))
+        || (cuts() && overflows() && !route.grouped());
+  }
+
+  boolean promisesGaps() {
+    return !route.grouped() && !replacesConsumer() && !breaksExecutor();
+  }
+
+  /** Returns whether one reader at a time has the messages. A canceled reader may get one more. */
+  boolean promisesOrder() {
+    boolean replaced = behavior == Behavior.CLOSES_READER || upsets.contains(Upset.REPLACE_READER);
+    return readers.size() == 1
+        && !replacesConsumer()
+        && !breaksExecutor()
+        && !(replaced && uses(Way.FLOW));
+  }
+
+  boolean isSerial() {
+    return promisesOrder() && readers.getFirst().concurrency() == 1;
+  }
+
+  boolean promisesOrderThroughRetries() {
+    return promisesOrder() && !isSerial() && route.grouped() && !cuts();
+  }
+
+  /** Returns whether a handled message may come again, as a failed message's successors do. */
+  boolean mayRepeat() {
+    boolean fails = behavior == Behavior.THROWS || behavior == Behavior.INTERRUPTS;
+    boolean oneListener = readers.size() == 1 && readers.getFirst().way().isListener();
+    return isReliable()
+        && (cuts()
+            || replacesConsumer()
+            || (route.grouped() && load.keys() > 0 && fails && !oneListener));
+  }
+
+  /** Returns whether one message fails every time, and must become a dead letter. */
+  boolean hasPoison() {
+    return behavior == Behavior.THROWS && !cuts() && !overflows() && !breaksExecutor();
+  }
+
+  /** Cuts and closed consumers use up attempts too. */
+  int maxRetries() {
+    return hasPoison() ? 2 : 100;
+  }
+}
