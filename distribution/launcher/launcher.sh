@@ -123,9 +123,14 @@ each_jar() (
   cd "$home" && exec "$@" blipmq.jar lib/*.jar 2>/dev/null
 )
 
+# BusyBox has no cksum, and macOS may have no md5sum.
+jar_sums() {
+  each_jar md5sum || each_jar cksum
+}
+
 # Notes which jars the start-up caches are made from.
 record_jars() {
-  each_jar cksum >"$home/jar-sums"
+  jar_sums >"$home/jar-sums"
   each_jar stat -c '%Y %s %n' >"$home/jar-times" || rm "$home/jar-times"
 }
 
@@ -136,7 +141,7 @@ jars_fit_cache() {
   if [ -r "$home/jar-times" ] && holds "$home/jar-times" "$(each_jar stat -c '%Y %s %n')"; then
     return 0
   fi
-  holds "$home/jar-sums" "$(each_jar cksum)" || return 1
+  holds "$home/jar-sums" "$(jar_sums)" || return 1
   restore_jar_times
 }
 
