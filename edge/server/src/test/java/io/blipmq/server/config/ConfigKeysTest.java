@@ -31,6 +31,7 @@ final class ConfigKeysTest {
           Map.entry("wal.segment_size_bytes", "2097152"),
           Map.entry("wal.max_bytes", "1073741824"),
           Map.entry("wal.history_percent", "20"),
+          Map.entry("mqtt.max_topic_aliases", "0"),
           Map.entry("queues.overflow_policy", "\"fail\""),
           Map.entry("queues.memory_limit_bytes", "2097152"),
           Map.entry("queues.auto_create_topics", "false"),
