@@ -2,7 +2,6 @@ package io.blipmq.threads;
 
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
-import io.blipmq.api.OverflowPolicy;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,8 +39,13 @@ final class Ledger {
     seen.set(number);
     running++;
     scope.check(
-        !handled.get(number) || program.mayRepeat(), "a handled message came again", number);
-    scope.check(first || program.isReliable(), "a QoS 0 message came twice", number);
+        !handled.get(number) || program.mayRepeat() || program.resumesEarly(),
+        "a handled message came again",
+        number);
+    scope.check(
+        first || program.isReliable() || program.resumesEarly(),
+        "a QoS 0 message came twice",
+        number);
     if (program.promisesOrder()) {
       scope.check(
           running <= program.readers().getFirst().concurrency(), "too many calls at once", running);
@@ -72,8 +76,7 @@ final class Ledger {
           gapReported, "offsets were skipped without a gap", newestOffset + " to " + offset);
     }
     newestOffset = offset;
-    // A subscription that drops new messages reports that at once, ahead of its whole backlog.
-    gapReported &= program.load().policy() == OverflowPolicy.DROP_NEW;
+    gapReported &= program.reportsGapsEarly();
   }
 
   synchronized void ended(int number, Delivery delivery, boolean returned) {

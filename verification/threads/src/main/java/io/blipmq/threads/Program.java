@@ -105,6 +105,16 @@ record Program(Route route, List<Style> readers, Behavior behavior, Load load, L
         || (cuts() && overflows() && !route.grouped());
   }
 
+  /** A gap comes ahead of a backlog that drops new messages, and of messages that did not match. */
+  boolean reportsGapsEarly() {
+    return load.policy() == OverflowPolicy.DROP_NEW || uses(Way.MATCHING);
+  }
+
+  /** The manual allows repeats after a bookmark of a subscription that drops new messages. */
+  boolean resumesEarly() {
+    return cuts() && overflows() && !route.grouped() && load.policy() == OverflowPolicy.DROP_NEW;
+  }
+
   boolean promisesGaps() {
     return !route.grouped() && !replacesConsumer() && !breaksExecutor();
   }
