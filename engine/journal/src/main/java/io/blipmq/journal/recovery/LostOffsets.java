@@ -83,8 +83,9 @@ public final class LostOffsets {
   private void begin(LogRecord.TopicCreated created) {
     for (int i = 0; created.firstOffset() > 0 && i < created.options().partitions(); i++) {
       int at = place(IndexDescriptor.key(created.topic(), i));
-      if (next[at] == KNOWN) {
-        next[at] += created.firstOffset();
+      // After a lap, the number may have had another topic before.
+      if (next[at] == KNOWN || (created.lap() > 0 && next[at] > KNOWN)) {
+        next[at] = Math.max(next[at], KNOWN + created.firstOffset());
       }
     }
   }
