@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  *
  * <p>Readers of large messages stop first, and have their own queue. That leaves room for
  * publishers and for readers of small messages. If no acknowledgement frees memory for a long time,
- * they get a part of the consumers' margin too.
+ * readers get a part of the consumers' margin too.
  */
 public final class PageBudget extends Timeout {
   /** No reader waits because of fewer bytes than this, however small the limit is. */
@@ -32,8 +32,10 @@ public final class PageBudget extends Timeout {
   /** Where readers stop, as fractions of the memory limit. */
   private static final double LARGE_MARK = 7 / 8.0;
 
-  private static final double OVERDUE_MARK = 17 / 16.0;
-  private static final double SMALL_MARK = 19 / 16.0;
+  private static final double SMALL_MARK = 15 / 16.0;
+
+  /** How far a mark rises once its readers have found no room for a long time. */
+  private static final double OVERDUE_MARGIN = 3 / 16.0;
 
   /** A reader that waits for memory. */
   public interface Waiter {
@@ -52,10 +54,13 @@ public final class PageBudget extends Timeout {
   private final SequencedSet<Waiter> waitingForLarge = new LinkedHashSet<>();
   private boolean timed;
 
-  /** Whether memory was above {@link #LARGE_MARK} at the last check, and since when. */
+  /** Whether memory was above {@link #LARGE_MARK} at the last check. */
   private boolean full;
 
-  private long fullSinceNanos;
+  /** While memory is full: when readers of large and of small messages last had room. */
+  private long largeRoomNanos;
+
+  private long smallRoomNanos;
 
   public PageBudget(MemoryBudget budget, TimerWheel timers, LongSupplier nanos) {
     this.budget = budget;
@@ -110,9 +115,15 @@ public final class PageBudget extends Timeout {
       return !isExhausted();
     }
     long now = nanos.getAsLong();
-    fullSinceNanos = wasFull ? fullSinceNanos : now;
-    double largeMark = now - fullSinceNanos < PATIENCE_NANOS ? LARGE_MARK : OVERDUE_MARK;
-    return !isExhausted() && share < (large ? largeMark : SMALL_MARK);
+    if (!wasFull) {
+      largeRoomNanos = now;
+    }
+    if (!wasFull || (!large && share < SMALL_MARK)) {
+      smallRoomNanos = now;
+    }
+    boolean overdue = now - (large ? largeRoomNanos : smallRoomNanos) >= PATIENCE_NANOS;
+    double mark = (large ? LARGE_MARK : SMALL_MARK) + (overdue ? OVERDUE_MARGIN : 0);
+    return !isExhausted() && share < mark;
   }
 
   /** Returns whether there is room, and no reader waits for it. */

@@ -75,11 +75,11 @@ final class CatchingUpTogetherTest extends BacklogFixture {
   }
 
   @Test
-  void smallMessagesOfVeryManySessionsStayWithinTheMargin() {
+  void smallMessagesOfVeryManySessionsStayWithinTheLimit() {
     leaveMessages(1_800, 1, 14_000);
     List<Reader> sessions = returnAfterRestart(1_800);
-    for (int round = 0; round < 3; round++) {
-      receive(sessions, Duration.ofSeconds(1), LIMIT + LIMIT / 4).forEach(Runnable::run);
+    for (int round = 0; round < 5; round++) {
+      receive(sessions, Duration.ofSeconds(1), LIMIT).forEach(Runnable::run);
     }
     assertThat(engine.broker.lag()).isZero();
   }
