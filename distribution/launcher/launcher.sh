@@ -134,7 +134,7 @@ record_jars() {
   each_jar stat -c '%Y %s %n' >"$home/jar-times" || rm "$home/jar-times"
 }
 
-# Whether the jars are those of the start-up caches. Java 25.0.3 does not check that (JDK-8377932), and
+# Whether the jars are those of the start-up caches. Java 25.0.3 can skip that check (JDK-8377932), and
 # would ignore a patched jar. The jars are read only if a time or a size has changed.
 jars_fit_cache() {
   [ -r "$home/jar-sums" ] || return 0
