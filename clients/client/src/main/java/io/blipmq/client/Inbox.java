@@ -274,7 +274,7 @@ final class Inbox extends ReceiveQueue {
   void handling(Delivery delivery, boolean held) {
     if (held) {
       handling.put(new Held(delivery), false);
-    } else {
+    } else if (!handling.isEmpty()) {
       handling.remove(new Held(delivery));
     }
   }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,9 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   private final Inbox inbox;
   private final UnackedDeliveries unacked;
   private final Attachment attachment;
+
+  /** How many deliveries the listeners handle at a time. */
+  private final AtomicLong concurrency = new AtomicLong();
 
   /** Null for a group. */
   private final @Nullable Resumption resumption;
@@ -200,12 +204,17 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public void addConcurrency(int deliveries) {
+    concurrency.addAndGet(deliveries);
     clientSession.execute(() -> attachment.concurrency += deliveries);
   }
 
   @Override
   public void handling(Delivery delivery, boolean held) {
-    if (resumption != null && delivery.message().qos() == QoS.AT_LEAST_ONCE) {
+    // A single call settles its delivery, and so removes the repeat, before it takes the next.
+    if (!held
+        || (resumption != null
+            && concurrency.get() > 1
+            && delivery.message().qos() == QoS.AT_LEAST_ONCE)) {
       inbox.handling(delivery, held);
     }
   }

@@ -1,18 +1,19 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.LibraryThreads;
-import java.util.ArrayDeque;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,20 +30,13 @@ final class ExecutorTasks {
   private static final long RETRY_NANOS = 1_000_000;
 
   private final Executor executor;
-
-  @GuardedBy("this")
-  private final Queue<Task> queued = new ArrayDeque<>(1);
-
-  /** The threads that run a task, and whether the executor runs it within {@code execute}. */
-  @GuardedBy("this")
-  private final Map<Thread, Boolean> running = new HashMap<>();
+  private final Map<Long, Task> unfinished = new ConcurrentHashMap<>();
+  private final AtomicLong numbers = new AtomicLong();
 
   /** The executor's own thread that finished a task last. */
-  @GuardedBy("this")
-  private @Nullable Thread lastThread;
+  private volatile @Nullable Thread lastThread;
 
-  @GuardedBy("this")
-  private long finishedNanos = System.nanoTime() - FINISHING_NANOS;
+  private volatile long finishedNanos = System.nanoTime() - FINISHING_NANOS;
 
   ExecutorTasks(Executor executor) {
     this.executor = executor;
@@ -52,17 +46,25 @@ final class ExecutorTasks {
     enqueue(new Task(work, refused)).offer(true);
   }
 
-  private synchronized Task enqueue(Task task) {
-    queued.add(task);
+  private Task enqueue(Task task) {
+    unfinished.put(task.number, task);
     return task;
   }
 
-  private synchronized boolean withdraw(Task task) {
-    return queued.remove(task);
+  private boolean withdraw(Task task) {
+    return task.claim() && unfinished.remove(task.number, task);
   }
 
-  private synchronized List<Task> queued() {
-    return List.copyOf(queued);
+  private List<Task> queued() {
+    return unfinished.values().stream()
+        .filter(task -> task.owner.get() == null)
+        .sorted(Comparator.comparingLong(task -> task.number))
+        .toList();
+  }
+
+  private Stream<Task> runningHere() {
+    return unfinished.values().stream()
+        .filter(task -> Thread.currentThread().equals(task.owner.get()));
   }
 
   /** Submits work behind the executor's other tasks; returns false if it has no room for that. */
@@ -72,21 +74,21 @@ final class ExecutorTasks {
   }
 
   /** Returns whether the current thread is running one of these tasks. */
-  synchronized boolean isInTask() {
-    return running.containsKey(Thread.currentThread());
+  boolean isInTask() {
+    return runningHere().findAny().isPresent();
   }
 
   /** Like {@link #isInTask}, but false if the executor has only borrowed its caller's thread. */
-  synchronized boolean isOnExecutor() {
-    return !running.getOrDefault(Thread.currentThread(), true);
+  boolean isOnExecutor() {
+    return isInTask() && runningHere().noneMatch(Task::borrowsThread);
   }
 
-  private synchronized boolean mayBeFinishing() {
-    return isOnExecutor() || System.nanoTime() - finishedNanos < FINISHING_NANOS;
+  private boolean mayBeFinishing() {
+    return System.nanoTime() - finishedNanos < FINISHING_NANOS || isOnExecutor();
   }
 
   /** Notes that the current task is about to make room for another, and then end. */
-  synchronized void finishing() {
+  void finishing() {
     finishedNanos = System.nanoTime();
   }
 
@@ -117,15 +119,12 @@ final class ExecutorTasks {
    * might never end, because the executor may have dropped them or may need this thread.
    */
   boolean runOrFindStuck() {
-    boolean ownThread;
-    synchronized (this) {
-      if (queued.isEmpty() || !running.isEmpty()) {
-        return false;
-      }
-      ownThread = Thread.currentThread().equals(lastThread);
+    List<Task> queued = queued();
+    if (queued.isEmpty() || queued.size() < unfinished.size()) {
+      return false;
     }
-    if (ownThread) {
-      queued().forEach(Task::run);
+    if (Thread.currentThread().equals(lastThread)) {
+      queued.forEach(Task::run);
       return false;
     }
     return !isPool(pool -> !pool.isShutdown()) || isPoolWorker();
@@ -139,6 +138,11 @@ final class ExecutorTasks {
   }
 
   private final class Task implements Runnable {
+    private final long number = numbers.incrementAndGet();
+
+    /** The thread that runs or refuses this task; null while it is queued. */
+    private final AtomicReference<@Nullable Thread> owner = new AtomicReference<>();
+
     private final Runnable work;
     private final java.util.function.Consumer<Throwable> refused;
 
@@ -148,6 +152,14 @@ final class ExecutorTasks {
     Task(Runnable work, java.util.function.Consumer<Throwable> refused) {
       this.work = work;
       this.refused = refused;
+    }
+
+    boolean claim() {
+      return owner.compareAndSet(null, Thread.currentThread());
+    }
+
+    boolean borrowsThread() {
+      return Thread.currentThread().equals(submitter);
     }
 
     void offer(boolean first) {
@@ -181,29 +193,25 @@ final class ExecutorTasks {
     @Override
     public void run() {
       Thread thread = Thread.currentThread();
-      boolean borrowed = thread.equals(submitter);
+      boolean borrowed = borrowsThread();
       if (borrowed && LibraryThreads.isBrokerThread()) {
         if (withdraw(this)) {
           LibraryThreads.dispatch(() -> submit(work, refused));
         }
         return;
       }
-      Boolean outer;
-      synchronized (ExecutorTasks.this) {
-        if (!queued.remove(this)) {
-          return;
-        }
-        outer = running.put(thread, borrowed);
+      if (!claim()) {
+        return;
       }
       // An earlier interrupt was meant for the thread's owner or for another call.
       boolean interrupted = thread.isInterrupted() && !isShutdown() && Thread.interrupted();
       try {
         work.run();
       } finally {
-        synchronized (ExecutorTasks.this) {
-          running.compute(thread, (same, inner) -> outer);
-          lastThread = borrowed ? lastThread : thread;
-          finishedNanos = System.nanoTime();
+        unfinished.remove(number);
+        if (!borrowed) {
+          lastThread = thread;
+          finishing();
         }
         if (interrupted) {
           thread.interrupt();

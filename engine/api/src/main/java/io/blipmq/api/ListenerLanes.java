@@ -23,11 +23,12 @@ final class ListenerLanes {
   @GuardedBy("this")
   private final Map<Name, Lane> busy = new HashMap<>();
 
-  @GuardedBy("this")
-  private int running;
+  /**
+   * Both counts change under the lock. The intake reads them without it, so handlers do not wait.
+   */
+  private volatile int running;
 
-  @GuardedBy("this")
-  private int waiting;
+  private volatile int waiting;
 
   private record Name(String topic, int partition, @Nullable String key) {}
 
@@ -63,7 +64,7 @@ final class ListenerLanes {
     };
   }
 
-  synchronized boolean hasRoom() {
+  boolean hasRoom() {
     return running < options.concurrency() && waiting < MAX_WAITING;
   }
 
