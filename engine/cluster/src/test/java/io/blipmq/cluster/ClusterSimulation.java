@@ -11,6 +11,7 @@ import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.journal.SimulationActions;
+import io.blipmq.journal.SimulationAge;
 import io.blipmq.journal.SimulationClients;
 import io.blipmq.journal.SimulationGroup;
 import io.blipmq.journal.SimulationPublisher;
@@ -33,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One history of a cluster of three, with whole brokers on whole journals, in which one thread runs
  * at a time. Nodes lead and lose the lead, do not see each other, are killed, lose power and come
- * back; clients go to whoever leads. All of it follows from the seed, and is told to {@link
- * Promises}.
+ * back; their journals get damaged, or used by a single broker; clients go to whoever leads. All of
+ * it follows from the seed, and is told to {@link Promises}.
  */
 final class ClusterSimulation implements SimulationWorld {
   private static final String[] TOPICS = {"m/a", "m/b/one", "m/b/two", "m/parts"};
@@ -50,6 +51,9 @@ final class ClusterSimulation implements SimulationWorld {
   private final SimulatedRaft raft;
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final int steps;
+
+  /** Whether leaders begin with their counters near the end. */
+  private final boolean aged;
 
   /** The nodes whose journals get damaged or used alone. At least one node is spared. */
   private final List<SimulatedNode> victims;
@@ -77,6 +81,7 @@ final class ClusterSimulation implements SimulationWorld {
   ClusterSimulation(long seed) {
     random = new Random(new SplittableRandom(~seed).nextLong());
     steps = 200 + random.nextInt(3_000);
+    aged = random.nextInt(3) == 0;
     time = new SimulationTime(random);
     fibers = new Fibers(random, time);
     List<Member> members =
@@ -317,6 +322,9 @@ final class ClusterSimulation implements SimulationWorld {
     leader = node;
     broker = node.broker().orElseThrow();
     SimulationTrace.say("life %d: clients go to %s", life, node.name());
+    if (aged && (life == 0 || random.nextBoolean())) {
+      SimulationAge.apply(broker, random);
+    }
     makeTopics();
     groups.forEach(SimulationGroup::restarted);
     publisher.restarted();
