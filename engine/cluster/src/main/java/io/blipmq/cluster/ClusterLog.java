@@ -136,7 +136,10 @@ final class ClusterLog implements MessageLog {
     if (leads == 0) {
       throw new BlipException.ShuttingDown("this node stopped before it became the leader");
     }
-    proposals.begin(leads, owner.leads(leads), this::end);
+    Replicator replicator = owner.leads(leads);
+    // Backups come from the leader, and every leader must be able to update them.
+    replicator.clusterId().ifPresent(store.journal()::identifyAs);
+    proposals.begin(leads, replicator, this::end);
   }
 
   private void replayed(LogRecord record) {

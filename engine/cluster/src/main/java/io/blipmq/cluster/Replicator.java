@@ -3,6 +3,7 @@ package io.blipmq.cluster;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
@@ -48,6 +49,11 @@ public interface Replicator extends AutoCloseable {
 
   /** Returns this node's view of the cluster. Any thread; does not block. */
   Standing standing();
+
+  /** Returns the random number that identifies the cluster; empty until this node is in one. */
+  default OptionalLong clusterId() {
+    return OptionalLong.empty();
+  }
 
   /** Returns the names of the cluster's members, even while this node is only joining them. */
   default List<String> memberNames() {

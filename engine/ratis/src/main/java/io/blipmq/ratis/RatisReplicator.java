@@ -26,6 +26,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -252,6 +253,13 @@ final class RatisReplicator implements Replicator {
     List<String> known = Replicator.super.memberNames();
     Membership joins = membership;
     return joins == null || known.contains(config.node()) ? known : joins.joined();
+  }
+
+  @Override
+  public OptionalLong clusterId() {
+    return division().stream()
+        .mapToLong(group -> group.getMemberId().getGroupId().getUuid().getLeastSignificantBits())
+        .findAny();
   }
 
   private static Role role(DivisionInfo info) {

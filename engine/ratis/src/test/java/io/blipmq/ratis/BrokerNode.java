@@ -13,6 +13,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.api.internal.JournalMarker;
 import io.blipmq.api.internal.RecordCheck;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.ClusterNode;
@@ -22,6 +23,7 @@ import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogPage;
+import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.topic.Publication;
@@ -186,6 +188,15 @@ final class BrokerNode implements AutoCloseable {
           .filter(Files::isDirectory)
           .filter(file -> file.toFile().getName().startsWith("damaged-"))
           .count();
+    }
+  }
+
+  /** Returns the identity that a backup of this node gets. */
+  long identity() {
+    try (LogSnapshot snapshot = Optional.ofNullable(journal).orElseThrow().snapshot()) {
+      return JournalMarker.IDENTITY
+          .find(snapshot.files().stream().map(LogSnapshot.StoredFile::name).toList())
+          .orElseThrow();
     }
   }
 

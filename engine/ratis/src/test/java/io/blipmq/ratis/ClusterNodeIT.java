@@ -62,10 +62,12 @@ class ClusterNodeIT {
     start();
     BrokerNode first = leader();
     first.publish("orders", 0, 1_000);
+    long identity = first.identity();
     first.close();
 
     nodes.remove(first);
     BrokerNode second = leader();
+    assertThat(second.identity()).isEqualTo(identity);
     assertThat(second.read("orders", 1_000)).isEqualTo(texts(0, 1_000));
     second.publish("orders", 1_000, 2_000);
 
