@@ -9,6 +9,7 @@ import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.http.Endpoint;
 import io.blipmq.gateway.http.Routes.Route;
+import io.blipmq.journal.ClusterFolder;
 import io.blipmq.journal.Journal;
 import io.blipmq.journal.JournalConfig;
 import io.blipmq.server.config.ConfigException;
@@ -218,6 +219,7 @@ public final class BlipServer implements AutoCloseable {
   private static Optional<Journal> openJournal(Optional<JournalConfig> config)
       throws StartFailedException {
     try {
+      config.ifPresent(ClusterFolder::warnIfPresent);
       return config.map(Journal::open);
     } catch (BlipException e) {
       throw new StartFailedException(String.valueOf(e.getMessage()), e);

@@ -17,6 +17,7 @@ public final class JournalProvider implements MessageLogProvider {
     JournalConfig config =
         JournalConfig.of(Path.of(folder), policy)
             .withCheck(checked ? CheckPolicy.DEFAULT : CheckPolicy.NEVER);
+    ClusterFolder.warnIfPresent(config);
     return Journal.open(
         config.withMaxBytes(
             maxBytes.orElseGet(
