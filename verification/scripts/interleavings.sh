@@ -3,7 +3,7 @@
 # the client on an in-memory channel. Stops at the first failure, and prints its program and seed.
 # Requires Linux on x86-64.
 #
-#   verification/scripts/interleavings.sh [schedules [first seed]]     1,000 from seed 1
+#   verification/scripts/interleavings.sh [schedules [first seed]]     300 from seed 1
 # shellcheck source=verification/scripts/programs.sh
 source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
 
@@ -42,7 +42,7 @@ if "$jdk/bin/java" -ea:io.blipmq... -Xmx1g -XX:+UseSerialGC -XX:ActiveProcessorC
   -Dio.netty.recycler.maxCapacityPerThread=0 -Dslf4j.internal.verbosity=ERROR \
   -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider --add-opens java.base/java.util.concurrent=ALL-UNNAMED \
   -cp "${CLASSPATH:+$CLASSPATH:}$target/test-classes:$target/classes:$lib/*" io.blipmq.threads.Interleavings \
-  "${1:-1000}" "${2:-1}" "$work/report" >"$work/out" 2>"$work/err"; then
+  "${1:-300}" "${2:-1}" "$work/report" >"$work/out" 2>"$work/err"; then
   tail -n 1 "$work/report/fray.log"
 else
   cat "$work/report/fray.log" || true

@@ -85,12 +85,13 @@ final class Execution {
         if (idleLooks == LOOKS) {
           var hang = new AssertionError("a hang while awaiting " + awaited + ": " + ledger);
           hang.setStackTrace(director.getStackTrace());
-          Thread.getAllStackTraces().forEach((thread, stack) -> {
-var other = new Throwable(thread.getName());
-other.setStackTrace(stack);
-hang.addSuppressed(other);
-});
-scope.fail(hang);
+          Thread.getAllStackTraces()
+              .forEach((thread, stack) -> {
+                var other = new Throwable(thread.getName());
+                other.setStackTrace(stack);
+                hang.addSuppressed(other);
+              });
+          scope.fail(hang);
         }
         before = now;
       }

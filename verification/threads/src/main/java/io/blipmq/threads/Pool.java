@@ -33,10 +33,10 @@ enum Pool {
       case FIXED -> pool(size + 1, new LinkedBlockingQueue<>(), scope);
       case NO_QUEUE -> pool(size, new SynchronousQueue<>(), scope);
       case SINGLE -> pool(1, new LinkedBlockingQueue<>(), scope);
-      case DIRECT -> Runnable::run;
+      case DIRECT -> Pool::runHere;
       case CALLER_RUNS -> {
         ThreadPoolExecutor pool = occupied(new SynchronousQueue<>(), scope);
-        pool.setRejectedExecutionHandler(new ThreadPoolExecutor.CallerRunsPolicy());
+        pool.setRejectedExecutionHandler((task, full) -> runHere(task));
         yield pool;
       }
       case SHUT_DOWN -> {
@@ -50,6 +50,12 @@ enum Pool {
             throw new IntendedFailure();
           };
     };
+  }
+
+  /** The library rightly keeps a handler's interrupt, but it is not meant for the submitter. */
+  private static void runHere(Runnable task) {
+    task.run();
+    var ignored = Thread.interrupted();
   }
 
   private static ThreadPoolExecutor occupied(BlockingQueue<Runnable> queue, Scope scope) {

@@ -77,7 +77,13 @@ final class Programs {
     if (steady) {
       Style second = style(random);
       if (random.nextInt(4) == 0 && !second.pool().breaks() && behavior != Behavior.CLOSES_READER) {
-        readers.add(second);
+        // An interrupt may stop the first reader, and must not hit a handler that borrows its
+        // thread.
+        boolean borrows =
+            second.way() == Way.CALLBACK
+                || second.pool() == Pool.DIRECT
+                || second.pool() == Pool.CALLER_RUNS;
+        readers.add(borrows ? 0 : 1, second);
       }
       for (int i = random.nextInt(-3, 4); i > 0; i--) {
         upsets.add(route.remote() && random.nextBoolean() ? Upset.CUT : Upset.REPLACE_READER);
