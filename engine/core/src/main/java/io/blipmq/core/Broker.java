@@ -137,7 +137,7 @@ public final class Broker implements AutoCloseable {
                 registry.deadLetters(),
                 this::memoryStats));
 
-    this.scheduler = new Scheduler(services, registry.tables(), registry::topic);
+    this.scheduler = new Scheduler(services, registry.tables(), this::topicOfSchedule);
     this.checkpoint = new Checkpoint(registry);
     this.jumps = new ClockJumps(registry);
     this.maintenance = new Maintenance(registry, checkpoint, needs, jumps, this::noteActivity);
@@ -608,8 +608,8 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Refuses the publishes of embedded clients from now on. The engine still accepts those that a
-   * protocol lets through, so that its workers can finish their jobs.
+   * Refuses the publishes of embedded clients and schedules from now on. The engine still accepts
+   * those that a protocol lets through, so that its workers can finish their jobs.
    */
   public void beginDrain() {
     draining = true;
@@ -620,6 +620,11 @@ public final class Broker implements AutoCloseable {
     if (draining) {
       throw new BlipException.ShuttingDown("the broker is shutting down; connect again later");
     }
+  }
+
+  private BrokerTopic topicOfSchedule(String name) {
+    refuseIfDraining();
+    return registry.topic(name);
   }
 
   /** Refuses publishes from now on; deliveries continue and can be settled. */

@@ -121,6 +121,20 @@ class SchedulesTest {
     }
   }
 
+  /** Subscribers get no new messages during a stop, so they would miss this one. */
+  @Test
+  void aTimeThatIsDueDuringAStopIsPublishedAfterTheRestart() {
+    declare(MINUTELY);
+    engine.broker.beginDrain();
+    run(Duration.ofSeconds(61));
+    assertThat(minutes()).isEmpty();
+
+    restart(log.crash(0), Duration.ZERO);
+    catchUp();
+
+    assertThat(minutes()).containsExactly(1L);
+  }
+
   @Test
   void missedTimesOfTheLastHourAreCaughtUp() {
     declare(MINUTELY);
