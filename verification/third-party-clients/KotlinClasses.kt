@@ -2,9 +2,12 @@
 import com.fasterxml.jackson.annotation.JsonCreator
 import com.fasterxml.jackson.annotation.JsonIgnore
 import com.fasterxml.jackson.annotation.JsonProperty
+import com.fasterxml.jackson.annotation.JsonTypeInfo
 import com.fasterxml.jackson.annotation.JsonValue
 import io.blipmq.api.codec.Codec
 import io.blipmq.api.codec.MalformedPayloadException
+import java.math.BigDecimal
+import java.util.UUID
 import tools.jackson.databind.json.JsonMapper
 
 @JvmInline value class Id(val text: String)
@@ -26,6 +29,25 @@ data class Renamed(
   @param:JsonProperty("by_parameter") val c: Int = 0,
   @get:JsonIgnore val hidden: String = "kept",
 )
+
+data class Repo(@param:JsonProperty("full_name") val name: String?, @param:JsonProperty("star_count") var stars: Int?)
+data class Fork(@param:JsonProperty("full_name") val name: String, val parent: Repo? = null)
+
+@JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME) sealed interface Step
+data class Pay(@param:JsonProperty("sum") val amount: BigDecimal, val next: Step? = null, val refund: Pay? = null) : Step
+
+data class Retry(var name: String, val limit: Int) {
+  constructor() : this("none", 3)
+}
+
+data class Rule(val text: String) {
+  val id: UUID = UUID.randomUUID()
+  val regex = Regex(text)
+  val ranges = listOf(text.indices)
+  val orders = mutableListOf<Order>()
+
+  override fun toString() = "$id $regex $ranges $orders"
+}
 
 data class Square(val side: Int = 1) {
   val area = side * side
@@ -64,6 +86,8 @@ fun main() {
     Order("ann", 5), Flag("dark-mode", 30, null), Bill(7, true, true), Names(1, "u", "i", Id("x")),
     Single("one"), Cart(listOf(Order("bo", 1)), Box(Flag("a")), false), Mutable("m", true), Wrapped("w"),
     Delegating("a", "b"), Renamed(1, 2, 3), Square(3).apply { notes += "red" }, Plain("p", true),
+    Fork("b/c", Repo("a/c", 3)), Retry("r", 7), Rule("a+").apply { orders += Order("cy", 2) },
+    Pay(BigDecimal("1.10"), Pay(BigDecimal.TEN), Pay(BigDecimal.ONE)),
   )
   for (value in values) {
     val type = value.javaClass
@@ -76,6 +100,9 @@ fun main() {
   expect(Bill(1, true)) { read<Bill>("""{"total":1,"paid":true}""") }
   expect(Bill(1, true)) { read<Bill>("""{"total":1,"isPaid":true}""") }
   expect(Created(4)) { read<Created>("""{"n":4}""") }
+  expect(Fork("a/b")) { read<Fork>("""{"full_name":"a/b","name":"b"}""") }
+  expect(Repo(null, 1)) { read<Repo>("""{"name":"b","star_count":1}""") }
+  expect(Retry("r", 3)) { read<Retry>("""{"name":"r"}""") }
   expect(Single("bare")) { read<Single>("\"bare\"") }
   expect("4 16 []") { read<Square>("""{"side":4}""") }
   expectRefusal<Square>("""{"side":-1}""")

@@ -21,7 +21,10 @@ record DataClass(Constructor<?> constructor, List<Field> fields) {
         .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata"));
   }
 
-  /** Returns empty for other classes, and for a data class that setters can fill. */
+  /**
+   * Returns empty for other classes, and for a data class that setters can fill or whose default
+   * values are in a constructor without parameters.
+   */
   static Optional<DataClass> of(Class<?> type) {
     if (!isKotlin(type) || type.isRecord()) {
       return Optional.empty();
@@ -32,12 +35,13 @@ record DataClass(Constructor<?> constructor, List<Field> fields) {
             .limit(countMethods(type, "component[0-9]+"))
             .toList();
     boolean mutable = fields.stream().noneMatch(field -> Modifier.isFinal(field.getModifiers()));
-    if (countMethods(type, "copy") == 0
-        || fields.isEmpty()
-        || (mutable && constructor(type, List.of()).isPresent())) {
+    if (countMethods(type, "copy") == 0 || fields.isEmpty()) {
       return Optional.empty();
     }
-    return constructor(type, typeNames(fields)).map(found -> new DataClass(found, fields));
+    boolean needsArguments = constructor(type, List.of()).isEmpty();
+    return constructor(type, typeNames(fields))
+        .map(found -> new DataClass(found, fields))
+        .filter(found -> needsArguments || (!mutable && found.withDefaults().isPresent()));
   }
 
   /** The compiler adds a suffix to a method that is internal or uses a value class. */

@@ -31,13 +31,16 @@ import tools.jackson.databind.util.ClassUtil;
 
 /**
  * Reads Kotlin data classes through their primary constructors, from the member names that the
- * standard mapping writes. Jackson's module for Kotlin would change those names.
+ * standard mapping writes. Jackson's module for Kotlin would change those names. Other immutable
+ * classes are left to {@link FinalFields}.
  */
 @SuppressWarnings("serial") // the standard mappers are never serialized
 final class DataClassModule extends SimpleModule {
   @Override
   public void setupModule(SetupContext context) {
     context.insertAnnotationIntrospector(new Parameters());
+    context.addDeserializerModifier(new RenamedParameters());
+    context.addDeserializerModifier(new FinalFields());
     context.addValueInstantiators(
         new ValueInstantiators.Base() {
           @Override
@@ -114,29 +117,14 @@ final class DataClassModule extends SimpleModule {
     public @Nullable List<PropertyName> findPropertyAliases(
         MapperConfig<?> config, Annotated member) {
       Field field = field(config, member).orElse(null);
-      if (field == null || member.hasAnnotation(JsonAlias.class)) {
+      if (field == null
+          || member.hasAnnotation(JsonAlias.class)
+          || member.hasAnnotation(JsonProperty.class)) {
         return null;
       }
-      String written = writtenName(config, field);
-      if (member.hasAnnotation(JsonProperty.class)) {
-        return isRenamedOnlyForReading((AnnotatedParameter) member, field)
-            ? List.of(PropertyName.construct(written))
-            : null;
-      }
-      return written.equals(field.getName())
+      return writtenName(config, field).equals(field.getName())
           ? null
           : List.of(PropertyName.construct(field.getName()));
-    }
-
-    /**
-     * Without parameter names in the class file, a parameter's annotation has no effect on writing.
-     * A constructor that names all its parameters is read exactly as it says.
-     */
-    private static boolean isRenamedOnlyForReading(AnnotatedParameter parameter, Field field) {
-      return !field.isAnnotationPresent(JsonProperty.class)
-          && Arrays.stream(((Constructor<?>) parameter.getMember()).getParameters())
-              .anyMatch(
-                  each -> !each.isNamePresent() && !each.isAnnotationPresent(JsonProperty.class));
     }
 
     private static Optional<Field> field(MapperConfig<?> config, Annotated member) {
@@ -145,25 +133,26 @@ final class DataClassModule extends SimpleModule {
               .map(type -> type.fields().get(parameter.getIndex()))
           : Optional.empty();
     }
+  }
 
-    private static String writtenName(MapperConfig<?> config, Field field) {
-      AnnotatedClass type =
-          config
-              .classIntrospectorInstance()
-              .introspectClassAnnotations(config.constructType(field.getDeclaringClass()));
-      AccessorNamingStrategy naming = config.getAccessorNaming().forPOJO(config, type);
-      for (AnnotatedMethod method : type.memberMethods()) {
-        if (FinalFields.isGetterOf(method, field.getName())) {
-          String name =
-              method.getName().startsWith("is")
-                  ? naming.findNameForIsGetter(method, method.getName())
-                  : naming.findNameForRegularGetter(method, method.getName());
-          // If the names differ only in case, Jackson takes that of the field.
-          return name == null || name.equalsIgnoreCase(field.getName()) ? field.getName() : name;
-        }
+  /** Returns the name under which a property without annotations is written. */
+  static String writtenName(MapperConfig<?> config, Field field) {
+    AnnotatedClass type =
+        config
+            .classIntrospectorInstance()
+            .introspectClassAnnotations(config.constructType(field.getDeclaringClass()));
+    AccessorNamingStrategy naming = config.getAccessorNaming().forPOJO(config, type);
+    for (AnnotatedMethod method : type.memberMethods()) {
+      if (FinalFields.isGetterOf(method, field.getName())) {
+        String name =
+            method.getName().startsWith("is")
+                ? naming.findNameForIsGetter(method, method.getName())
+                : naming.findNameForRegularGetter(method, method.getName());
+        // If the names differ only in case, Jackson takes that of the field.
+        return name == null || name.equalsIgnoreCase(field.getName()) ? field.getName() : name;
       }
-      return field.getName();
     }
+    return field.getName();
   }
 
   /** Gives each parameter that a payload lacks its default value. */

@@ -1,12 +1,17 @@
 package io.blipmq.codecs;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.lang.reflect.Modifier;
+import java.time.ZoneId;
 import java.util.Arrays;
+import java.util.Currency;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.introspect.AnnotatedClass;
 import tools.jackson.databind.introspect.AnnotatedField;
@@ -37,17 +42,18 @@ final class FinalFields extends ValueDeserializerModifier {
       BeanDescription.Supplier bean,
       List<BeanPropertyDefinition> properties) {
     Class<?> type = bean.getBeanClass();
-    if (!DataClass.isKotlin(type) && !isBuiltWithoutArguments(bean.get())) {
+    if (!DataClass.isKotlin(type) && !readsNothing(bean.get())) {
       return properties;
     }
     return properties.stream().map(each -> settable(config, bean.getClassInfo(), each)).toList();
   }
 
-  private static boolean isBuiltWithoutArguments(BeanDescription bean) {
+  /** A Java class that has a setter or a creator has chosen which properties a payload may set. */
+  private static boolean readsNothing(BeanDescription bean) {
     return bean.findDefaultConstructor() != null
         && !bean.isRecordType()
-        && bean.findProperties().stream()
-            .noneMatch(BeanPropertyDefinition::hasConstructorParameter);
+        && bean.findAnySetterAccessor() == null
+        && bean.findProperties().stream().noneMatch(BeanPropertyDefinition::couldDeserialize);
   }
 
   private static BeanPropertyDefinition settable(
@@ -86,8 +92,31 @@ final class FinalFields extends ValueDeserializerModifier {
         Arrays.stream(owner.getDeclaredConstructors())
             .anyMatch(each -> List.of(each.getParameterTypes()).contains(field.getRawType()));
     return DataClass.isKotlin(owner)
-        ? passed || field.getType().isConcrete() || field.getType().isContainerType()
+        ? passed || isValue(field.getType())
         : passed
             && owner.getModule().isOpen(owner.getPackageName(), BeanDescription.class.getModule());
+  }
+
+  /** Jackson also writes types that it cannot read, such as Kotlin's regular expressions. */
+  private static boolean isValue(JavaType type) {
+    if (type.hasContentType()) {
+      return isValue(type.getContentType());
+    }
+    Class<?> raw = type.getRawClass();
+    if (raw.isPrimitive() || raw.isEnum() || raw.isRecord()) {
+      return true;
+    }
+    if (raw.getName().startsWith("java.")) {
+      return raw == Object.class
+          || raw == Locale.class
+          || raw == Currency.class
+          || raw == ZoneId.class
+          || (type.isConcrete() && Comparable.class.isAssignableFrom(raw));
+    }
+    return raw.isAnnotationPresent(JsonTypeInfo.class)
+        || DataClass.of(raw).isPresent()
+        || (type.isConcrete()
+            && Arrays.stream(raw.getConstructors())
+                .anyMatch(each -> each.getParameterCount() == 0));
   }
 }

@@ -13,6 +13,20 @@ import tools.jackson.databind.ObjectMapper;
 public final class JacksonCodecs {
   private JacksonCodecs() {}
 
+  /**
+   * Returns a copy of a mapper that reads Kotlin classes and immutable Java classes as the default
+   * mapping does, and writes as before. A mapper with Jackson's Kotlin module is returned
+   * unchanged.
+   *
+   * @throws UnsupportedOperationException if the mapper is of a subclass that cannot be rebuilt
+   */
+  public static ObjectMapper withImmutableClasses(ObjectMapper mapper) {
+    boolean readsKotlin =
+        mapper.registeredModules().stream()
+            .anyMatch(each -> each.getClass().getSimpleName().equals("KotlinModule"));
+    return readsKotlin ? mapper : mapper.rebuild().addModule(new DataClassModule()).build();
+  }
+
   /** Returns a codec for a class that writes the mapper's format under the given media type. */
   public static <T> Codec<T> of(ObjectMapper mapper, String contentType, Class<T> type) {
     return MappedCodec.of(new Syntax(contentType, mapper, false), type);

@@ -7,7 +7,6 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.cfg.MapperBuilder;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.dataformat.cbor.CBORMapper;
 
 /**
@@ -41,7 +40,6 @@ record Syntax(String contentType, ObjectMapper mapper, boolean tokens) {
   private static <B extends MapperBuilder<?, B>> B standard(B builder) {
     return builder
         .addModule(new DataClassModule())
-        .addModule(new SimpleModule().setDeserializerModifier(new FinalFields()))
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
   }

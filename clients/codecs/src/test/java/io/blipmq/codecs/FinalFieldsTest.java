@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.blipmq.api.codec.Codec;
+import java.time.Clock;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -50,6 +51,40 @@ final class FinalFieldsTest {
     public int getVersion() {
       return version;
     }
+  }
+
+  static final class Visit {
+    public String name;
+    private final String role;
+    private final Clock clock;
+
+    Visit() {
+      this("", Clock.systemUTC());
+    }
+
+    Visit(String name, Clock clock) {
+      this.name = name;
+      this.clock = clock;
+      role = "guest";
+    }
+
+    public String getRole() {
+      return role;
+    }
+
+    public Clock getClock() {
+      return clock;
+    }
+  }
+
+  @Test
+  void aMutableClassKeepsItsFinalFields() {
+    byte[] json =
+        "{\"name\":\"ann\",\"role\":\"admin\",\"clock\":{\"zone\":\"Z\"}}".getBytes(UTF_8);
+
+    assertThat(Codec.json(Visit.class).decode(json, 0, json.length))
+        .extracting(visit -> visit.name, Visit::getRole, Visit::getClock)
+        .containsExactly("ann", "guest", Clock.systemUTC());
   }
 
   @Test
