@@ -31,20 +31,19 @@ final class ApplicationJsonCodec implements Codec<Object> {
   private final MappingProbe standardProbe;
   private final AtomicBoolean warned = new AtomicBoolean();
 
-  private ApplicationJsonCodec(Codec<Object> application, ObjectMapper mapper, Type type) {
+  private ApplicationJsonCodec(ObjectMapper mapper, Type type) {
     this.type = type;
-    this.application = application;
+    application = JacksonCodecs.of(mapper, "application/json", type);
     standard = Codec.json(type);
     applicationProbe = new MappingProbe(mapper, type);
-    standardProbe = new MappingProbe(JsonMapper.shared(), type);
+    standardProbe = new MappingProbe(JacksonCodecs.withImmutableClasses(JsonMapper.shared()), type);
   }
 
   static Codec<Object> of(ObjectMapper mapper, Type type) {
-    Codec<Object> application = JacksonCodecs.of(mapper, "application/json", type);
     try {
-      return new ApplicationJsonCodec(application, mapper, type);
+      return new ApplicationJsonCodec(JacksonCodecs.withImmutableClasses(mapper), type);
     } catch (UnsupportedOperationException subclassWithoutRebuild) {
-      return application;
+      return JacksonCodecs.of(mapper, "application/json", type);
     }
   }
 

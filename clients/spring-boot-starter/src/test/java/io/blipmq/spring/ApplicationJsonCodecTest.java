@@ -66,6 +66,30 @@ final class ApplicationJsonCodecTest {
     assertBothMappingsAreRead(Event.class, new Paid("ann"));
   }
 
+  /** Has the shape of a Kotlin class with default values. */
+  static final class Flag {
+    private final String flagName;
+
+    Flag() {
+      this("none");
+    }
+
+    private Flag(String initial) {
+      flagName = initial;
+    }
+
+    public String getFlagName() {
+      return flagName;
+    }
+  }
+
+  @Test
+  void anImmutableClassDoesNotArriveWithItsDefaultValues() {
+    for (String json : List.of("{\"flag_name\":\"dark\"}", "{\"flagName\":\"dark\"}")) {
+      assertThat(((Flag) decode(Flag.class, json)).getFlagName()).as(json).isEqualTo("dark");
+    }
+  }
+
   @Test
   void aBrokenPayloadFailsInsteadOfBecomingNulls() {
     assertThatThrownBy(() -> decode(Order.class, "{\"customer_name\":\"a\",\"total_cents\":\"x\"}"))
