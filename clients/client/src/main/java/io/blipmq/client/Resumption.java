@@ -45,7 +45,7 @@ final class Resumption {
   private final UnackedDeliveries unacked;
   private final ClientSession session;
   private final ResumePoint point;
-  private final RetainedTopics retained = new RetainedTopics();
+  private final RetainedTopics retained = new RetainedTopics(System::nanoTime);
 
   /** Whether the broker of the last connection sends bookmarks. */
   private volatile boolean bookmarks;

@@ -93,7 +93,7 @@ final class EmbeddedConsumer extends ReceiveQueue
     super(pattern, options);
     this.broker = broker;
     this.options = options;
-    this.retained = options.hasRetained() ? new RetainedTopics() : null;
+    this.retained = options.hasRetained() ? new RetainedTopics(broker.clock()::nanos) : null;
     this.subscriber =
         options.group().isEmpty()
             ? broker.access(LocalCaller.BROKER).followLocally(pattern, options, this::signal)

@@ -201,6 +201,11 @@ public final class EngineClock {
     return replaying;
   }
 
+  /** Returns the monotonic time. */
+  public long nanos() {
+    return nanos.getAsLong();
+  }
+
   public void replaying(boolean now) {
     replaying = now;
   }

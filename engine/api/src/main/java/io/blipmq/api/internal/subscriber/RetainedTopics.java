@@ -4,24 +4,46 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.internal.BrokerTables;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * The topics for which a subscriber holds a retained value. A value that was cleared during a gap
  * is merely absent from the next scan, so only the subscriber's side can notice it. One thread at a
  * time.
+ *
+ * <p>No message reports that a value has expired, and topics come and go. So only the {@value
+ * #KEPT_EXPIRED} values that expired last are sure to be remembered.
  */
 public final class RetainedTopics {
-  private final Set<String> current = new HashSet<>();
+  static final int KEPT_EXPIRED = 1_024;
+  private static final Long NEVER = Long.MAX_VALUE;
+
+  private final LongSupplier nanos;
+  private final long startNanos;
+
+  /** When each value has expired at the latest, in milliseconds after the start. */
+  private final Map<String, Long> current = new HashMap<>();
 
   /** The topics that had a value before the running scan, and have had no message since. */
   private final Set<String> doubtful = new HashSet<>();
 
+  private int sweepAtSize = 2 * KEPT_EXPIRED;
+
+  /** Creates an instance that reads the given monotonic clock. */
+  public RetainedTopics(LongSupplier nanos) {
+    this.nanos = nanos;
+    this.startNanos = nanos.getAsLong();
+  }
+
   /** Notes that a scan begins, or begins again. */
   public void syncing() {
-    doubtful.addAll(current);
+    doubtful.addAll(current.keySet());
     current.clear();
   }
 
@@ -31,10 +53,27 @@ public final class RetainedTopics {
       doubtful.remove(topic);
       if (message.size() == 0) {
         current.remove(topic);
+      } else if (message.ttlMillis() == 0) {
+        current.put(topic, NEVER);
       } else {
-        current.add(topic);
+        long now = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - startNanos);
+        current.put(topic, now + Math.min(message.ttlMillis(), NEVER - now));
+        if (current.size() >= sweepAtSize) {
+          forgetExpired(now);
+        }
       }
     }
+  }
+
+  private void forgetExpired(long nowMillis) {
+    current.entrySet().stream()
+        .filter(value -> value.getValue() < nowMillis)
+        .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+        .skip(KEPT_EXPIRED)
+        .map(Map.Entry::getKey)
+        .toList()
+        .forEach(current::remove);
+    sweepAtSize = current.size() + Math.max(KEPT_EXPIRED, current.size() / 2);
   }
 
   /** Ends a scan; returns the topics whose values were cleared unnoticed, in order. */
