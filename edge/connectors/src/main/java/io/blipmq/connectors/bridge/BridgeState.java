@@ -80,6 +80,13 @@ final class BridgeState {
     }
   }
 
+  void remove(String name) {
+    notes.remove(name);
+    if (tables != null) {
+      tables.remove(BrokerTables.BRIDGES, prefix + name);
+    }
+  }
+
   /**
    * Returns a local message with a creation time that yields its true age by the system clock. The
    * other broker would otherwise expire a message from before the clock was corrected.

@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * #NOTES}. A note holds one entry for each topic: the digest in hexadecimal, a space, the topic and
  * a NUL. A digest is the payload's size times 2³², plus its CRC-32C. For a value with a TTL, the
  * CRC also covers the TTL's milliseconds as decimal text.
+ *
+ * <p>The entry of such a value is followed by {@code expires-1:}, the time of its end in decimal
+ * milliseconds since 1970, and a NUL. Releases up to 1.2.0 skip that, because it has no space.
  */
 final class RetainedDigests {
   /** The digest of a topic without a value. It is not stored. */
@@ -29,11 +33,23 @@ final class RetainedDigests {
   static final long UNKNOWN = 1;
 
   private static final String PREFIX = "digests-1 ";
+  private static final String EXPIRES = "expires-1:";
   private static final int NOTES = 1_024;
 
   private final BridgeState state;
   private final Map<Integer, Map<String, Long>> notes = new HashMap<>();
   private final SequencedSet<Integer> changed = new LinkedHashSet<>();
+  private final Map<String, Expiry> expiries = new HashMap<>();
+
+  private record Expiry(long sinceNanos, long lifeNanos) {
+    static Expiry in(long millis) {
+      return new Expiry(System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis)));
+    }
+
+    long leftMillis() {
+      return TimeUnit.NANOSECONDS.toMillis(lifeNanos - (System.nanoTime() - sinceNanos));
+    }
+  }
 
   RetainedDigests(BridgeState state) {
     this.state = state;
@@ -54,6 +70,7 @@ final class RetainedDigests {
   /** Reads the stored digests of the wanted topics, and forgets the others. */
   void load(Predicate<String> wanted) {
     for (String number : state.names(PREFIX)) {
+      String previous = "";
       for (String entry : state.get(PREFIX + number).split("\0", -1)) {
         int space = entry.indexOf(' ');
         String topic = entry.substring(space + 1);
@@ -61,7 +78,14 @@ final class RetainedDigests {
           note(number(topic)).put(topic, Long.parseLong(entry, 0, space, 16));
         } else if (space > 0) {
           changed.add(number(topic));
+        } else if (entry.startsWith(EXPIRES) && get(previous) != NONE) {
+          long endMillis = Long.parseLong(entry.substring(EXPIRES.length()));
+          expiries.put(previous, Expiry.in(endMillis - System.currentTimeMillis()));
         }
+        previous = topic;
+      }
+      if (state.get(PREFIX + number).isEmpty()) {
+        state.remove(PREFIX + number);
       }
     }
   }
@@ -73,8 +97,21 @@ final class RetainedDigests {
   void put(String topic, long digest) {
     if (get(topic) != digest) {
       note(number(topic)).compute(topic, (key, before) -> digest == NONE ? null : digest);
+      expiries.remove(topic);
       changed.add(number(topic));
     }
+  }
+
+  /** Notes when the value with the topic's current digest expires. */
+  void expiresIn(String topic, long millis) {
+    if (expiries.put(topic, Expiry.in(millis)) == null) {
+      changed.add(number(topic));
+    }
+  }
+
+  boolean hasExpired(String topic) {
+    Expiry expiry = expiries.get(topic);
+    return expiry != null && expiry.leftMillis() <= 0;
   }
 
   List<String> topics() {
@@ -87,9 +124,21 @@ final class RetainedDigests {
       int number = changed.removeFirst();
       StringBuilder text = new StringBuilder();
       note(number)
-          .forEach((topic, digest) ->
-              text.append(Long.toHexString(digest)).append(' ').append(topic).append('\0'));
-      state.put(PREFIX + number, text.toString());
+          .forEach((topic, digest) -> {
+            text.append(Long.toHexString(digest)).append(' ').append(topic).append('\0');
+            Expiry expiry = expiries.get(topic);
+            if (expiry != null) {
+              text.append(EXPIRES)
+                  .append(System.currentTimeMillis() + expiry.leftMillis())
+                  .append('\0');
+            }
+          });
+      if (text.isEmpty()) {
+        notes.remove(number);
+        state.remove(PREFIX + number);
+      } else {
+        state.put(PREFIX + number, text.toString());
+      }
       bytes += text.length();
     }
   }

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -63,9 +62,6 @@ final class RetainedRepair {
   /** The incoming topics whose local value the first copy has left out, until it has crossed. */
   private final Set<String> leftOut = new HashSet<>();
 
-  /** The confirmed values that have a TTL. */
-  private final Map<String, Expiry> expiries = new HashMap<>();
-
   private final SequencedMap<String, Difference> differences = new LinkedHashMap<>();
   private @Nullable BiConsumer<String, Message> remote;
 
@@ -74,8 +70,6 @@ final class RetainedRepair {
 
   private long nextScanNanos = System.nanoTime();
   private long storedNanos = System.nanoTime();
-
-  private record Expiry(long digest, long sinceNanos, long leftNanos) {}
 
   /** A topic whose value the remote broker lacks. Each run takes it one step further. */
   private static final class Difference {
@@ -151,8 +145,7 @@ final class RetainedRepair {
         && digests.get(topic) == RetainedDigests.of(value)) {
       long ageMillis =
           Math.max(0, System.currentTimeMillis() - state.withTrueAge(value).createdMillis());
-      long leftNanos = TimeUnit.MILLISECONDS.toNanos(value.ttlMillis() - ageMillis);
-      expiries.put(topic, new Expiry(digests.get(topic), System.nanoTime(), leftNanos));
+      digests.expiresIn(topic, value.ttlMillis() - ageMillis);
     }
   }
 
@@ -161,11 +154,7 @@ final class RetainedRepair {
    * value.
    */
   private long confirmed(String topic) {
-    Expiry expiry = expiries.get(topic);
-    if (expiry != null
-        && expiry.digest == digests.get(topic)
-        && System.nanoTime() - expiry.sinceNanos >= expiry.leftNanos
-        && !state.retained().containsKey(topic)) {
+    if (digests.hasExpired(topic) && !state.retained().containsKey(topic)) {
       digests.put(topic, RetainedDigests.NONE);
     }
     return digests.get(topic);
@@ -308,7 +297,6 @@ final class RetainedRepair {
       mayBeLost = interrupted;
       interrupted = remote == null;
       known = digests.topics();
-      expiries.entrySet().removeIf(one -> one.getValue().digest != digests.get(one.getKey()));
     }
     known.stream()
         .filter(topic -> !state.retained().containsKey(topic))

@@ -38,9 +38,10 @@ final class StoredNotesIT {
     cloud.close();
   }
 
-  private void loadSample() throws IOException {
+  private void loadSample(int version) throws IOException {
     Properties notes = new Properties();
-    try (InputStream in = getClass().getResourceAsStream("/bridge-notes-1.properties")) {
+    try (InputStream in =
+        getClass().getResourceAsStream("/bridge-notes-" + version + ".properties")) {
       notes.load(in);
     }
     notes.stringPropertyNames().forEach(name -> state.put(name, notes.getProperty(name)));
@@ -52,7 +53,7 @@ final class StoredNotesIT {
 
   @Test
   void theDigestsSayWhichValuesWereMissed() throws Exception {
-    loadSample();
+    loadSample(1);
     retain("up/same", "old");
     retain("up/door", "new");
     retain("up/unsure", "old");
@@ -64,6 +65,41 @@ final class StoredNotesIT {
             new Publish("up/door", "new", true),
             new Publish("up/gone", "", true),
             new Publish("up/unsure", "old", true));
+  }
+
+  @Test
+  void aValueThatExpiredWhileTheBridgeWasStoppedIsNotCleared() throws Exception {
+    loadSample(2);
+    try (Bridge _ = Bridge.start(local, options)) {
+      await()
+          .atMost(LONG)
+          .until(() ->
+              state.names("digests-1 ").stream()
+                  .allMatch(number -> state.get("digests-1 " + number).isEmpty()));
+    }
+    assertThat(cloud.accepted).containsExactly(new Publish("up/gone", "", true));
+  }
+
+  @Test
+  void theEndOfACrossedValueIsStored() throws Exception {
+    try (Bridge _ = Bridge.start(local, options)) {
+      local.topic("up/same").publish(Message.builder("v").retained().ttlMillis(3_600_000).build());
+      await()
+          .atMost(LONG)
+          .until(() -> state.get("digests-1 858").length() > "1 up/same\0".length());
+    }
+    assertThat(state.get("digests-1 858")).matches("\\w+ up/same\0expires-1:\\d{13}\0");
+  }
+
+  @Test
+  void aNoteEndsWithItsLastDigest() throws Exception {
+    loadSample(1);
+    state.put("digests-1 7", "");
+    RetainedDigests digests = new RetainedDigests(state);
+    digests.load(_ -> true);
+    digests.put("up/gone", RetainedDigests.NONE);
+    digests.store(Long.MAX_VALUE);
+    assertThat(state.names("digests-1 ")).containsExactly("34", "674", "858");
   }
 
   @Test
@@ -81,7 +117,7 @@ final class StoredNotesIT {
 
   @Test
   void theRemoteGroupStartsAtTheStoredTimeAndTheTokenStays() throws Exception {
-    loadSample();
+    loadSample(1);
     var group = SubscribeOptions.group("bridge-b").from(new StartPosition.Latest());
     RemoteGroups groups = new RemoteGroups("b", List.of("down/#"), group, state);
     groups.started();

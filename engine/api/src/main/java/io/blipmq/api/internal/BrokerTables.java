@@ -25,4 +25,7 @@ public interface BrokerTables<M> {
 
   /** Sets an entry, without waiting for the journal. */
   void put(String table, String key, M value);
+
+  /** Removes an entry, if there is one, without waiting for the journal. */
+  void remove(String table, String key);
 }

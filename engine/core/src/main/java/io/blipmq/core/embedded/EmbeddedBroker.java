@@ -118,6 +118,11 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   }
 
   @Override
+  public void remove(String table, String key) {
+    broker.table(table).remove(key, Table.NOBODY);
+  }
+
+  @Override
   public void close() {
     // Clear the interrupt status, or closing would not wait for clients' acknowledgements.
     boolean interrupted = Thread.interrupted();
