@@ -27,7 +27,7 @@ final class PublishLane {
   private final String topic;
   private final long producer;
   private final byte[] topicUtf8;
-  private final Deque<PublishFrame> frames = new ArrayDeque<>();
+  private final Deque<PublishFrame> frames = new ArrayDeque<>(1);
   private @Nullable PublishFrame open;
   private @Nullable BlipException refusal;
   private int lastBytes;

@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
 final class SessionFeed extends Feed {
   private static final int FEWEST_ROUTES = 4;
 
-  /** The cache of routes is cleared at this size, because topics come and go. */
+  /** The cache of routes is cleared at this size. */
   private static final int MAX_ROUTES = 4_096;
+
+  private static final int MIN_SWEEP_SIZE = 64;
 
   private final DeliveryFlow flow;
 
@@ -31,6 +33,9 @@ final class SessionFeed extends Feed {
   private @Nullable GrantedSubscription shared;
 
   private @Nullable IntObjectHashMap<Route> routes;
+
+  /** At this size, the routes of deleted topics are removed. */
+  private int sweepAtSize = MIN_SWEEP_SIZE;
 
   /** The ranges to settle after the current poll or read, each as cursor, from and to. */
   private final List<long[]> settled = new ArrayList<>(0);
@@ -66,6 +71,15 @@ final class SessionFeed extends Feed {
     letGo();
     settleNow();
     flow.acknowledgements().settled();
+    IntObjectHashMap<Route> known = routes;
+    if (known != null && known.size() >= sweepAtSize) {
+      Set<Integer> live = new HashSet<>(known.keySet());
+      consumer().removeGoneCursors(live);
+      var kept = new IntObjectHashMap<Route>(FEWEST_ROUTES);
+      live.forEach(cursor -> kept.put(cursor, known.get(cursor)));
+      routes = kept;
+      sweepAtSize = MIN_SWEEP_SIZE + 2 * kept.size();
+    }
   }
 
   @Override
@@ -91,6 +105,7 @@ final class SessionFeed extends Feed {
     if (known == null || known.size() > MAX_ROUTES) {
       known = new IntObjectHashMap<>(FEWEST_ROUTES);
       routes = known;
+      sweepAtSize = MIN_SWEEP_SIZE;
     }
     Route route = known.get(cursor.id());
     if (route == null) {

@@ -107,8 +107,17 @@ public final class ProducerDeduplication {
     /** The highest sequence that a range can hold; the next one means the same batch anyway. */
     private static final long LAST = Long.MAX_VALUE - 1;
 
-    private final Map<Long, List<Duplicate>> underWay = new HashMap<>();
-    private final SettledRanges stored = new SettledRanges(0);
+    /** Null while nothing is under way. Most remembered producers are idle or gone. */
+    private @Nullable Map<Long, List<Duplicate>> underWay;
+
+    /** The stored numbers while they form a single range; the end is exclusive. */
+    private long start;
+
+    private long end;
+
+    /** Replaces that range once the stored numbers have a gap. */
+    private @Nullable SettledRanges scattered;
+
     private boolean forgotten;
 
     synchronized void recover(long sequence) {
@@ -129,6 +138,7 @@ public final class ProducerDeduplication {
     }
 
     synchronized void checkpoint(long id, Consumer<LogRecord> log) {
+      SettledRanges stored = asRanges();
       List<Long> all = stored.toList();
       List<Long> numbers = new ArrayList<>(all.size());
       for (int i = 0; i < all.size(); i += 2) {
@@ -144,19 +154,20 @@ public final class ProducerDeduplication {
     /** Stops counting this producer's ranges, because it has been evicted. */
     synchronized void forget() {
       forgotten = true;
-      ranges.addAndGet(-stored.size());
+      ranges.addAndGet(scattered == null ? 0 : -scattered.size());
     }
 
     @Nullable PublishListener admit(Publication publication, PublishListener listener) {
       long sequence = publication.sequence();
       Duplicate duplicate = new Duplicate(publication, listener);
       synchronized (this) {
-        List<Duplicate> copies = underWay.get(sequence);
+        List<Duplicate> copies = underWay == null ? null : underWay.get(sequence);
         if (copies != null) {
           copies.add(duplicate);
           return null;
         }
-        if (!stored.contains(Math.min(sequence, LAST))) {
+        if (!isStored(Math.min(sequence, LAST))) {
+          underWay = underWay == null ? new HashMap<>(2) : underWay;
           underWay.put(sequence, new ArrayList<>(0));
           return new Recording(this, sequence, listener);
         }
@@ -168,7 +179,7 @@ public final class ProducerDeduplication {
     void confirmed(long sequence, Durability durability) {
       List<Duplicate> copies;
       synchronized (this) {
-        copies = underWay.remove(sequence);
+        copies = answered(sequence);
         stored(sequence);
       }
       if (copies != null) {
@@ -179,7 +190,7 @@ public final class ProducerDeduplication {
     void refused(long sequence, ErrorCode code, String message) {
       List<Duplicate> copies;
       synchronized (this) {
-        copies = underWay.remove(sequence);
+        copies = answered(sequence);
       }
       if (copies != null) {
         copies.forEach(copy -> copy.refuse(code, message));
@@ -195,10 +206,44 @@ public final class ProducerDeduplication {
       add(Publication.isWhole(sequence) ? sequence - Publication.WHOLE : last, last + 1);
     }
 
+    private @Nullable List<Duplicate> answered(long sequence) {
+      if (underWay == null) {
+        return null;
+      }
+      List<Duplicate> copies = underWay.remove(sequence);
+      underWay = underWay.isEmpty() ? null : underWay;
+      return copies;
+    }
+
+    private boolean isStored(long sequence) {
+      return scattered == null
+          ? sequence < 0 || (sequence >= start && sequence < end)
+          : scattered.contains(sequence);
+    }
+
+    private SettledRanges asRanges() {
+      if (scattered != null) {
+        return scattered;
+      }
+      var single = new SettledRanges(0);
+      single.add(start, end);
+      return single;
+    }
+
     private void add(long from, long to) {
-      int before = stored.size();
+      if (to <= Math.max(0, from)) {
+        return;
+      }
+      if (scattered == null && (start == end || (from <= end && to >= start))) {
+        start = start == end ? from : Math.min(start, from);
+        end = Math.max(end, to);
+        return;
+      }
+      int before = scattered == null ? 0 : scattered.size();
+      SettledRanges stored = asRanges();
+      scattered = stored;
       stored.add(from, to);
-      while (stored.size() > MAX_RANGES || (stored.size() > FEW_RANGES && isFirstOld())) {
+      while (stored.size() > MAX_RANGES || (stored.size() > FEW_RANGES && isFirstOld(stored))) {
         stored.forgetFirst();
       }
       if (!forgotten) {
@@ -206,7 +251,7 @@ public final class ProducerDeduplication {
       }
     }
 
-    private boolean isFirstOld() {
+    private static boolean isFirstOld(SettledRanges stored) {
       return stored.end() - stored.firstEnd() > BATCHES << Publication.PART_BITS;
     }
   }
