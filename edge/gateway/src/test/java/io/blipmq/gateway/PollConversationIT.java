@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.Broker;
+import io.blipmq.core.registry.Registry;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.FrameDescriptor;
 import io.blipmq.wire.PollFrame;
 import io.blipmq.wire.PollFrameCodec;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -160,6 +163,25 @@ final class PollConversationIT {
       peer.send(out -> PollFrameCodec.ack(out, 1, 1)).expectSilence();
       server.advance(Duration.ofSeconds(100));
       peer.send(out -> PollFrameCodec.poll(out, 73, 1)).expectSilence();
+    }
+  }
+
+  @Test
+  void tagsWrapWhenOffsetsOutgrowThem() throws Exception {
+    long lastTag = (1L << 48) - 1;
+    Field registry = Broker.class.getDeclaredField("registry");
+    registry.setAccessible(true);
+    ((Registry) registry.get(server.broker())).topics().floors().raise("demo", lastTag - 1);
+    long[] tags = {lastTag, 0, 1};
+    try (Peer peer = Peer.polling(server.port())) {
+      subscribe(peer, "demo", 1, 1);
+      for (long tag : tags) {
+        publish(peer, "demo", QoS.AT_LEAST_ONCE, "x");
+        assertThat(poll(peer, 1, 70)).isEqualTo("1 x " + tag);
+      }
+      for (long tag : tags) {
+        peer.send(out -> PollFrameCodec.ack(out, tag, 1)).expectSilence();
+      }
     }
   }
 
