@@ -123,11 +123,18 @@ final class ExecutorTasks {
     if (queued.isEmpty() || queued.size() < unfinished.size()) {
       return false;
     }
-    if (Thread.currentThread().equals(lastThread)) {
+    Thread last = lastThread;
+    if (Thread.currentThread().equals(last)) {
       queued.forEach(Task::run);
       return false;
     }
-    return !isPool(pool -> !pool.isShutdown()) || isPoolWorker();
+    if (isPool(ExecutorService::isTerminated)) {
+      refuseDropped();
+      return false;
+    }
+    boolean tellsOfItsEnd = isPool(pool -> !pool.isTerminated());
+    boolean hasOtherThread = last != null && (last.isVirtual() || last.isAlive());
+    return !hasOtherThread && (!tellsOfItsEnd || isPoolWorker());
   }
 
   private static boolean isPoolWorker() {

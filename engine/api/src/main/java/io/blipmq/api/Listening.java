@@ -133,7 +133,8 @@ public final class Listening implements AutoCloseable {
    *
    * <p>On the executor's thread that ran the last call, this method runs the queued calls itself.
    * If the executor may have dropped them, or may need the calling thread, and starts none for five
-   * seconds, this method returns and leaves them queued.
+   * seconds, this method returns and leaves them queued. It keeps waiting if the thread of the last
+   * call is alive or virtual.
    *
    * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
    * will be lost.

@@ -1,0 +1,67 @@
+package io.blipmq.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** When a closing listener may stop waiting for a call that is queued behind other work. */
+final class ExecutorTasksTest {
+  private final ExecutorService pool = Executors.newSingleThreadExecutor();
+  private final CompletableFuture<Void> otherWork = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
+
+  @AfterEach
+  void close() {
+    otherWork.complete(null);
+    pool.close();
+  }
+
+  private void queueBehindOtherWork(ExecutorTasks tasks) {
+    var began = new CompletableFuture<Void>();
+    pool.execute(() -> {
+      began.complete(null);
+      otherWork.join();
+    });
+    began.join();
+    tasks.submit(() -> {}, refused::complete);
+  }
+
+  @Test
+  void aBusyExecutorIsNotStuckForAnyOtherThread() throws Exception {
+    var tasks = new ExecutorTasks(task -> pool.execute(task));
+    tasks.submit(() -> {}, refused::complete);
+    queueBehindOtherWork(tasks);
+
+    assertThat(tasks.runOrFindStuck()).isFalse();
+    try (ExecutorService another = Executors.newSingleThreadExecutor()) {
+      assertThat(another.submit(tasks::runOrFindStuck).get()).isFalse();
+    }
+  }
+
+  @Test
+  void aPoolThatFinishesItsQueueIsNotStuck() throws Exception {
+    var tasks = new ExecutorTasks(pool);
+    queueBehindOtherWork(tasks);
+    pool.shutdown();
+
+    var stuck = CompletableFuture.supplyAsync(tasks::runOrFindStuck, Thread.ofPlatform()::start);
+
+    assertThat(stuck.get()).isFalse();
+  }
+
+  @Test
+  void aCallThatIsDroppedDuringTheWaitIsRefused() {
+    var tasks = new ExecutorTasks(pool);
+    queueBehindOtherWork(tasks);
+    pool.shutdownNow();
+    close();
+
+    tasks.runOrFindStuck();
+
+    assertThat(refused).isDone();
+  }
+}
