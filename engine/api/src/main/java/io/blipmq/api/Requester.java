@@ -247,21 +247,16 @@ public final class Requester implements AutoCloseable {
 
     @Override
     void ended(@Nullable Throwable why) {
-      if (why == null || DeliveryIterator.isOrderly(why)) {
-        failAll(null);
-      } else {
+      if (why != null && !DeliveryIterator.isOrderly(why)) {
         Listening.logEnd(why);
-        failAll(why);
       }
+      failAll();
     }
   }
 
-  private void failAll(@Nullable Throwable why) {
-    BlipException reason =
-        why instanceof BlipException blip
-            ? blip
-            : new BlipException.Closed("the requester is closed; open another one");
-    end = end == null ? reason : end;
+  private void failAll() {
+    BlipException reason = new BlipException.Closed("the requester is closed; open another one");
+    end = reason;
     waiting.values().forEach(answer -> answer.fail(reason));
   }
 
@@ -275,7 +270,7 @@ public final class Requester implements AutoCloseable {
    */
   @Override
   public void close() {
-    failAll(null);
+    failAll();
     answers.close();
   }
 

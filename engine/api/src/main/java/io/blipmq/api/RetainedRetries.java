@@ -35,6 +35,14 @@ final class RetainedRetries {
           one.message().createdMillis(),
           one.isRetained());
     }
+
+    /** Returns whether this change is earlier than another, as after a seek. */
+    boolean precedes(Value other) {
+      return !current
+          && partition == other.partition
+          && offset < other.offset
+          && createdMillis <= other.createdMillis;
+    }
   }
 
   private record Attempts(Value value, int failed) {}
@@ -68,6 +76,7 @@ final class RetainedRetries {
     Attempts older = unapplied.put(delivery.topic(), new Attempts(new Value(delivery), 0));
     if (older != null
         && !older.value().current()
+        && !new Value(delivery).precedes(older.value())
         && superseded.add(older.value())
         && superseded.size() > MAX_SUPERSEDED) {
       superseded.removeFirst();

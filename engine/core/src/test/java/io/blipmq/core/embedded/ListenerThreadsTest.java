@@ -13,6 +13,7 @@ import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Requester;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import java.time.Duration;
@@ -212,6 +213,16 @@ final class ListenerThreadsTest {
   }
 
   @Test
+  void aRequesterWhoseReplyTopicIsDeletedIsClosed() throws Exception {
+    bus.publish(Requester.DEFAULT_INBOX, "an earlier reply");
+    try (Requester requester = bus.requester()) {
+      var answer = requester.requestAsync("t", Message.of("?"), LONG);
+      bus.topics().delete(Requester.DEFAULT_INBOX);
+      assertThat(catchThrowable(answer::join)).hasCauseInstanceOf(BlipException.Closed.class);
+    }
+  }
+
+  @Test
   void repliesAndTimeoutsNeedNeitherTheCommonPoolNorABlockedCallback() throws Exception {
     var busy = new CountDownLatch(1);
     try (Requester requester = bus.requester()) {
@@ -257,6 +268,28 @@ final class ListenerThreadsTest {
     bus.subscribe("t", SubscribeOptions.unnamed().withRetained())
         .listen(single, QUIET, this::failFirst);
     expect("current", "current");
+  }
+
+  @Test
+  void aReplayEndsWithTheNewestValueAlthoughThatHasFailedBefore() throws Exception {
+    Consumer values =
+        bus.subscribe("t", SubscribeOptions.unnamed().withRetained().withMaxRetries(0));
+    values.listen(
+        single,
+        QUIET,
+        value -> {
+          see(value);
+          if (seen.size() == 2) {
+            throw new IllegalStateException("busy");
+          }
+        });
+    publish("old", "new");
+    await().atMost(LONG).until(() -> values.position().committed() == 2);
+
+    values.seek(new StartPosition.Earliest()).join();
+
+    await().atMost(LONG).until(() -> values.position().committed() == 2);
+    assertThat(seen).containsExactly("old", "new", "old", "new");
   }
 
   private void failFirst(Delivery delivery) {
