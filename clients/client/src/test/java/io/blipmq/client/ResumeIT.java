@@ -12,6 +12,7 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Requester;
 import io.blipmq.api.Settlement;
@@ -229,6 +230,31 @@ final class ResumeIT {
 
     await().atMost(LONG).until(() -> consumer.position().committed() == 4);
     assertThat(seen).containsExactlyInAnyOrder("runs", "fails", "later", "waits", "fails");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"AT_MOST_ONCE", "AT_LEAST_ONCE"})
+  void aBacklogThatHasDroppedNewMessagesIsNotRepeated(QoS qos) throws Exception {
+    Consumer consumer =
+        client.subscribe(
+            "t/#",
+            told.withQos(qos)
+                .withPrefetch(4)
+                .withCapacity(20)
+                .withOverflow(OverflowPolicy.DROP_NEW));
+    // One poll takes a message that moves the bookmark, and then part of the backlog.
+    outage(() -> {
+      publish("t/calm", "0");
+      publish("t/busy", IntStream.range(1, 40).mapToObj(String::valueOf).toArray(String[]::new));
+    });
+    finishThrough(consumer, "9");
+
+    outage(() -> {});
+    finishThrough(consumer, "15");
+
+    assertThat(seen)
+        .filteredOn(text -> !text.equals("gap"))
+        .isEqualTo(IntStream.range(0, 16).mapToObj(String::valueOf).toList());
   }
 
   @Test

@@ -39,13 +39,8 @@ final class Ledger {
     seen.set(number);
     running++;
     scope.check(
-        !handled.get(number) || program.mayRepeat() || program.resumesEarly(),
-        "a handled message came again",
-        number);
-    scope.check(
-        first || program.isReliable() || program.resumesEarly(),
-        "a QoS 0 message came twice",
-        number);
+        !handled.get(number) || program.mayRepeat(), "a handled message came again", number);
+    scope.check(first || program.isReliable(), "a QoS 0 message came twice", number);
     if (program.promisesOrder()) {
       scope.check(
           running <= program.readers().getFirst().concurrency(), "too many calls at once", running);

@@ -110,11 +110,6 @@ record Program(Route route, List<Style> readers, Behavior behavior, Load load, L
     return load.policy() == OverflowPolicy.DROP_NEW || uses(Way.MATCHING);
   }
 
-  /** The manual allows repeats after a bookmark of a subscription that drops new messages. */
-  boolean resumesEarly() {
-    return cuts() && overflows() && !route.grouped() && load.policy() == OverflowPolicy.DROP_NEW;
-  }
-
   boolean promisesGaps() {
     return !route.grouped() && !replacesConsumer() && !breaksExecutor();
   }

@@ -92,7 +92,8 @@ final class ResumableSubscription extends PushSubscription implements Subscriber
 
   private void writeBookmark() {
     String bookmark = subscriber().bookmark().orElse(lastBookmark);
-    if (!bookmark.equals(lastBookmark)) {
+    // A client forgets the deliveries before a bookmark, and could not recognize their repeats.
+    if (!bookmark.equals(lastBookmark) && !subscriber().bookmarkLags()) {
       lastBookmark = bookmark;
       write(new ServerFrame.Bookmark(id(), bookmark));
     }

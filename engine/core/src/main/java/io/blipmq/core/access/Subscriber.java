@@ -307,6 +307,11 @@ public final class Subscriber {
         : Optional.of(state.bookmark(epoch.getAsLong()).text());
   }
 
+  /** See {@link SubscriberState#bookmarkLags}. */
+  public boolean bookmarkLags() {
+    return state.bookmarkLags();
+  }
+
   /** Moves the bookmark over filtered messages and idle time. Call it outside a poll. */
   public void advance() {
     state.advance();

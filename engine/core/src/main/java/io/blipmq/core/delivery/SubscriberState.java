@@ -2,6 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -48,6 +49,7 @@ public final class SubscriberState {
   private @Nullable Resumption resumption;
 
   private boolean scanOwed;
+  private boolean marksLag;
 
   /** Whether a value was cleared without a message since the last scan began. */
   private volatile boolean rescanDue;
@@ -100,6 +102,7 @@ public final class SubscriberState {
       boolean live =
           start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
       resumption = null;
+      marksLag = false;
       passed = Mark.START;
       if (live) {
         long through = finishedThrough(false);
@@ -205,6 +208,11 @@ public final class SubscriberState {
       }
       tellGap();
       if (!keepsMarks || !ordered || !isFirstDelivery(cursor, offset)) {
+        marksLag |=
+            keepsMarks
+                && ordered
+                && attempt == 1
+                && subscription.settings().overflow() == OverflowPolicy.DROP_NEW;
         return sink.accept(cursor, offset, attempt, qos, message);
       }
       Mark finishedBefore = finished;
@@ -220,6 +228,7 @@ public final class SubscriberState {
         passed = passedBefore;
         return false;
       }
+      marksLag = false;
       if (resumption != null && resumption.endsBefore(finished)) {
         resumption = null;
       }
@@ -282,6 +291,14 @@ public final class SubscriberState {
     return new Bookmark(epoch, finished, passed, unfinished, scanOwed || rescanDue);
   }
 
+  /**
+   * Returns whether the bookmark lies before messages that the sink has got. A backlog that drops
+   * new messages keeps the old ones without their arrival numbers, so they move no mark.
+   */
+  public boolean bookmarkLags() {
+    return marksLag;
+  }
+
   /** Moves the bookmark up to the next message that the subscriber may get. */
   public void advance() {
     subscription.lock.run(() -> {
@@ -291,6 +308,7 @@ public final class SubscriberState {
       }
       if (through >= Math.max(1, lastOld(replay)) && !gaps.hasUntold() && consumer.ended == null) {
         finished = finished.max(Mark.through(through));
+        marksLag = false;
       }
     });
   }
