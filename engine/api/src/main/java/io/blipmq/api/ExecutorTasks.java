@@ -67,8 +67,17 @@ final class ExecutorTasks {
         .filter(task -> Thread.currentThread().equals(task.owner.get()));
   }
 
-  /** Submits work behind the executor's other tasks; returns false if it has no room for that. */
+  /**
+   * Submits work behind the executor's other tasks; returns false if it may have no room. A full
+   * executor may discard the work, or block until the current task ends.
+   */
   boolean requeue(Runnable work) {
+    if (!isPool(
+        pool ->
+            !(pool instanceof ThreadPoolExecutor known)
+                || known.getQueue().remainingCapacity() > 0)) {
+      return false;
+    }
     Task task = enqueue(new Task(work, ignored -> {}));
     return task.execute() == null || !withdraw(task);
   }

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** When a closing listener may stop waiting for a call that is queued behind other work. */
+/** When a closing listener may stop waiting for a queued call, and when a task may yield. */
 final class ExecutorTasksTest {
   private final ExecutorService pool = Executors.newSingleThreadExecutor();
   private final CompletableFuture<Void> otherWork = new CompletableFuture<>();
@@ -63,5 +66,15 @@ final class ExecutorTasksTest {
     tasks.runOrFindStuck();
 
     assertThat(refused).isDone();
+  }
+
+  @Test
+  void aTaskDoesNotYieldToAnExecutorThatMayBlockOrDiscard() {
+    assertThat(new ExecutorTasks(task -> pool.execute(task)).requeue(() -> {})).isFalse();
+    try (var noQueue =
+        new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>())) {
+      assertThat(new ExecutorTasks(noQueue).requeue(() -> {})).isFalse();
+    }
+    assertThat(new ExecutorTasks(pool).requeue(() -> {})).isTrue();
   }
 }
