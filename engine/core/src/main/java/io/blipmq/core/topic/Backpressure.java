@@ -125,6 +125,20 @@ final class Backpressure {
     return visible;
   }
 
+  /**
+   * Whether memory is nearly full, and more than a backlog's share of it holds unread messages that
+   * cannot give way. The topic then counts as full, which leaves room for the others.
+   */
+  boolean crowdsOutOthers(MemoryBudget budget, long visible) {
+    if (!topicHoldsBack() || budget.usedBytes() <= budget.limitBytes() / 8 * 7) {
+      return false;
+    }
+    long held = heldInMemoryFrom(visible);
+    return held < visible
+        && chain.bytes() - Math.max(history.bytesBefore(held), bytesBefore(last()))
+            > budget.backlogShareBytes();
+  }
+
   /** The reader that is furthest behind, without the passive ones; null if there is none. */
   @Nullable PartitionReader last() {
     PartitionReader last = null;

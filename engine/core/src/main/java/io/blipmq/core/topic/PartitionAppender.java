@@ -432,7 +432,9 @@ final class PartitionAppender {
   }
 
   private boolean fitsRetention(int messages, long cost) {
-    return backpressure.fitsRetention(messages, cost, partition.visible());
+    long visible = partition.visible();
+    return backpressure.fitsRetention(messages, cost, visible)
+        && !(services.journaled() && backpressure.crowdsOutOthers(services.budget(), visible));
   }
 
   /**

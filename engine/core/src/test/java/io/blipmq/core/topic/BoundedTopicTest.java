@@ -22,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BoundedTopicTest {
@@ -311,6 +312,31 @@ class BoundedTopicTest {
       }
       assertThat(fewest).as("seed " + seed).isPositive();
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"BLOCK", "FAIL"})
+  void unreadMessagesThatMustStayInMemoryLeaveRoomForOtherTopics(WhenFull policy) {
+    Engine small = Engine.on(BrokerConfig.defaults(8 << 20), new MemoryLog());
+    small.broker.admin().create("t", most(10_000, policy));
+    small.reader("t", SubscribeOptions.group("g")).close();
+    small.reader("other", SubscribeOptions.group("g")).close();
+    Answer last;
+    do {
+      last = small.publish("t", Engine.qos0("x".repeat(20_000)));
+      small.advance(Duration.ofMillis(5));
+    } while (last.confirmation != null);
+
+    for (int i = 0; i < 50; i++) {
+      small.publish("other", Message.of(new byte[200_000])).confirmed();
+    }
+    assertThat(last.isOpen()).isEqualTo(policy == WhenFull.BLOCK);
+    Reader reader = small.reader("t", SubscribeOptions.group("g"));
+    for (int i = 0; i < 400; i++) {
+      reader.poll();
+      small.advance(Duration.ofMillis(5));
+    }
+    (policy == WhenFull.BLOCK ? last : small.publish("t", Engine.qos0("x"))).confirmed();
   }
 
   /** With journaled messages first, the group is reading the journal when the others arrive. */
