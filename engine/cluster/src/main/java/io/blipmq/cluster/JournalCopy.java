@@ -59,9 +59,13 @@ final class JournalCopy implements JournalReceiver {
       for (StoredFile file : source.files()) {
         String sum = HexFormat.of().formatHex(source.sha256(file));
         sums.put(file.name(), sum);
+        Path arriving = incoming.incoming(file.name());
         Path path = incoming.current(file.name());
-        if (!isThere(path, file, sum)) {
-          path = incoming.incoming(file.name());
+        if (isThere(path, file, sum)) {
+          // What an earlier attempt left under this name would replace the right file.
+          Files.deleteIfExists(arriving);
+        } else {
+          path = arriving;
           fetch(source, file, path, sum, copied);
         }
         if (!terms.acceptsDamage() && isDamaged(path)) {

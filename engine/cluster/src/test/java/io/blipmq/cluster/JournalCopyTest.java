@@ -67,6 +67,17 @@ final class JournalCopyTest {
   }
 
   @Test
+  void keepsAMatchingFileInsteadOfThePartThatAnotherNodeSent() throws IOException {
+    try (Journal journal = openWith(source, 50)) {
+      assertThat(copy(journal, false)).isTrue();
+      Files.writeString(
+          Files.createDirectory(target.resolve("incoming")).resolve(SEGMENT), "other");
+      assertThat(copy(journal, false)).isTrue();
+    }
+    assertThat(RecordCheck.of(target.resolve(SEGMENT)).nextId()).isEqualTo(52);
+  }
+
+  @Test
   void replacesThePartOfAFileThatAnotherNodeSent() throws IOException {
     Files.writeString(Files.createDirectory(target.resolve("incoming")).resolve(SEGMENT), "other");
     try (Journal journal = openWith(source, 50)) {
