@@ -134,9 +134,10 @@ public final class IncomingJournal implements AutoCloseable {
     return NAME.matcher(name).matches();
   }
 
-  /** Returns the file names of the current journal. */
+  /** Returns the file names of the current journal. Markers alone are no journal. */
   public List<String> names() throws IOException {
-    return names(folder, NAME);
+    List<String> names = names(folder, NAME);
+    return names.stream().allMatch(JournalMarker::isMarker) ? List.of() : names;
   }
 
   private static List<String> names(Path folder, Pattern pattern) throws IOException {
@@ -165,6 +166,9 @@ public final class IncomingJournal implements AutoCloseable {
     if (!Files.exists(incoming)) {
       if (names().isEmpty()) {
         mark();
+        for (String leftover : names(folder, Pattern.compile(NAME + "|definitions"))) {
+          JournalFiles.delete(current(leftover));
+        }
       }
       Files.createDirectories(incoming);
     }

@@ -41,6 +41,10 @@ public enum JournalMarker {
         && JournalFiles.NAME.matcher(name).matches();
   }
 
+  static boolean isMarker(String name) {
+    return IDENTITY.matches(name) || CLEAN_END.matches(name);
+  }
+
   /** Returns the value in a folder with these files; the highest, if a crash has left several. */
   public OptionalLong find(Collection<String> names) {
     return names.stream()
