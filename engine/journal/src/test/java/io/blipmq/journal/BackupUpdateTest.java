@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.Backup;
+import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.BackupSource;
 import io.blipmq.api.internal.IncomingJournal;
@@ -14,11 +15,14 @@ import io.blipmq.journal.format.SegmentDescriptor;
 import io.blipmq.journal.recovery.RecoveryPolicy;
 import io.blipmq.journal.tool.OfflineJournal;
 import io.blipmq.journal.tool.Progress;
+import io.blipmq.journal.tool.Repair;
+import io.blipmq.journal.tool.RepairStep;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -181,6 +185,31 @@ final class BackupUpdateTest {
       Files.delete(folder.resolve(at.journal().segments().getLast().file()));
       assertThat(backup.inspect(Progress.NONE).hasLoss()).isTrue();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void damageInABackupWithoutSyncMarksCostsOneRecord(boolean repaired) throws IOException {
+    try (Journal journal = LogOnDisk.open(LogOnDisk.config("none"), new MemoryDisk())) {
+      LogOnDisk.append(journal, "one", "two", "three");
+      backUp(journal, true);
+    }
+    byte[] bytes = Files.readAllBytes(folder.resolve(FIRST));
+    bytes[LogOnDisk.endOf("one", "two") - 1] ^= 1;
+    Files.write(folder.resolve(FIRST), bytes);
+    if (repaired) {
+      try (Repair repair = Repair.open(folder)) {
+        for (RepairStep step : Repair.steps(repair.inspect(Progress.NONE))) {
+          repair.apply(step);
+        }
+      }
+    }
+
+    List<String> read = new ArrayList<>();
+    try (Journal journal = Journal.open(JournalConfig.of(folder, new FsyncPolicy.None()))) {
+      journal.replay((record, _) -> read.add(LogOnDisk.text(record)));
+    }
+    assertThat(read).containsExactly("one", "three");
   }
 
   @Test

@@ -17,6 +17,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Segments before the last checkpoint that are not what they were: a start does not read them. */
 final class LostSegmentTest {
@@ -123,6 +125,28 @@ final class LostSegmentTest {
   void oneThatIsMissingIsReportedWithItsOffsets() throws Exception {
     disk.delete(segment(2));
     check("is missing", "orders partition 0 offsets 6 to 8");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SALVAGE, true, 6", "SALVAGE, false, 8", "STRICT, true, 6", "STRICT, false, 8"})
+  void soIsALossBeforeACleanStopThatLeftNoSyncMark(RecoveryPolicy policy, boolean whole, int first)
+      throws Exception {
+    var running = new MemoryDisk();
+    fill(open(SALVAGE, running), Durability.MEMORY);
+    MemoryDisk killed = running.afterProcessEnd();
+    open(SALVAGE, killed).close();
+    String name = segmentOf(killed, 2);
+    if (whole) {
+      killed.delete(name);
+    } else {
+      byte[] bytes = killed.content(name);
+      bytes[bytes.length - 100] ^= 1;
+      killed.put(name, bytes);
+    }
+
+    try (Journal journal = open(SALVAGE.withRecovery(policy), killed)) {
+      assertThat(journal.health().reason()).containsPattern("orders partition 0 offsets? " + first);
+    }
   }
 
   @Test

@@ -23,15 +23,15 @@ import java.util.Random;
 
 /**
  * Flips a bit among the old records of a history's journal, and compares the brokers that start on
- * a damaged and an intact copy. The damaged one must start, change no message, report any loss, and
- * give no old message to a new topic.
+ * a damaged and an intact copy. The damaged one must start, change no message, keep the later
+ * records, report any loss, and give no old message to a new topic.
  */
 record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random) {
   private static final int NEW_TOPICS = 4;
 
   private record Place(long topic, int partition, long offset) {}
 
-  private record Contents(Map<Place, String> messages, boolean reportsDamage) {}
+  private record Contents(Map<Place, String> messages, boolean reportsDamage, boolean cutOff) {}
 
   void check(Journal journal) {
     SimulationDisk stopped;
@@ -49,6 +49,7 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
     Contents intact = read(stopped.afterPowerCut());
     flipBit(disk, segments.get(random.nextInt(segments.size() - 1)));
     Contents damaged = read(disk);
+    assertThat(damaged.cutOff).as("intact records cut off behind the damage").isFalse();
     assertThat(intact.reportsDamage).as("damage on the intact copy").isFalse();
     intact.messages.forEach((place, text) -> {
       if (damaged.messages.containsKey(place) || !damaged.reportsDamage) {
@@ -90,7 +91,10 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
         assertThat(read(journal, fresh, 0, Long.MAX_VALUE)).as("a new topic").isEmpty();
       }
       SimulationTrace.say("the copy has %d messages; %s", messages.size(), journal.health());
-      return new Contents(messages, !journal.damages().isEmpty());
+      boolean cutOff = disk.names().stream().anyMatch(name -> name.startsWith("unsynced-"));
+      return new Contents(messages, !journal.damages().isEmpty(), cutOff);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

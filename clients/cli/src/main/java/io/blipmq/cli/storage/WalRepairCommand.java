@@ -53,7 +53,7 @@ public final class WalRepairCommand implements Callable<Integer> {
 
   private int plan() throws IOException {
     try (OfflineJournal journal = folder.open(blipmq)) {
-      Inspection inspection = journal.inspect(folder.progress(blipmq, "reading"));
+      Inspection inspection = journal.inspectForSalvage(folder.progress(blipmq, "reading"));
       List<RepairStep> steps = Repair.steps(inspection);
       var report = new RepairReport(blipmq.shell().out(), blipmq.json());
       for (RepairStep step : steps) {

@@ -45,7 +45,9 @@ public final class WalVerifyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (OfflineJournal journal = folder.open(blipmq)) {
-      Inspection inspection = journal.inspect(folder.progress(blipmq, "verifying"));
+      var progress = folder.progress(blipmq, "verifying");
+      Inspection inspection =
+          failOnLoss ? journal.inspectForSalvage(progress) : journal.inspect(progress);
       new WalReport(blipmq.shell().out(), blipmq.json()).verify(inspection);
       if (inspection.isDamaged()) {
         long places =

@@ -37,11 +37,16 @@ public final class CleanEnd {
     }
   }
 
+  /** Returns the id through which the last clean stop or a backup has synced; 0 if unknown. */
+  public static long lastId(Disk disk) throws IOException {
+    return JournalMarker.CLEAN_END.find(disk.names()).orElse(0);
+  }
+
   /**
    * Returns how many records of the last clean stop are missing from a journal with this next id.
    */
   public static long missing(Disk disk, long nextId) throws IOException {
-    return Math.max(0, JournalMarker.CLEAN_END.find(disk.names()).orElse(0) + 1 - nextId);
+    return Math.max(0, lastId(disk) + 1 - nextId);
   }
 
   /**

@@ -152,8 +152,8 @@ final class OlderSegments {
     for (SegmentAudit.Hole hole :
         SegmentAudit.of(disk, id, size, listed.nextId()).holes().values()) {
       if (hole.kind() == SegmentAudit.Kind.DAMAGE && hole.firstLostId() > synced) {
+        report(new Damage(id, hole.from(), hole.firstLostId(), hole.lostRecords()), hole.to());
         writeGap(id, hole);
-        logUnsynced(id, hole.from(), hole.firstLostId(), hole.lostRecords());
       }
     }
   }
@@ -162,21 +162,30 @@ final class OlderSegments {
   private void cutUnsynced(SegmentLoss loss) throws IOException {
     String name = SegmentDescriptor.name(loss.segment());
     long size = sizes.getOrDefault(loss.segment(), 0L);
+    report(loss.damage(), size);
     if (size > 0) {
       salvage.cutUnsynced(name, loss.end(), size);
     }
     writeGap(loss);
-    logUnsynced(loss.segment(), loss.end(), loss.firstLostId(), loss.lostRecords());
   }
 
-  private static void logUnsynced(long segment, long at, long firstLostId, long lostRecords) {
+  /**
+   * Reports a hole that no sync mark covers, and that ends at a position. It is damage if a clean
+   * stop has synced it, but no recovery policy refuses it.
+   */
+  private void report(Damage hole, long to) throws IOException {
+    String name = SegmentDescriptor.name(hole.segment());
+    if (hole.firstLostId() <= CleanEnd.lastId(disk)) {
+      new Salvage(disk, RecoveryPolicy.SALVAGE, health).setAside(name, hole.offset(), to, hole);
+      return;
+    }
     LOG.warn(
         "event=journal_unsynced_lost segment={} offset={} first_lost={}"
             + " lost_records={} reason=\"lost in a power cut before it was synced\"",
-        SegmentDescriptor.name(segment),
-        at,
-        firstLostId,
-        lostRecords);
+        name,
+        hole.offset(),
+        hole.firstLostId(),
+        hole.lostRecords());
   }
 
   private void writeGap(long id, SegmentAudit.Hole hole) throws IOException {

@@ -65,6 +65,7 @@ public final class Replay {
   private final Checkpoints checkpoints;
   private final TopicNames names;
   private final Losses losses;
+  private final RecoveryPolicy policy;
   private final Salvage salvage;
   private final SegmentReader reading = new SegmentReader();
 
@@ -116,6 +117,7 @@ public final class Replay {
     this.checkpoints = checkpoints;
     this.names = names;
     this.reader = reader;
+    this.policy = policy;
     losses = new Losses(names);
     salvage = new Salvage(disk, policy, health);
   }
@@ -280,7 +282,9 @@ public final class Replay {
   /** Returns whether the next missing record was unsynced, so that a power cut may have lost it. */
   private boolean isUnsynced(int index, long at, List<Long> ids) throws IOException {
     List<Long> rest = ids.subList(index, ids.size());
+    // Strict recovery neither skips records nor refuses for the clean end, so it ends at the hole.
     return nextId > marks.syncedId()
+        && (policy == RecoveryPolicy.STRICT || nextId > CleanEnd.lastId(disk))
         && CompactedHeader.read(disk, ids.get(index)).isEmpty()
         && nextId > SyncMarks.behind(disk, rest, at, nextId);
   }

@@ -13,7 +13,7 @@ import java.util.List;
  * @param moreLost the number of ranges left out of that list
  * @param setAside damage that earlier starts saved to files which are still there
  * @param nextId the id that the next record gets
- * @param syncedThrough the highest id in any sync mark; 0 if there is none
+ * @param syncedThrough the highest id that counts as synced; 0 if there is none
  */
 public record Inspection(
     List<SegmentSummary> segments,

@@ -68,19 +68,23 @@ final class Inspector {
 
   private long syncedThrough;
 
-  private Inspector(OfflineFolder folder, FolderReader reader, LogState state) throws IOException {
-    folder.listed().forEach(one -> listed.put(one.segment(), one));
+  private Inspector(OfflineFolder folder, FolderReader reader, LogState state, long syncedId)
+      throws IOException {
+    syncedThrough = syncedId;
+    folder.listed(syncedId).forEach(one -> listed.put(one.segment(), one));
     this.folder = folder;
     this.reader = reader;
     this.state = state;
     this.names = new Names(state);
   }
 
-  static Inspection inspect(OfflineFolder folder, Progress progress) throws IOException {
+  /** Reads a folder whose records are synced through an id, and as far as its sync marks say. */
+  static Inspection inspect(OfflineFolder folder, long syncedId, Progress progress)
+      throws IOException {
     var reader = new FolderReader(folder);
     LogState state = reader.state(Optional.empty(), Progress.NONE);
     try {
-      return new Inspector(folder, reader, state).run(progress);
+      return new Inspector(folder, reader, state, syncedId).run(progress);
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }

@@ -138,14 +138,15 @@ public final class OfflineFolder implements AutoCloseable {
   }
 
   /** Returns the segments that must exist before the checkpoint where recovery would begin. */
-  public List<ListedSegment> listed() throws IOException {
+  public List<ListedSegment> listed(long syncedId) throws IOException {
     List<Long> segments = segments();
     int start = new CheckpointFinder(disk, new SegmentReader()).find(segments);
     if (start < 0) {
       return List.of();
     }
     var listed = new ListedSegments(disk);
-    return listed.states(listed.of(segments.get(start)), SyncMarks.newest(disk, segments));
+    return listed.states(
+        listed.of(segments.get(start)), Math.max(syncedId, SyncMarks.newest(disk, segments)));
   }
 
   /** Returns the damage if the newest segments are gone in a way that no crash explains. */
@@ -158,6 +159,11 @@ public final class OfflineFolder implements AutoCloseable {
    */
   long missingAtEnd(long nextId) throws IOException {
     return CleanEnd.missing(disk, nextId);
+  }
+
+  /** Returns the id of the last record at the last clean stop; 0 if unknown. */
+  long cleanEnd() throws IOException {
+    return CleanEnd.lastId(disk);
   }
 
   /** Returns the copy of the definitions, for a pass over the log from an id on. */

@@ -34,7 +34,15 @@ public final class OfflineJournal implements AutoCloseable {
 
   /** Reads and verifies the whole journal. */
   public Inspection inspect(Progress progress) throws IOException {
-    return Inspector.inspect(folder, progress);
+    return Inspector.inspect(folder, 0, progress);
+  }
+
+  /**
+   * Like {@link #inspect}, but as a repair sees the journal: a hole before the last clean stop is
+   * damage even if no sync mark follows it.
+   */
+  public Inspection inspectForSalvage(Progress progress) throws IOException {
+    return Inspector.inspect(folder, folder.cleanEnd(), progress);
   }
 
   /** Visits the records in a range of ids, both ends included. */

@@ -34,7 +34,7 @@ public final class Repair implements AutoCloseable {
 
   /** Reads and verifies the whole journal. */
   public Inspection inspect(Progress progress) throws IOException {
-    return Inspector.inspect(repairer.reading(), progress);
+    return Inspector.inspect(repairer.reading(), repairer.reading().cleanEnd(), progress);
   }
 
   /** Returns the steps that would repair the journal, in order. */
@@ -165,7 +165,13 @@ public final class Repair implements AutoCloseable {
       case HEADER -> repairer.header(segment);
       case CUT -> repairer.cut(segment, finding.from());
       case DELETE -> repairer.delete(segment);
-      case ONLY_GAP -> repairer.onlyGap(finding.firstLostId());
+      case ONLY_GAP -> {
+        // The report of a wiped journal covers its lost end too.
+        if (repairer.reading().wiped().filter(all -> all.segment() == segment).isPresent()) {
+          repairer.acceptEnd();
+        }
+        repairer.onlyGap(finding.firstLostId());
+      }
       case ACCEPT_END -> repairer.acceptEnd();
       case INDEX -> repairer.index(segment);
     }
