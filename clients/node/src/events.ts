@@ -10,6 +10,9 @@ const BOOKMARKS = 'blipmq-bookmarks';
 /** Marks a new message that has become its topic's current value. */
 const WAS_RETAINED = 'mqtt-retain';
 
+/** No message reports that a value has expired, so a follower forgets all but this many of those. */
+const KEPT_EXPIRED = 1024;
+
 /** A notice that a follower has missed messages, or may have. */
 export class Gap {
   /** True if a message is known to be missing, and false if the broker cannot tell. */
@@ -29,20 +32,31 @@ export class Gap {
 
 /** The topics whose values a follower holds. A value that was cleared during a gap is only absent afterwards. */
 class RetainedTopics {
-  readonly #current = new Set<string>();
+  /** When each value has expired at the latest. */
+  readonly #current = new Map<string, number>();
+  #sweepAtSize = 2 * KEPT_EXPIRED;
   /** The topics that had a value before the gap, and have had none since. */
   readonly #doubtful = new Set<string>();
 
   syncing(): void {
-    for (const topic of this.#current) this.#doubtful.add(topic);
+    for (const topic of this.#current.keys()) this.#doubtful.add(topic);
     this.#current.clear();
   }
 
-  saw({ topic = '', retained, headers, payload }: Fields): void {
+  saw({ topic = '', retained, headers, payload, ttl_ms }: Fields): void {
     if (!retained && headers?.[WAS_RETAINED] === undefined) return;
     this.#doubtful.delete(topic);
-    if (payload) this.#current.add(topic);
+    if (payload) this.#remember(topic, ttl_ms ?? Infinity);
     else this.#current.delete(topic);
+  }
+
+  #remember(topic: string, ttlMillis: number): void {
+    const now = performance.now();
+    this.#current.set(topic, now + ttlMillis);
+    if (this.#current.size < this.#sweepAtSize) return;
+    const expired = [...this.#current].filter(([, end]) => end < now).sort((a, b) => a[1] - b[1]);
+    for (const [name] of expired.slice(0, -KEPT_EXPIRED)) this.#current.delete(name);
+    this.#sweepAtSize = this.#current.size + Math.max(KEPT_EXPIRED, this.#current.size / 2);
   }
 
   /** Returns a message without a payload for each value that is gone. */

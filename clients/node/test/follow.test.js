@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { Client, Queue, Topic } from 'blipmq';
+import { EventReader } from '../dist/events.js';
 import { Broker } from './support.js';
 
 const broker = new Broker();
@@ -96,4 +97,17 @@ followTest('a group on a pattern can work in publication order', async ({ prefix
   });
   await worker.close();
   assert.deepEqual(done, numbers);
+});
+
+test('only the values that expired first are forgotten', (t) => {
+  let now = 0;
+  const clock = t.mock.method(performance, 'now', () => (now += 1000));
+  const reader = new EventReader();
+  const scan = (events) => [...reader.parse(`event: syncing\ndata: {}\n\n${events.join('')}event: synced\ndata: {}\n\n`)];
+  const value = (topic, ttl) => `data: ${JSON.stringify({ topic, retained: true, payload: 'v', ttl_ms: ttl })}\n\n`;
+  scan([value('lasting'), value('long', 86_400_000), ...Array.from({ length: 5000 }, (_, i) => value(`t${i}`, 500))]);
+  clock.mock.restore();
+  const cleared = scan([]).map((message) => message.topic);
+  assert.ok(cleared.length < 3000, `${cleared.length} are remembered`);
+  for (const topic of ['lasting', 'long', 't4000', 't4999']) assert.ok(cleared.includes(topic), topic);
 });

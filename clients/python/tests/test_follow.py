@@ -1,11 +1,28 @@
 """Followers resume or are told, and keep copies of retained values."""
 
 import asyncio
+import itertools
 import queue
+import unittest
 
 from blipmq import Queue, Topic
 from blipmq._client import path
+from blipmq._events import _RetainedTopics
 from support import PATIENCE, BrokerTest, until
+
+
+class RetainedTopicsTest(unittest.TestCase):
+    def test_only_the_values_that_expired_first_are_forgotten(self) -> None:
+        topics = _RetainedTopics(itertools.count().__next__)
+        value = {"retained": True, "payload": "v"}
+        topics.saw({**value, "topic": "lasting"})
+        topics.saw({**value, "topic": "long", "ttl_ms": 86_400_000})
+        for number in range(10_000):
+            topics.saw({**value, "topic": f"t{number}", "ttl_ms": 500})
+        topics.syncing()
+        cleared = {message["topic"] for message in topics.synced()}
+        self.assertLess(len(cleared), 3_000)
+        self.assertLessEqual({"lasting", "long", "t9000", "t9999"}, cleared)
 
 
 class FollowTest(BrokerTest):

@@ -7,8 +7,10 @@ import http.client
 import inspect
 import io
 import json
+import math
 import socket
 import threading
+import time
 from collections.abc import AsyncGenerator, Callable, Generator, Iterator
 from contextlib import aclosing, contextmanager, suppress
 from dataclasses import dataclass
@@ -27,6 +29,8 @@ BOOKMARKS = "Blipmq-Bookmarks"
 LAST_EVENT_ID = "Last-Event-ID"
 # Marks a new message that has become its topic's current value.
 WAS_RETAINED = "mqtt-retain"
+# No message reports that a value has expired, so a follower forgets all but this many of those.
+KEPT_EXPIRED = 1024
 
 
 @dataclass(frozen=True)
@@ -51,22 +55,34 @@ def warning_for(topic: str) -> OnGap:
 class _RetainedTopics:
     """The topics whose values a follower holds. A value that was cleared during a gap is only absent afterwards."""
 
-    def __init__(self) -> None:
-        self._current: set[str] = set()
+    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
+        # When each value has expired at the latest.
+        self._current: dict[str, float] = {}
+        self._sweep_at_size = 2 * KEPT_EXPIRED
         # The topics that had a value before the gap, and have had none since.
         self._doubtful: set[str] = set()
 
     def syncing(self) -> None:
-        self._doubtful |= self._current
+        self._doubtful.update(self._current)
         self._current.clear()
 
     def saw(self, message: Json) -> None:
         if message.get("retained") or WAS_RETAINED in message.get("headers", ()):
             self._doubtful.discard(message["topic"])
             if message.get("payload"):
-                self._current.add(message["topic"])
+                self._remember(message["topic"], message.get("ttl_ms") or math.inf)
             else:
-                self._current.discard(message["topic"])
+                self._current.pop(message["topic"], None)
+
+    def _remember(self, topic: str, ttl_ms: float) -> None:
+        now = self._clock()
+        self._current[topic] = now + ttl_ms / 1000
+        if len(self._current) >= self._sweep_at_size:
+            expired = sorted((end, name) for name, end in self._current.items() if end < now)
+            for _, name in expired[:-KEPT_EXPIRED]:
+                del self._current[name]
+            self._sweep_at_size = len(self._current) + max(KEPT_EXPIRED, len(self._current) // 2)
 
     def synced(self) -> list[Json]:
         """Returns a message without a payload for each value that is gone."""
