@@ -77,6 +77,9 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
   /** Limits the next page, after pages were released unread. */
   private int windowBytes = LARGEST_PAGE;
 
+  /** The queue in which this reader waits for memory; null if it does not. */
+  private PageBudget.@Nullable Queue waitingIn;
+
   private boolean closed;
   private boolean failing;
 
@@ -109,6 +112,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     if (read != null) {
       walker.offset = Math.max(walker.offset, read.nextOffset);
       windowBytes = Math.min(2 * windowBytes, LARGEST_PAGE);
+      if (unackedBytes() == 0) {
+        // A consumer at QoS 0 never settles, but holds nothing either.
+        scheduler.settled(1);
+      }
     }
     walker.offset = cursor.settled().firstUnsettled(walker.offset);
     Optional<ReadPosition> memory = partition.placeInMemory(walker.offset);
@@ -178,12 +185,18 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       return;
     }
     PageBudget pages = services.pages();
-    boolean allowed = admitted || pages.admits(readsLargeMessages());
+    PageBudget.Queue queue = memoryQueue();
+    boolean allowed = admitted || pages.admits(queue);
+    if (allowed || !queue.equals(waitingIn)) {
+      stopWaiting();
+    }
     if (current != null && (!allowed || pages.freeBytes() == 0)) {
       return;
     }
     if (!allowed) {
-      pages.await(this, readsLargeMessages());
+      waitingIn = queue;
+      scheduler.awaitsMemory = true;
+      pages.await(this, queue, largestBytes);
       return;
     }
     int bytes = Math.min(windowBytes, shareOf(pages.freeBytes()));
@@ -202,8 +215,19 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     return Math.clamp(merged / scheduler.readers(), SMALLEST_MERGED_PAGE, bytes);
   }
 
-  private boolean readsLargeMessages() {
-    return largestBytes >= SMALLEST_PAGE;
+  private PageBudget.Queue memoryQueue() {
+    return scheduler.memoryQueue(unackedBytes(), largestBytes >= SMALLEST_PAGE);
+  }
+
+  private long unackedBytes() {
+    return cursor.subscription.admission.share.bytes();
+  }
+
+  private void stopWaiting() {
+    if (waitingIn != null) {
+      services.pages().cancel(this, waitingIn);
+      waitingIn = null;
+    }
   }
 
   @Override
@@ -255,7 +279,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       taken += bytes;
       largestBytes = Math.max(largestBytes, bytes);
     }
-    if (taken > charged && !services.pages().hasRoom(readsLargeMessages())) {
+    if (taken > charged && !services.pages().hasRoom(memoryQueue())) {
       ask();
       return;
     }
@@ -334,7 +358,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     next = cursor.position();
     place = 0;
     stale = asked > 0;
-    services.pages().cancel(this);
+    stopWaiting();
     scheduler.leave(this);
   }
 
@@ -346,7 +370,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     current = null;
     ahead = null;
     services.timers().cancel(this);
-    services.pages().cancel(this);
+    stopWaiting();
     scheduler.leave(this);
   }
 

@@ -3,11 +3,13 @@ package io.blipmq.core.delivery;
 import io.blipmq.core.runtime.DeferringLock;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.PageBudget;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many cursors of a subscription read from the log at once. A reader's <i>turn</i> is
@@ -33,6 +35,17 @@ final class BacklogScheduler extends Timeout {
   private boolean consumers;
   private boolean lingering;
 
+  /** Whether the current consumers have begun to read, and the queue of their wave. */
+  private boolean begun;
+
+  private PageBudget.@Nullable Queue wave;
+
+  /** The most unacknowledged bytes from which the current consumers have settled any. */
+  private long provenBytes;
+
+  /** Whether a reader may be waiting in a queue of the {@link PageBudget}. */
+  boolean awaitsMemory;
+
   BacklogScheduler(EngineServices services, DeferringLock lock) {
     this.services = services;
     this.lock = lock;
@@ -52,6 +65,30 @@ final class BacklogScheduler extends Timeout {
       }
     }
     return reading.stream().anyMatch(reader -> reader.reads(topic) && reader.awaitsPage());
+  }
+
+  /** Returns where a reader waits for memory, given the subscription's unacknowledged bytes. */
+  PageBudget.Queue memoryQueue(long unackedBytes, boolean largeMessages) {
+    PageBudget pages = services.pages();
+    if (!begun) {
+      begun = true;
+      wave = pages.joinWave();
+    }
+    if (unackedBytes < provenBytes) {
+      return pages.settlingQueue();
+    }
+    return wave == null ? pages.queueBySize(largeMessages) : wave;
+  }
+
+  /** Notes a settlement while the subscription held this many bytes, which it may take again. */
+  void settled(long heldBytes) {
+    if (heldBytes > provenBytes) {
+      provenBytes = heldBytes;
+    }
+    if (awaitsMemory) {
+      awaitsMemory = false;
+      lock.leave(() -> List.copyOf(reading).forEach(BacklogReader::ask));
+    }
   }
 
   /** Whether this reader is currently allowed to read. */
@@ -108,6 +145,10 @@ final class BacklogScheduler extends Timeout {
 
   /** Resumes reading, because a consumer has attached. */
   void attached() {
+    if (!consumers) {
+      begun = false;
+      provenBytes = 0;
+    }
     consumers = true;
     if (lingering) {
       lingering = false;

@@ -17,6 +17,10 @@ final class UnackedShare extends Timeout {
 
   private final Subscription subscription;
   private long bytes;
+
+  /** The part of the bytes that the subscription may hold however full memory is. */
+  private long minimumBytes;
+
   private boolean exceeded;
   private boolean waiting;
 
@@ -31,13 +35,23 @@ final class UnackedShare extends Timeout {
 
   void add(long more) {
     bytes += more;
-    subscription.services().pages().countUnacked(more);
+    countMinimum(Math.max(minimumBytes, Math.max(more, budget().reserveBytes() / 4)));
     exceeded = subscription.services().journaled() && !budget().mayHoldUnsettled(bytes);
   }
 
   void release(long less) {
+    long before = bytes;
     bytes -= less;
-    subscription.services().pages().countUnacked(-less);
+    countMinimum(minimumBytes);
+    subscription.backlogs().settled(before);
+  }
+
+  private void countMinimum(long maxBytes) {
+    long change = Math.min(bytes, maxBytes) - minimumBytes;
+    if (change != 0) {
+      minimumBytes += change;
+      subscription.services().pages().countMinimum(change);
+    }
   }
 
   /** Returns whether a consumer that holds a message must settle it before it gets another. */

@@ -2,25 +2,36 @@ package io.blipmq.core.topic;
 
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.runtime.TimerWheel;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The memory for pages that subscriptions read from the log, and the readers that wait for it. Any
  * thread. Its timer admits the waiting readers in their order.
  *
  * <p>Pages aim to use an eighth of the memory limit. But a page has at least one message, however
- * large, and a consumer may always hold one message. Many readers together would fill any heap.
- * Readers therefore wait while pages use twice their budget, and while memory is full and
- * unacknowledged messages take much of it. Memory that is full of anything else stops no reader,
- * because reading may be the only way to free it.
+ * large, and a subscription may always hold a minimum of unacknowledged messages. Many readers
+ * together would fill any heap. Readers therefore wait while pages use twice their budget, and
+ * while memory is full and these minimums take much of it. Memory that is full of anything else
+ * stops no reader, because reading may be the only way to free it.
  *
- * <p>Readers of large messages stop first, and have their own queue. That leaves room for
- * publishers and for readers of small messages. If no acknowledgement frees memory for a long time,
- * readers get a part of the consumers' margin too.
+ * <p>Each {@link Queue} stops at its own use of memory, so that clients that never acknowledge
+ * leave room for the others. From the lowest mark to the highest, the queues are for:
+ *
+ * <ol>
+ *   <li>large messages, which leave room for publishers;
+ *   <li>small messages;
+ *   <li>each wave of subscriptions that begin to read when memory is already full, which gets half
+ *       of the room that is left;
+ *   <li>subscriptions that only replace messages that they have settled.
+ * </ol>
  */
 public final class PageBudget extends Timeout {
   /** No reader waits because of fewer bytes than this, however small the limit is. */
@@ -34,8 +45,36 @@ public final class PageBudget extends Timeout {
 
   private static final double SMALL_MARK = 15 / 16.0;
 
-  /** How far a mark rises once its readers have found no room for a long time. */
-  private static final double OVERDUE_MARGIN = 3 / 16.0;
+  private static final double MAX_WAVE_MARK = 35 / 32.0;
+  private static final double SETTLING_MARK = 19 / 16.0;
+
+  /** Where the first two queues stop once they have found no room for a long time. */
+  private static final double LARGE_OVERDUE_MARK = 1;
+
+  private static final double SMALL_OVERDUE_MARK = 33 / 32.0;
+
+  /** A wave ends when no subscription has joined it for a while, or at an age. */
+  private static final long WAVE_PAUSE_NANOS = 1_000_000_000;
+
+  private static final long MAX_WAVE_NANOS = 10_000_000_000L;
+
+  /** Readers that stop at the same use of memory. Guarded by the budget. */
+  public static final class Queue {
+    /** The readers, each with the bytes that it is likely to take, and their sum. */
+    private final SequencedMap<Waiter, Integer> waiters = new LinkedHashMap<>();
+
+    private long bytes;
+    private final double mark;
+    private final double overdueMark;
+
+    /** When its readers last had room below the mark. */
+    private long roomNanos = Long.MIN_VALUE;
+
+    private Queue(double mark, double overdueMark) {
+      this.mark = mark;
+      this.overdueMark = overdueMark;
+    }
+  }
 
   /** A reader that waits for memory. */
   public interface Waiter {
@@ -47,20 +86,25 @@ public final class PageBudget extends Timeout {
   private final TimerWheel timers;
   private final LongSupplier nanos;
   private final AtomicLong used = new AtomicLong();
-  private final LongAdder unacked = new LongAdder();
+  private final LongAdder minimums = new LongAdder();
+  private final Queue large = new Queue(LARGE_MARK, LARGE_OVERDUE_MARK);
+  private final Queue small = new Queue(SMALL_MARK, SMALL_OVERDUE_MARK);
+  private final Queue settling = new Queue(SETTLING_MARK, SETTLING_MARK);
 
   // Guarded by this.
-  private final SequencedSet<Waiter> waitingForSmall = new LinkedHashSet<>();
-  private final SequencedSet<Waiter> waitingForLarge = new LinkedHashSet<>();
+  private final SequencedSet<Queue> occupied = new LinkedHashSet<>();
   private boolean timed;
 
-  /** Whether memory was above {@link #LARGE_MARK} at the last check. */
+  /** Whether memory was full at the last check, and since when. */
   private boolean full;
 
-  /** While memory is full: when readers of large and of small messages last had room. */
-  private long largeRoomNanos;
+  private long fullSinceNanos;
 
-  private long smallRoomNanos;
+  /** The queue of the latest wave; null if memory was not full when the wave began. */
+  private @Nullable Queue wave;
+
+  private long waveBeganNanos;
+  private long waveEndNanos = Long.MIN_VALUE;
 
   public PageBudget(MemoryBudget budget, TimerWheel timers, LongSupplier nanos) {
     this.budget = budget;
@@ -87,14 +131,14 @@ public final class PageBudget extends Timeout {
     budget.take(bytes);
   }
 
-  /** Notes a change in the size of all subscriptions' unacknowledged messages. */
-  public void countUnacked(long bytes) {
-    unacked.add(bytes);
+  /** Notes a change in the unacknowledged bytes that a subscription may hold in any case. */
+  public void countMinimum(long bytes) {
+    minimums.add(bytes);
   }
 
   /** Returns whether pages exceed their budget so far that all readers wait. */
   public boolean isExhausted() {
-    return used.get() >= crowdedBytes();
+    return used.get() >= Math.max(2 * limitBytes(), MIN_CROWDED_BYTES);
   }
 
   /** Returns whether idle readers should release their pages. */
@@ -102,55 +146,83 @@ public final class PageBudget extends Timeout {
     return timed || freeBytes() == 0;
   }
 
-  private long crowdedBytes() {
-    return Math.max(2 * limitBytes(), MIN_CROWDED_BYTES);
+  /** Returns the queue for readers of large or of small messages. */
+  public Queue queueBySize(boolean largeMessages) {
+    return largeMessages ? large : small;
   }
 
-  /** Returns whether another page of large or small messages may take memory. */
-  public synchronized boolean hasRoom(boolean large) {
-    double share = (double) budget.usedBytes() / budget.ceilingBytes();
+  /** Returns the queue for subscriptions that replace messages that they have settled. */
+  public Queue settlingQueue() {
+    return settling;
+  }
+
+  /** Notes that a subscription begins to read. Returns its wave's queue, or null if it has none. */
+  public synchronized @Nullable Queue joinWave() {
+    long now = nanos.getAsLong();
+    if (now >= waveEndNanos) {
+      double mark = Math.min(MAX_WAVE_MARK, (usedShare(large) + MAX_WAVE_MARK) / 2);
+      wave = isFull() ? new Queue(mark, Math.max(mark, SMALL_OVERDUE_MARK)) : null;
+      waveBeganNanos = now;
+    }
+    waveEndNanos = Math.min(now + WAVE_PAUSE_NANOS, waveBeganNanos + MAX_WAVE_NANOS);
+    return wave;
+  }
+
+  /** Returns the use of memory. Other queues must leave the room that settling readers await. */
+  private double usedShare(Queue queue) {
+    long promised = queue.equals(settling) ? 0 : settling.bytes;
+    return (double) (budget.usedBytes() + promised) / budget.ceilingBytes();
+  }
+
+  private boolean isFull() {
+    return usedShare(large) >= LARGE_MARK
+        && minimums.sum() + settling.bytes >= Math.max(limitBytes(), MIN_CROWDED_BYTES);
+  }
+
+  /** Returns whether another page for a reader of this queue may take memory. */
+  public synchronized boolean hasRoom(Queue queue) {
     boolean wasFull = full;
-    full = share >= LARGE_MARK && unacked.sum() >= crowdedBytes();
+    full = isFull();
     if (!full) {
       return !isExhausted();
     }
     long now = nanos.getAsLong();
+    double share = usedShare(queue);
     if (!wasFull) {
-      largeRoomNanos = now;
+      fullSinceNanos = now;
     }
-    if (!wasFull || (!large && share < SMALL_MARK)) {
-      smallRoomNanos = now;
+    if (share < queue.mark) {
+      queue.roomNanos = now;
     }
-    boolean overdue = now - (large ? largeRoomNanos : smallRoomNanos) >= PATIENCE_NANOS;
-    double mark = (large ? LARGE_MARK : SMALL_MARK) + (overdue ? OVERDUE_MARGIN : 0);
-    return !isExhausted() && share < mark;
+    boolean overdue = now - Math.max(fullSinceNanos, queue.roomNanos) >= PATIENCE_NANOS;
+    return !isExhausted() && share < (overdue ? queue.overdueMark : queue.mark);
   }
 
-  /** Returns whether there is room, and no reader waits for it. */
-  public synchronized boolean admits(boolean large) {
-    return waiting(large).isEmpty() && hasRoom(large);
+  /** Returns whether there is room, and no reader of this queue waits for it. */
+  public synchronized boolean admits(Queue queue) {
+    return queue.waiters.isEmpty() && hasRoom(queue);
   }
 
-  /** Queues a reader. One that is already queued keeps its place. */
-  public synchronized void await(Waiter waiter, boolean large) {
-    waiting(large).add(waiter);
+  /** Queues a reader. One that is already in this queue keeps its place. */
+  public synchronized void await(Waiter waiter, Queue queue, int bytes) {
+    if (queue.waiters.putIfAbsent(waiter, bytes) == null) {
+      queue.bytes += bytes;
+    }
+    occupied.add(queue);
     if (!timed) {
       watch();
     }
   }
 
-  /** Removes a reader from the queue. It may still be admitted once, if that is under way. */
-  public synchronized void cancel(Waiter waiter) {
-    waitingForSmall.remove(waiter);
-    waitingForLarge.remove(waiter);
-  }
-
-  private SequencedSet<Waiter> waiting(boolean large) {
-    return large ? waitingForLarge : waitingForSmall;
+  /** Removes a reader from a queue. It may still be admitted once, if that is under way. */
+  public synchronized void cancel(Waiter waiter, Queue queue) {
+    Integer bytes = queue.waiters.remove(waiter);
+    queue.bytes -= bytes == null ? 0 : bytes;
   }
 
   private synchronized void watch() {
-    timed = !waitingForSmall.isEmpty() || !waitingForLarge.isEmpty();
+    occupied.removeIf(queue -> queue.waiters.isEmpty());
+    timed = !occupied.isEmpty();
     if (timed) {
       timers.schedule(this, nanos.getAsLong() + RETRY_NANOS);
     }
@@ -159,25 +231,24 @@ public final class PageBudget extends Timeout {
   @Override
   protected void fire() {
     try {
-      boolean more = true;
-      while (more) {
-        more = admitNext(false);
-        more |= admitNext(true);
+      for (Waiter next = admitNext(); next != null; next = admitNext()) {
+        next.admitted();
       }
     } finally {
       watch();
     }
   }
 
-  private boolean admitNext(boolean large) {
-    Waiter next;
-    synchronized (this) {
-      if (waiting(large).isEmpty() || !hasRoom(large)) {
-        return false;
+  /** Takes a reader from the first queue that has room, and lets the other queues go next. */
+  private synchronized @Nullable Waiter admitNext() {
+    for (Queue queue : List.copyOf(occupied)) {
+      if (!queue.waiters.isEmpty() && hasRoom(queue)) {
+        occupied.addLast(queue);
+        Waiter next = queue.waiters.firstEntry().getKey();
+        cancel(next, queue);
+        return next;
       }
-      next = waiting(large).removeFirst();
     }
-    next.admitted();
-    return true;
+    return null;
   }
 }

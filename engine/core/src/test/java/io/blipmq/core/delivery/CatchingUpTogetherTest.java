@@ -115,6 +115,68 @@ final class CatchingUpTogetherTest extends BacklogFixture {
     assertThat(engine.setReader("s59").poll()).hasSize(1);
   }
 
+  @Test
+  void aFewStalledSessionsWithLongBacklogsHoldUpNobody() {
+    leaveBacklog("healthy", 10, LARGE);
+    for (int i = 0; i < 20; i++) {
+      leaveBacklog("s" + i, 20, 100_000);
+    }
+    receive(returnAfterRestart(20), Duration.ofSeconds(10), LIMIT + LIMIT / 4);
+    assertThat(engine.services().budget().usedBytes()).isGreaterThan(LIMIT / 4 * 3);
+
+    assertThat(consume(engine.setReader("healthy"), 1, 10)).isEqualTo(10);
+  }
+
+  @ParameterizedTest(name = "after {0} seconds, {1} bytes in batches of {2}")
+  @CsvSource({"3, 500000, 1", "40, 500000, 1", "40, 50000, 2"})
+  void aLaterReaderPassesSessionsThatNeverAcknowledge(int seconds, int bytes, int batch) {
+    leaveBacklog("healthy", 20, bytes);
+    leaveMessages(60, 1, LARGE);
+    receive(returnAfterRestart(60), Duration.ofSeconds(seconds), LIMIT + LIMIT / 4);
+
+    assertThat(consume(engine.setReader("healthy"), batch, 20)).isEqualTo(20);
+  }
+
+  @Test
+  void aReaderThatAcknowledgesKeepsItsRoomHoweverManyOthersStall() {
+    leaveBacklog("healthy", 20, LARGE);
+    leaveMessages(100, 1, LARGE);
+    returnAfterRestart(0);
+    Reader healthy = engine.setReader("healthy");
+    List<Got> held = healthy.poll(1);
+    List<Reader> stalled = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      stalled.add(engine.setReader("s" + i));
+      receive(stalled, Duration.ofSeconds(i % 5 == 4 ? 3 : 0), LIMIT + LIMIT / 4);
+    }
+    healthy.ackAll(held);
+
+    assertThat(consume(healthy, 1, 19)).isEqualTo(19);
+  }
+
+  private void leaveBacklog(String session, int messages, int bytes) {
+    engine.setReader(session, session).close();
+    for (int i = 0; i < messages; i++) {
+      engine.publish(session, Message.of(new byte[bytes])).confirmed();
+    }
+  }
+
+  /** Acknowledges whole batches for up to five seconds; returns the number of their messages. */
+  private int consume(Reader reader, int batch, int wanted) {
+    List<Got> held = new ArrayList<>();
+    int done = 0;
+    for (int step = 0; step < 100 && done < wanted; step++) {
+      held.addAll(reader.poll(batch - held.size()));
+      if (held.size() == batch) {
+        reader.ackAll(held);
+        held.clear();
+        done += batch;
+      }
+      engine.advance(STEP);
+    }
+    return done;
+  }
+
   private void leaveMessages(int sessions, int topics, int bytes) {
     for (int i = 0; i < sessions; i++) {
       engine.setReader("s" + i, "d/" + i + "/#").close();
