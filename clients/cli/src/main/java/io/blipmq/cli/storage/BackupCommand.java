@@ -4,6 +4,7 @@ import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.internal.BackupDownload;
+import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.ProgressLine;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Parameters;
     description = "Copies the journal of a running broker to a folder.",
     footer = {
       "",
-      "The backup contains everything that the broker had confirmed when it began, and",
+      "The backup contains every confirmed message that the broker still has, and",
       "a broker can start from it. If the folder holds an earlier backup, only new data",
       "is downloaded, and the earlier backup stays valid until the new one is complete.",
       "To resume after an interruption, run the same command again.",
@@ -147,6 +148,11 @@ public final class BackupCommand implements Callable<Integer> {
           json.name("warning").value(warning);
           blipmq.shell().err().println("blipmq: warning: " + Printable.of(warning));
         });
+    for (Path kept : IncomingJournal.kept(folder)) {
+      if (backup.setAside().filter(now -> now.endsWith(folder.relativize(kept))).isEmpty()) {
+        noteKept(blipmq, kept);
+      }
+    }
     blipmq.done(
         json,
         String.format(
@@ -155,5 +161,11 @@ public final class BackupCommand implements Callable<Integer> {
             download.total(),
             folder,
             download.loaded()));
+  }
+
+  /** Names an earlier backup on standard error. */
+  static void noteKept(Blipmq blipmq, Path kept) {
+    String note = "the earlier backup in " + kept + " may have messages that this backup lacks";
+    blipmq.shell().err().println("blipmq: note: " + Printable.of(note));
   }
 }

@@ -81,6 +81,7 @@ public final class RestoreCommand implements Callable<Integer> {
       target.forgetSums();
       report(bytes, replaces ? "; the previous journal is in " + target.replaced() : "");
     }
+    IncomingJournal.kept(backup).forEach(kept -> BackupCommand.noteKept(blipmq, kept));
     return ExitCode.OK;
   }
 

@@ -77,7 +77,15 @@ final class BackupCommandTest {
       assertThat(usual.exit("backup", backup, address, "--json")).isEqualTo(ExitCode.OK);
       assertThat(usual.errText()).contains("warning: the broker has another journal");
       assertThat(usual.outText()).contains("\"set_aside\":", "kept-");
+
+      Run later = Run.connecting(BlipMQ::connect);
+      assertThat(later.exit("backup", backup, address, "--strict")).isEqualTo(ExitCode.OK);
+      assertThat(later.errText()).contains(Path.of(backup, "kept-").toString());
     }
+    Run restore = Run.connecting(BlipMQ::connect);
+    assertThat(restore.exit("restore", backup, "--wal=" + folder.resolve("restored")))
+        .isEqualTo(ExitCode.OK);
+    assertThat(restore.errText()).contains(Path.of(backup, "kept-").toString());
   }
 
   private int backUp(Gateway gateway, int endedBackups) {

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
  */
 public final class IncomingJournal implements AutoCloseable {
   private static final String SUMS = "SHA256SUMS";
+  private static final String KEPT = "kept-";
   private static final String INCOMPLETE = "incomplete";
   private static final Pattern NAME = JournalFiles.NAME;
 
@@ -214,6 +215,17 @@ public final class IncomingJournal implements AutoCloseable {
     return Files.exists(incoming.resolve(name)) ? incoming.resolve(name) : current(name);
   }
 
+  /** Returns the earlier backups that were set aside in a backup folder, sorted by date. */
+  public static List<Path> kept(Path folder) throws IOException {
+    try (Stream<Path> entries = Files.list(folder)) {
+      return entries
+          .filter(one -> folder.relativize(one).toString().startsWith(KEPT))
+          .filter(one -> Files.exists(one.resolve(SUMS)))
+          .sorted()
+          .toList();
+    }
+  }
+
   /**
    * Durably copies the current backup to a subfolder that nothing changes or deletes, and returns
    * it. The name depends only on that backup, so an update that is interrupted and repeated makes
@@ -225,7 +237,7 @@ public final class IncomingJournal implements AutoCloseable {
     Path sums = folder.resolve(SUMS);
     LocalDate made =
         LocalDate.ofInstant(Files.getLastModifiedTime(sums).toInstant(), ZoneOffset.UTC);
-    Path kept = folder.resolve("kept-" + made + "-" + sha256(sums).substring(0, 12));
+    Path kept = folder.resolve(KEPT + made + "-" + sha256(sums).substring(0, 12));
     if (!Files.exists(kept)) {
       Path unfinished = folder.resolve("keeping");
       deleteFolder(unfinished, Pattern.compile(NAME + "|" + SUMS));
