@@ -139,6 +139,7 @@ public final class StatusPages implements AutoCloseable {
       Gateway gateway,
       Supplier<List<ConnectorStats>> connectors) {
     running = new Running(broker, journal, gateway, connectors);
+    broker.explainer().add(new StallCheck(watchdog));
     Optional.ofNullable(cluster).map(ClusterCheck::new).ifPresent(broker.explainer()::add);
   }
 

@@ -2,8 +2,11 @@ package io.blipmq.server.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.core.explain.Finding;
+import io.blipmq.core.explain.Severity;
 import io.blipmq.core.port.Heartbeat;
 import io.blipmq.server.metrics.Watchdog.Part;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -38,5 +41,21 @@ final class WatchdogTest {
     second.idle();
     second.working();
     assertThat(stallsAfter(1)).isEmpty();
+  }
+
+  @Test
+  void explainWarnsOfEachStalledPart() {
+    var both = new Watchdog(part -> List.of(part == Part.JOURNAL ? first : second));
+    first.working();
+    second.working();
+    List<Finding> found = new ArrayList<>();
+    for (int i = 0; i <= 10; i++) {
+      both.check();
+      new StallCheck(both).run(found::add);
+    }
+    assertThat(found).extracting(Finding::code).containsExactly("stalled", "stalled");
+    assertThat(found).extracting(Finding::severity).containsOnly(Severity.WARNING);
+    assertThat(found.getLast().why()).startsWith("The journal has made no progress for 10 seconds");
+    assertThat(found.getLast().remedy()).isEqualTo("Check the disk and the limit on open files.");
   }
 }
