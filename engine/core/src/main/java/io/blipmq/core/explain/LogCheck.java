@@ -5,10 +5,14 @@ import io.blipmq.core.port.MessageLog;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Checks whether the journal accepts messages and can read the stored ones. */
 record LogCheck(EngineView engine) implements Check {
+  /** Matches a semicolon outside parentheses. */
+  private static final Pattern BEFORE_REMEDY = Pattern.compile("; (?![^()]*\\))");
+
   @Override
   public String name() {
     return "journal";
@@ -30,7 +34,7 @@ record LogCheck(EngineView engine) implements Check {
 
   /** Builds a finding from the health's reason, which has the form {@code problem; remedy}. */
   private Finding finding(String code, Severity severity, String title, MessageLog.Health health) {
-    String[] parts = health.reason().split("; ", 2);
+    String[] parts = BEFORE_REMEDY.split(health.reason(), 2);
     String remedy = parts.length > 1 ? sentence(parts[1]) : "";
     return new Finding(code, severity, title, sentence(parts[0]) + holder(), remedy);
   }

@@ -265,4 +265,13 @@ final class BrokerFindingsTest {
     assertThat(refuses.why()).isEqualTo("The disk is full.");
     assertThat(refuses.remedy()).isEqualTo("Make space there.");
   }
+
+  @Test
+  void aListInParenthesesIsNotMistakenForTheRemedy() {
+    MemoryLog log = new MemoryLog();
+    Engine engine = Engine.on(log);
+    log.failWith(new BlipException.StorageFailed("damage (lost: a; b); restore (or accept) it"));
+    assertThat(only(engine).why()).isEqualTo("Damage (lost: a; b).");
+    assertThat(only(engine).remedy()).isEqualTo("Restore (or accept) it.");
+  }
 }
