@@ -327,7 +327,10 @@ final class DamageTableTest {
     assertThat(at.journal().damages()).extracting(Damage::lostRecords).containsExactly(records);
     assertThat(at.journal().health().reason()).startsWith("damage was found");
     assertThat(named(at.logged()))
-        .containsExactly("the last " + Plural.plain(records, "record") + " before a clean stop");
+        .containsExactly(
+            "the last "
+                + Plural.plain(records, "record")
+                + " before a clean stop, with any number of messages, whose offsets may be reused");
   }
 
   private static void assertNames(BrokerOnDisk at, Map<String, SortedSet<Long>> lost) {

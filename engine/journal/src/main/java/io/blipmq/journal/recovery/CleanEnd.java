@@ -80,7 +80,11 @@ public final class CleanEnd {
       new Salvage(disk, RecoveryPolicy.SALVAGE, health)
           .keep(SegmentDescriptor.name(damage.segment()), 0, 0, damage);
       health.damaged(damage);
-      health.lost(damage, "the last " + Plural.plain(missing, "record") + " before a clean stop");
+      health.lost(
+          damage,
+          "the last "
+              + Plural.plain(missing, "record")
+              + " before a clean stop, with any number of messages, whose offsets may be reused");
     }
     Markers.clear(disk, JournalMarker.CLEAN_END);
   }
