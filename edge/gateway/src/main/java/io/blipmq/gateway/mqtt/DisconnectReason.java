@@ -26,7 +26,7 @@ final class DisconnectReason {
       boolean acknowledged,
       Reason reason) {
     if (!acknowledged && reason.code() == ReasonCode.SERVER_SHUTTING_DOWN) {
-      // Some clients never connect again after a refusal.
+      // Clients report a refusal as an error, but reconnect quietly after a closed connection.
       return;
     }
     String told = connect == null ? "" : ConnectAdmission.terms(connect).told(reason.text());
