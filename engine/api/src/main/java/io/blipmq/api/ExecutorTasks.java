@@ -10,6 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -28,10 +29,12 @@ final class ExecutorTasks {
   private static final long FINISHING_NANOS = 1_000_000_000;
 
   private static final long RETRY_NANOS = 1_000_000;
+  private static final long WATCH_NANOS = 500_000_000;
 
   private final Executor executor;
   private final Map<Long, Task> unfinished = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
+  private final AtomicBoolean watching = new AtomicBoolean();
 
   /** The executor's own thread that finished a task last. */
   private volatile @Nullable Thread lastThread;
@@ -113,14 +116,36 @@ final class ExecutorTasks {
     }
   }
 
-  /** Refuses the tasks that {@code shutdownNow} has dropped, as soon as that is certain. */
-  void refuseDropped() {
-    if (isPool(ExecutorService::isTerminated)) {
-      var reason = new RejectedExecutionException("the executor has shut down, and dropped a call");
-      queued().forEach(task -> task.refuse(reason));
-    } else if (isShutdown() && !queued().isEmpty()) {
-      var ignored = LibraryThreads.after(CHECK_NANOS, this::refuseDropped);
+  /**
+   * Refuses the queued tasks if {@code shutdownNow} drops them. An executor does not announce that,
+   * so a timer checks for as long as a task is queued.
+   */
+  void watch() {
+    if (executor instanceof ExecutorService && !watching.get() && !watching.getAndSet(true)) {
+      boolean wasEmptied = isPool(ExecutorTasks::isEmptied);
+      var ignored = LibraryThreads.after(WATCH_NANOS, () -> check(wasEmptied));
     }
+  }
+
+  /** An empty queue counts only the second time, because a worker may just have taken a task. */
+  private void check(boolean wasEmptied) {
+    watching.set(false);
+    if (wasEmptied || isPool(ExecutorService::isTerminated)) {
+      refuseQueued();
+    } else if (!queued().isEmpty()) {
+      watch();
+    }
+  }
+
+  private static boolean isEmptied(ExecutorService pool) {
+    return pool.isShutdown()
+        && pool instanceof ThreadPoolExecutor known
+        && known.getQueue().isEmpty();
+  }
+
+  private void refuseQueued() {
+    var reason = new RejectedExecutionException("the executor has shut down, and dropped a call");
+    queued().forEach(task -> task.refuse(reason));
   }
 
   /**
@@ -138,7 +163,7 @@ final class ExecutorTasks {
       return false;
     }
     if (isPool(ExecutorService::isTerminated)) {
-      refuseDropped();
+      refuseQueued();
       return false;
     }
     boolean tellsOfItsEnd = isPool(pool -> !pool.isTerminated());

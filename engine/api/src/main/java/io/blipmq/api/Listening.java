@@ -228,7 +228,6 @@ public final class Listening implements AutoCloseable {
       if (reason != null && !DeliveryIterator.isOrderly(reason)) {
         failure.compareAndSet(null, reason);
       }
-      tasks.refuseDropped();
       leave();
     }
   }
@@ -314,6 +313,7 @@ public final class Listening implements AutoCloseable {
       return;
     }
     tasks.submit(() -> handle(delivery), reason -> abandon(delivery, reason));
+    tasks.watch();
   }
 
   /** Stops the listener, and returns a lane's deliveries. The intake may still add one to it. */
