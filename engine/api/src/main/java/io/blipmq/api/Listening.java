@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * second of the end of a call is retried first, because that call may still occupy its thread.
  */
 public final class Listening implements AutoCloseable {
+  /** The executor of {@link Consumer#onMessage}, whose thread a listener may keep. */
+  static final Executor OWN_THREAD = task -> LibraryThreads.start("blipmq-listener", task);
+
   /** Limits how often the ack deadlines of waiting deliveries are restarted. */
   private static final long RESTART_NANOS = 10_000_000;
 
@@ -61,11 +64,7 @@ public final class Listening implements AutoCloseable {
   private volatile boolean watched;
 
   private Listening(
-      Consumer consumer,
-      Executor executor,
-      ListenOptions options,
-      DeliveryListener listener,
-      boolean keepsThread) {
+      Consumer consumer, Executor executor, ListenOptions options, DeliveryListener listener) {
     this.consumer = consumer;
     this.options = options;
     this.listener = listener;
@@ -73,6 +72,10 @@ public final class Listening implements AutoCloseable {
     this.grouped = consumer.options().group().isPresent();
     this.tasks = new ExecutorTasks(executor);
     this.lanes = new ListenerLanes(options, grouped);
+    boolean keepsThread =
+        OWN_THREAD.equals(executor)
+            && options.concurrency() == 1
+            && options.order() == ListenOptions.Order.NONE;
     this.intake = keepsThread ? new ThreadIntake() : new Intake();
     this.retained =
         consumer.options().hasRetained()
@@ -82,12 +85,7 @@ public final class Listening implements AutoCloseable {
 
   static Listening start(
       Consumer consumer, Executor executor, ListenOptions options, DeliveryListener listener) {
-    return new Listening(consumer, executor, options, listener, false).open();
-  }
-
-  static Listening startOnOwnThread(Consumer consumer, DeliveryListener listener) {
-    Executor thread = task -> LibraryThreads.start("blipmq-listener", task);
-    return new Listening(consumer, thread, ListenOptions.inTurn(), listener, true).open();
+    return new Listening(consumer, executor, options, listener).open();
   }
 
   private Listening open() {

@@ -16,6 +16,8 @@ import io.blipmq.api.Requester;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -29,6 +31,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -161,6 +164,52 @@ final class ListenerThreadsTest {
 
     assertThat(consumer.receive(LONG).orElseThrow().text()).isEqualTo("a");
     assertThat(seen).isEmpty();
+  }
+
+  @Test
+  void aFullListenerEndsWhenItsTasksAreDropped() throws Exception {
+    var _ = single.submit(() -> release.get());
+    checkEndAfterShutdownNow(single);
+  }
+
+  @Test
+  void aFullListenerEndsAlthoughOtherWorkIgnoresTheShutdown() throws Exception {
+    ExecutorService pool = Executors.newFixedThreadPool(1);
+    pool.execute(release::join);
+    checkEndAfterShutdownNow(pool);
+  }
+
+  private void checkEndAfterShutdownNow(ExecutorService occupied) throws Exception {
+    for (int i = 0; i < 300; i++) {
+      bus.topic("t").publish(Message.builder("m" + i).key("k" + i % 16).build());
+    }
+    Listening listening = consumer.listen(occupied, ListenOptions.concurrent(4), this::see);
+
+    occupied.shutdownNow();
+
+    assertThat(catchThrowable(() -> listening.ended().get(10, TimeUnit.SECONDS)))
+        .hasCauseInstanceOf(RejectedExecutionException.class);
+    bus.subscribe("t", "g").onMessage(this::see);
+    await().atMost(LONG).until(() -> consumer.position().committed() == 300);
+    assertThat(seen).hasSize(300).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void onMessageGoesThroughTheListenMethodOfAWrapper() throws Exception {
+    InvocationHandler wrapping =
+        (proxy, method, args) -> {
+          if (method.getName().equals("listen") && args.length == 3) {
+            seen.add("wrapped");
+          } else if (method.isDefault()) {
+            return InvocationHandler.invokeDefault(proxy, method, args);
+          }
+          return method.invoke(consumer, args);
+        };
+    Class<?>[] types = {Consumer.class};
+    var wrapper = (Consumer) Proxy.newProxyInstance(types[0].getClassLoader(), types, wrapping);
+    wrapper.onMessage(this::see);
+    publish("a");
+    expect("wrapped", "a");
   }
 
   @Test
