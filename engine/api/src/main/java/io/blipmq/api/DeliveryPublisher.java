@@ -88,6 +88,10 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
 
     @Override
     boolean yieldThread() {
+      if (tasks.delaysRelay()) {
+        schedule();
+        return true;
+      }
       if (Thread.currentThread().isVirtual() || !tasks.isOnExecutor()) {
         LibraryThreads.yieldCarrier();
         return false;

@@ -39,6 +39,9 @@ final class ExecutorTasks {
   /** The executor's own thread that finished a task last. */
   private volatile @Nullable Thread lastThread;
 
+  /** The {@link LibraryThreads#relay} that was last given a task. */
+  private volatile @Nullable Executor relay;
+
   private volatile long finishedNanos = System.nanoTime() - FINISHING_NANOS;
 
   ExecutorTasks(Executor executor) {
@@ -47,6 +50,25 @@ final class ExecutorTasks {
 
   void submit(Runnable work, java.util.function.Consumer<Throwable> refused) {
     enqueue(new Task(work, refused)).offer(true);
+  }
+
+  /** Submits work from the current thread's relay, behind the work that waits there. */
+  private void submitFromRelay(Runnable work, java.util.function.Consumer<Throwable> refused) {
+    Executor next = LibraryThreads.relay();
+    relay = next;
+    Task task = enqueue(new Task(work, refused));
+    task.relayed = true;
+    next.execute(() -> task.offer(true));
+  }
+
+  /** Returns whether other work waits for the current thread, which is the relay of these tasks. */
+  boolean delaysRelay() {
+    return isOnRelay() && !LibraryThreads.relay().getQueue().isEmpty();
+  }
+
+  /** Returns whether the current thread is the relay of these tasks. */
+  boolean isOnRelay() {
+    return LibraryThreads.isOn(relay);
   }
 
   private Task enqueue(Task task) {
@@ -158,7 +180,7 @@ final class ExecutorTasks {
       return false;
     }
     Thread last = lastThread;
-    if (Thread.currentThread().equals(last)) {
+    if (Thread.currentThread().equals(last) || isOnRelay()) {
       queued.forEach(Task::run);
       return false;
     }
@@ -167,7 +189,7 @@ final class ExecutorTasks {
       return false;
     }
     boolean tellsOfItsEnd = isPool(pool -> !pool.isTerminated());
-    boolean hasOtherThread = last != null && (last.isVirtual() || last.isAlive());
+    boolean hasOtherThread = last == null ? relay != null : last.isVirtual() || last.isAlive();
     return !hasOtherThread && (!tellsOfItsEnd || isPoolWorker());
   }
 
@@ -189,6 +211,9 @@ final class ExecutorTasks {
 
     /** The thread that is within {@code execute}. Others only compare it with themselves. */
     private @Nullable Thread submitter;
+
+    /** Whether this task has already waited for its turn on a relay. */
+    private boolean relayed;
 
     Task(Runnable work, java.util.function.Consumer<Throwable> refused) {
       this.work = work;
@@ -235,9 +260,9 @@ final class ExecutorTasks {
     public void run() {
       Thread thread = Thread.currentThread();
       boolean borrowed = borrowsThread();
-      if (borrowed && LibraryThreads.isBrokerThread()) {
+      if (borrowed && (LibraryThreads.isBrokerThread() || (!relayed && delaysRelay()))) {
         if (withdraw(this)) {
-          LibraryThreads.dispatch(() -> submit(work, refused));
+          submitFromRelay(work, refused);
         }
         return;
       }

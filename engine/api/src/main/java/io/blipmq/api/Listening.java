@@ -364,7 +364,13 @@ public final class Listening implements AutoCloseable {
             return;
           }
         }
-        if (Thread.currentThread().isInterrupted()) {
+        if (tasks.isOnRelay()) {
+          Thread.interrupted();
+          if (tasks.delaysRelay() && !intake.isStopped()) {
+            submit(next, false);
+            return;
+          }
+        } else if (Thread.currentThread().isInterrupted()) {
           // The interrupt ends this task. An executor that is shutting down rejects the next.
           LibraryThreads.dispatch(() -> submit(next, false));
           return;

@@ -5,6 +5,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
@@ -14,6 +15,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts every thread on which the library calls a program. Any thread may call it.
@@ -45,6 +47,8 @@ public final class LibraryThreads {
   /** Long enough for a task that yields to leave its thread. */
   private static final long YIELD_NANOS = 20_000;
 
+  private static final ThreadLocal<@Nullable ThreadPoolExecutor> RELAY = new ThreadLocal<>();
+
   private LibraryThreads() {}
 
   /** Runs a task on a new virtual thread. */
@@ -56,6 +60,31 @@ public final class LibraryThreads {
   public static void dispatch(Runnable task) {
     CALLBACKS.add(task);
     wake();
+  }
+
+  /**
+   * Returns the relay of the current broker's thread: one thread that runs handlers in its place,
+   * so that they may block and still never overlap. On a relay, returns that relay.
+   */
+  public static ThreadPoolExecutor relay() {
+    ThreadPoolExecutor known = RELAY.get();
+    if (known != null) {
+      return known;
+    }
+    var relay = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
+    relay.setThreadFactory(worker ->
+        daemons(CALLBACK)
+            .newThread(() -> {
+              RELAY.set(relay);
+              worker.run();
+            }));
+    RELAY.set(relay);
+    return relay;
+  }
+
+  /** Returns whether the current thread is the thread of a relay. */
+  public static boolean isOn(@Nullable Executor relay) {
+    return relay != null && relay.equals(RELAY.get()) && !isBrokerThread();
   }
 
   /** Like {@link #dispatch}, after a delay. */

@@ -1,0 +1,86 @@
+package io.blipmq.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.ListenOptions;
+import io.blipmq.api.Listening;
+import io.blipmq.api.Message;
+import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One client's handlers take turns on one thread if their executor runs tasks on its caller. */
+final class DirectExecutorIT {
+  private static final Duration LONG = Duration.ofSeconds(20);
+
+  private final LoopbackBroker broker = LoopbackBroker.inMemory();
+  private final BlipMQ client = broker.connect();
+
+  @AfterEach
+  void close() {
+    client.close();
+    broker.close();
+  }
+
+  /** Publishes a message, and waits until it has come back to this client. */
+  private void echo(String topic) throws InterruptedException {
+    try (var witness = client.subscribe(topic)) {
+      client.topic(topic).publish(Message.builder("x").key("k").build());
+      witness.receive();
+      var _ = witness.positions();
+    }
+  }
+
+  @Test
+  void twoListenersShareAThread() throws Exception {
+    BlockingQueue<Thread> threads = new LinkedBlockingQueue<>();
+    client.subscribe("b").listen(Runnable::run, _ -> threads.add(Thread.currentThread()));
+    client
+        .subscribe("a")
+        .listen(
+            Runnable::run,
+            _ -> {
+              echo("b");
+              threads.add(Thread.currentThread());
+            });
+    client.publish("a", "x");
+    Thread first = threads.take();
+    assertThat(threads.take()).isSameAs(first);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4})
+  void aListenerWithEndlessWorkLeavesRoomForAnother(int calls) throws Exception {
+    var heard = new CompletableFuture<Void>();
+    client.subscribe("b").listen(Runnable::run, _ -> heard.complete(null));
+    var options = ListenOptions.concurrent(calls);
+    try (Listening _ = client.subscribe("a").listen(Runnable::run, options, _ -> echo("a"))) {
+      echo("a");
+      echo("b");
+      assertThat(heard).succeedsWithin(LONG);
+    }
+  }
+
+  @Test
+  void aHandlerClosesAListenerThatWaitsForItsTurn() throws Exception {
+    var ended = new CompletableFuture<Boolean>();
+    Listening other = client.subscribe("b").listen(Runnable::run, _ -> {});
+    client
+        .subscribe("a")
+        .listen(
+            Runnable::run,
+            _ -> {
+              echo("b");
+              other.close();
+              ended.complete(other.ended().isDone());
+            });
+    client.publish("a", "x");
+    assertThat(ended).succeedsWithin(LONG).isEqualTo(true);
+  }
+}
