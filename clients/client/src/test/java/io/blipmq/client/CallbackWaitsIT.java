@@ -10,6 +10,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,25 @@ final class CallbackWaitsIT {
   void onAJournalsThread(@TempDir Path folder) throws Exception {
     try (BlipMQ embedded = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
       check(embedded);
+    }
+  }
+
+  @Test
+  void anotherJournalsThreadMayWait(@TempDir Path one, @TempDir Path two) throws Exception {
+    try (BlipMQ calling = BlipMQ.open(EmbeddedOptions.journaled(one));
+        BlipMQ other = BlipMQ.open(EmbeddedOptions.journaled(two))) {
+      other.subscribe("ask").onMessage(asked -> other.reply(asked, Message.of("reply")).join());
+      Requester requester = other.requester();
+      Consumer consumer = other.subscribe("t");
+      Message late = Message.builder("late").delay(Duration.ofMillis(200)).build();
+      var waits =
+          new FutureTask<>(() -> {
+            var _ = other.topic("t").publishAsync(late);
+            return requester.request("ask", consumer.receive().message(), LONG).text();
+          });
+      var _ = calling.subscribe("go").receiveAsync().thenRun(waits);
+      var _ = calling.topic("go").publishAsync(Message.of("now"));
+      assertThat(waits).succeedsWithin(LONG).isEqualTo("reply");
     }
   }
 

@@ -583,6 +583,11 @@ public final class Broker implements AutoCloseable {
     return services.log().map(MessageLog::health).orElse(MessageLog.Health.OK);
   }
 
+  /** Returns whether there is a log that stands still while the current thread waits. */
+  public boolean logNeedsCurrentThread() {
+    return services.log().filter(MessageLog::needsCurrentThread).isPresent();
+  }
+
   /** Whether there is a log. */
   public boolean journaled() {
     return services.journaled();

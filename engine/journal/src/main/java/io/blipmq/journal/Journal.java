@@ -274,6 +274,11 @@ public final class Journal implements MessageLog {
   }
 
   @Override
+  public boolean needsCurrentThread() {
+    return thread.equals(Optional.of(Thread.currentThread())) || writer.isWriting();
+  }
+
+  @Override
   public void read(ReadRequest request, PageListener listener) {
     pageReads.submit(request, listener);
   }

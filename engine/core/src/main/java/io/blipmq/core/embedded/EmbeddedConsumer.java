@@ -216,7 +216,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   @GuardedBy("lock")
   protected long block(boolean picks, long nanos) throws InterruptedException {
-    if (nanos >= ENDLESS_NANOS && broker.journaled()) {
+    if (nanos >= ENDLESS_NANOS && broker.logNeedsCurrentThread()) {
       LogThread.checkMayWait();
     }
     return super.block(picks, nanos);

@@ -15,6 +15,7 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.internal.WaitCheck;
 import io.blipmq.core.Broker;
 import io.blipmq.core.delivery.Worker;
+import io.blipmq.core.port.EventLoopThread;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
@@ -58,6 +59,13 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
 
   @Override
   public void checkMayWaitFor(Message message) {
+    // Any event loop writes its own appends only after its tasks.
+    if (broker.logNeedsCurrentThread() || Thread.currentThread() instanceof EventLoopThread) {
+      checkMayConfirm(message);
+    }
+  }
+
+  private void checkMayConfirm(Message message) {
     if (broker.journaled() && message.qos() == QoS.AT_LEAST_ONCE) {
       LogThread.checkMayWait();
     }
@@ -65,7 +73,7 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
 
   @Override
   public Confirmation publish(Message message) throws InterruptedException {
-    checkMayWaitFor(message);
+    checkMayConfirm(message);
     BrokerTopic topic = handle();
     Partition partition = topic.partition(message, routing);
     long offset = topic.publishAtOnce(partition, message);
@@ -80,7 +88,7 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
 
   @Override
   public PublishResult tryPublish(Message message) throws InterruptedException {
-    checkMayWaitFor(message);
+    checkMayConfirm(message);
     Tried answer = new Tried();
     publish(List.of(message), 0, answer);
     return answer.await();

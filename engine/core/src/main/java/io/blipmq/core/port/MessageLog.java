@@ -56,6 +56,11 @@ public interface MessageLog extends AutoCloseable {
     return true;
   }
 
+  /** Returns whether the log may be unable to confirm any append while this thread waits. */
+  default boolean needsCurrentThread() {
+    return !LogThread.mayWait();
+  }
+
   /** Returns the durability of a confirmed append under the configured policy. */
   Durability durability();
 

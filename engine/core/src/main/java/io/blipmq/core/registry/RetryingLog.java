@@ -342,6 +342,11 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   @Override
+  public boolean needsCurrentThread() {
+    return log.needsCurrentThread();
+  }
+
+  @Override
   public Durability durability() {
     return log.durability();
   }
