@@ -403,12 +403,15 @@ public abstract class ReceiveQueue {
     finish(null);
     while (marked && lockForSignal()) {
       Runnable completion;
+      List<Blocked> waking = List.of();
       try {
         marked = false;
-        wake();
+        waking = removeBlocked();
         completion = pair();
       } finally {
         lock.unlock();
+        // A thread that was woken under the lock would park again to get it.
+        waking.forEach(receiver -> receiver.woken().countDown());
       }
       finish(completion);
     }
@@ -425,12 +428,14 @@ public abstract class ReceiveQueue {
     }
   }
 
-  /** Wakes all threads with a predicate, and one without. */
+  /** Removes the threads to wake: all with a predicate, and one without. */
   @GuardedBy("lock")
-  private void wake() {
+  private List<Blocked> removeBlocked() {
+    List<Blocked> removed = new ArrayList<>(0);
     for (Blocked next = blocked.poll(); next != null; next = next.picks() ? blocked.poll() : null) {
-      next.woken().countDown();
+      removed.add(next);
     }
+    return removed;
   }
 
   /** Pairs the first future with a delivery or a failure; returns its completion, if it can. */
