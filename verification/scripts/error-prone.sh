@@ -53,14 +53,24 @@ property() {
   sed -n "s/.*<$1>\([0-9]*\)<.*/\1/p" pom.xml
 }
 
+# Error Prone ignores our @GuardedBy, so it gets copies of these files that import its own.
+ours=io.blipmq.api.internal.GuardedBy
+libraries+=:$(tr : '\n' <<<"$checks" | grep /error_prone_annotations/)
+
 while IFS= read -r file; do
   module=${file%%/src/*}
+  checked=$file
+  if [[ $(<"$file") == *"import $ours;"* ]]; then
+    checked=$work/$file
+    mkdir -p "${checked%/*}"
+    sed "s/$ours/com.google.errorprone.annotations.concurrent.GuardedBy/" "$file" >"$checked"
+  fi
   if [[ $file == "$module"/src/test/* ]]; then
-    echo "$file" >>"$work/tests"
+    echo "$checked" >>"$work/tests"
   elif [[ $(<"$module/pom.xml") == *'<main.release>'* ]]; then
-    echo "$file" >>"$work/programs"
+    echo "$checked" >>"$work/programs"
   else
-    echo "$file" >>"$work/libraries"
+    echo "$checked" >>"$work/libraries"
   fi
 done < <(files '*/src/main/java/*.java' '*/src/test/java/*.java' ':!*/module-info.java')
 

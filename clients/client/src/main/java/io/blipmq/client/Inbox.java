@@ -338,6 +338,7 @@ final class Inbox extends ReceiveQueue {
 
   @Override
   @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // the check takes super.lock for another lock
   protected @Nullable Delivery await(
       int count, @Nullable Predicate<? super Delivery> matching, long timeoutNanos)
       throws InterruptedException {
@@ -364,6 +365,7 @@ final class Inbox extends ReceiveQueue {
 
   @Override
   @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // the check takes super.lock for another lock
   protected Delivery took(Delivery delivery) {
     if (started != null && delivery.message().qos() == QoS.AT_LEAST_ONCE) {
       started.add(delivery);

@@ -206,6 +206,7 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   @Override
   @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // the check takes super.lock for another lock
   protected @Nullable Delivery await(
       int count, @Nullable Predicate<? super Delivery> matching, long timeoutNanos)
       throws InterruptedException {
@@ -215,6 +216,7 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   @Override
   @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // the check takes super.lock for another lock
   protected long block(boolean picks, long nanos) throws InterruptedException {
     if (nanos >= ENDLESS_NANOS && broker.logNeedsCurrentThread()) {
       LogThread.checkMayWait();

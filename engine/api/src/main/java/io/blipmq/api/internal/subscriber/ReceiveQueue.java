@@ -383,8 +383,9 @@ public abstract class ReceiveQueue {
   }
 
   /** Marks work for the receivers that still wait. */
-  @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // the check does not see a lock in the finally block that frees it
   protected final void passOn() {
+    assert lock.isHeldByCurrentThread();
     if (!futures.isEmpty() || !blocked.isEmpty()) {
       marked = true;
     }
