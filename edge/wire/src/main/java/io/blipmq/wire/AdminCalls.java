@@ -386,7 +386,7 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
   @Override
   public Backup backup(Path folder) {
     BackupDownload done = BackupDownload.copy(new BackupCalls(), folder);
-    return done.result();
+    return done.result(Backup::of);
   }
 
   private final class ScheduleCalls implements Schedules {

@@ -74,7 +74,8 @@ final class BackupUpdateTest {
 
   /** Without the identity, the journal looks like one of release 1.2.0. */
   private Backup backUp(Journal journal, boolean identified) {
-    return BackupDownload.copy(new Source(journal.snapshot(), identified), folder).result();
+    return BackupDownload.copy(new Source(journal.snapshot(), identified), folder)
+        .result(Backup::of);
   }
 
   private Backup backUp() {

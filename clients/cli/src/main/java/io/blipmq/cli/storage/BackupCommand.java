@@ -140,7 +140,7 @@ public final class BackupCommand implements Callable<Integer> {
             .value(download.total())
             .name("loaded")
             .value(download.loaded());
-    Backup backup = download.result();
+    Backup backup = download.result(Backup::of);
     backup.setAside().ifPresent(kept -> json.name("set_aside").value(kept.toString()));
     backup
         .warning()

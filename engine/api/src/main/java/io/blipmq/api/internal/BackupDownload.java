@@ -1,7 +1,5 @@
 package io.blipmq.api.internal;
 
-import io.blipmq.api.Backup;
-import io.blipmq.api.spi.Logger;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -25,8 +23,6 @@ import java.util.function.Supplier;
  * have lost any of them. Not thread-safe.
  */
 public final class BackupDownload {
-  private static final Logger LOG = Logger.of(BackupDownload.class);
-
   private final Consumer<BackupDownload> progress;
   private final boolean strict;
   private Optional<String> warning = Optional.empty();
@@ -54,9 +50,14 @@ public final class BackupDownload {
     this.strict = strict;
   }
 
+  /** Creates the API's result, which this package must not import. */
+  public interface ResultFactory<R> {
+    R of(long bytes, long copiedBytes, Optional<String> warning, Optional<Path> setAside);
+  }
+
   /** Returns the result of a finished download. */
-  public Backup result() {
-    return Backup.of(total, loaded, warning, setAside);
+  public <R> R result(ResultFactory<R> factory) {
+    return factory.of(total, loaded, warning, setAside);
   }
 
   /** Returns the number of bytes downloaded, in all runs. */
@@ -82,8 +83,10 @@ public final class BackupDownload {
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }
-    download.warning.ifPresent(
-        text -> LOG.warn("event=backup_suspect folder={} reason=\"{}\"", folder, text));
+    download.warning.ifPresent(text ->
+        Warnings.warn(
+            BackupDownload.class,
+            "event=backup_suspect folder=" + folder + " reason=\"" + text + "\""));
     return download;
   }
 

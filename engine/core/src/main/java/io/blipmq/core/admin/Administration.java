@@ -692,7 +692,7 @@ public final class Administration
   public Backup backup(Path folder) {
     LogThread.checkMayWait();
     BackupDownload done = BackupDownload.copy(backups(), folder);
-    return done.result();
+    return done.result(Backup::of);
   }
 
   /** Returns the backups, for a caller who copies their files itself. */
