@@ -142,6 +142,39 @@ final class BackupUpdateTest {
     assertThat(backUp().warning().isEmpty()).isEqualTo(salvaged);
   }
 
+  @Test
+  void newDamageBehindOldDamage() throws IOException {
+    publish(at, "orders", 5);
+    damage(15_000);
+    backUp();
+    damage(45_000);
+    // The broker remembers a segment's checksum until the segment grows.
+    publish(at, "orders", 5);
+
+    assertSetsAsideOnce(at.journal(), "damaged in " + FIRST);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void newRecordsBehindOldDamageAreNoReason(boolean salvaged) throws IOException {
+    publish(at, "orders", 3);
+    damage(15_000);
+    if (salvaged) {
+      at.restart();
+    }
+    backUp();
+    publish(at, "orders", 10);
+
+    assertThat(backUp().setAside()).isEmpty();
+  }
+
+  private void damage(int position) throws IOException {
+    try (var file = at.disk().open(FIRST)) {
+      file.write(ByteBuffer.allocate(1), position);
+      file.sync();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0, 20})
   void aJournalThatWentBack(int messagesSince) throws IOException {

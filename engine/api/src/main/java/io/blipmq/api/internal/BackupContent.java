@@ -112,7 +112,7 @@ final class BackupContent {
         : Optional.of("nothing shows that the earlier backup is of the broker's journal");
   }
 
-  private Optional<String> damageSince(BackupContent earlier) {
+  private Optional<String> damageSince(BackupContent earlier) throws IOException {
     for (var entry : segments.entrySet()) {
       Segment segment = entry.getValue();
       Set<Long> holes = segment.holes();
@@ -122,14 +122,32 @@ final class BackupContent {
         holes.remove(segment.records().end());
       }
       Segment before = earlier.segments.get(entry.getKey());
-      if (before != null) {
-        holes.removeAll(before.holes());
+      if (before != null && holes.removeAll(before.holes()) && holes.isEmpty()) {
+        uncheckedChange(segment, before).ifPresent(holes::add);
       }
       if (!holes.isEmpty()) {
         return holes.stream().sorted().findFirst().map(position -> damagedAt(segment, position));
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns the first position at which a segment with old holes differs from its earlier copy. The
+   * record check stops at damage, so only the bytes show whether more was lost behind it.
+   */
+  private static OptionalLong uncheckedChange(Segment now, Segment before) throws IOException {
+    boolean sharesDamage =
+        before.records().isDamaged() && now.holes().contains(before.records().end());
+    if (!sharesDamage && now.records().isCompacted() && !now.records().isDamaged()) {
+      // Compaction changes the bytes too.
+      return OptionalLong.empty();
+    }
+    long comparedBytes = sharesDamage ? Files.size(before.file()) : before.records().end();
+    long mismatch = Files.mismatch(now.file(), before.file());
+    return mismatch < 0 || mismatch >= comparedBytes
+        ? OptionalLong.empty()
+        : OptionalLong.of(mismatch);
   }
 
   private boolean hadSegment(long id) {
