@@ -23,6 +23,8 @@ final class Copier {
   private static final Logger LOG = Logger.of(Copier.class);
   private static final long ANSWER_NANOS = 60_000_000_000L;
   private static final long INTRODUCTION_NANOS = 3_000_000_000L;
+  private static final long CATCH_UP_NANOS = 10_000_000_000L;
+  private static final long POLL_NANOS = 20_000_000;
 
   /** The pause after a failed copy. */
   private static final long PAUSE_NANOS = 1_000_000_000;
@@ -185,12 +187,33 @@ final class Copier {
       var terms =
           new JournalReceiver.Terms(acceptsDamage, (damaged || acceptsDamage) && !isUnread());
       try (LogSnapshot source = RemoteSnapshot.take(this::ask)) {
+        if (ordered == null) {
+          awaitRaftLog();
+        }
         if (!receiver.receive(source, terms, counters.copiedBytes::addAndGet)) {
           sources.sentDamage(from);
           throw new BlipException.StorageFailed("its journal has a damaged record");
         }
         journal.replaced();
         LOG.info("event=cluster_copied from={} files={}", from, source.files().size());
+      }
+    }
+
+    /**
+     * Waits until the Raft log has the entries that the source has applied. A journal that is ahead
+     * at a restart looks as if the log had lost its end, and the node would give up its vote.
+     */
+    private void awaitRaftLog() {
+      long needed = Introduction.decode(ask(new Question.Introduce(true))).applied();
+      long startNanos = threads.nanos();
+      while (replicator.standing().committed().index() < needed) {
+        if (threads.nanos() - startNanos >= CATCH_UP_NANOS) {
+          throw new BlipException.Disconnected(
+              "this node's Raft log has not caught up yet; the repair will be repeated");
+        }
+        if (monitor.until(this::isCancelled, POLL_NANOS)) {
+          throw new BlipException.ShuttingDown("this copy is no longer needed");
+        }
       }
     }
 

@@ -55,6 +55,10 @@ final class OtherNodes implements Replicator {
 
   @Override
   public CompletableFuture<ByteBuffer> ask(String node, ByteBuffer question) {
+    if (!(Question.decode(question) instanceof Question.Introduce introduce)) {
+      // A snapshot without files.
+      return CompletableFuture.completedFuture(ByteBuffer.allocate(Long.BYTES));
+    }
     return theirs.containsKey(node)
         ? CompletableFuture.completedFuture(
             new Introduction(
@@ -66,7 +70,7 @@ final class OtherNodes implements Replicator {
                     keys,
                     format,
                     JournalCondition.HEALTHY)
-                .encode((Question.Introduce) Question.decode(question)))
+                .encode(introduce))
         : new CompletableFuture<>();
   }
 

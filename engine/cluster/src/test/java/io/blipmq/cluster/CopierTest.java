@@ -1,0 +1,99 @@
+package io.blipmq.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A damaged node whose Raft log ends at entry 3 copies a journal that ends at entry 7. */
+final class CopierTest {
+  private final OtherNodes others = new OtherNodes(List.of(new Member("a", "127.0.0.1:1")));
+  private final List<Long> committedAtCopies = new ArrayList<>();
+  private int entriesPerWait;
+  private Copier copier;
+
+  /** A single thread, whose waits move the clock and the Raft log. */
+  private final class Threads implements NodeThreads, Monitor {
+    private long nanos;
+
+    @Override
+    public void start(String name, Runnable body) {
+      body.run();
+    }
+
+    @Override
+    public Monitor monitor() {
+      return this;
+    }
+
+    @Override
+    public long nanos() {
+      return nanos;
+    }
+
+    @Override
+    public InstantSource wall() {
+      return InstantSource.fixed(Instant.EPOCH);
+    }
+
+    @Override
+    public <T> T locked(Supplier<T> action) {
+      return action.get();
+    }
+
+    @Override
+    public void wake() {}
+
+    @Override
+    public <T> Optional<T> await(Supplier<Optional<T>> attempt, long timeoutNanos) {
+      Optional<T> result = attempt.get();
+      if (result.isEmpty()) {
+        nanos += timeoutNanos;
+        others.committed += entriesPerWait;
+      }
+      return result;
+    }
+  }
+
+  @BeforeEach
+  void damage() {
+    var threads = new Threads();
+    var sources = new CopySources();
+    var journal = new OwnJournal(sources, threads, Map::of);
+    journal.unusable("is too damaged to be opened");
+    JournalReceiver receiver = (_, _, _) -> committedAtCopies.add(others.committed);
+    copier = new Copier("b", threads, journal, sources, receiver, new NodeCounters());
+    others.committed = 3;
+    others.theirs.put("a", 7L);
+  }
+
+  @Test
+  void aRepairWaitsUntilTheRaftLogHasTheEntriesOfTheCopy() {
+    entriesPerWait = 1;
+    copier.copyIfDue(others, 0);
+
+    assertThat(committedAtCopies).containsExactly(7L);
+  }
+
+  @Test
+  void aRepairLeavesTheJournalIfTheRaftLogStaysBehind() {
+    copier.copyIfDue(others, 0);
+
+    assertThat(committedAtCopies).isEmpty();
+  }
+
+  @Test
+  void anOrderedCopyDoesNotWaitForTheRaftLog() {
+    var _ = copier.order("a");
+    copier.copyIfDue(others, 0);
+
+    assertThat(committedAtCopies).containsExactly(3L);
+  }
+}
