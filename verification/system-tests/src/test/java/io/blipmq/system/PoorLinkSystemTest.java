@@ -17,6 +17,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.system.ConnectorRig.Route;
 import io.blipmq.testkit.daemon.Ports;
@@ -60,6 +61,8 @@ final class PoorLinkSystemTest {
           new Row("restart", PoorLinkSystemTest::sendsOnlyTheMissedValues, MQTT_OUT, BLIP_OUT),
           new Row("expired", rig -> clearsExpiredValues(rig, false), MQTT_OUT, BLIP_OUT),
           new Row("lapsed", rig -> clearsExpiredValues(rig, true), MQTT_OUT, BLIP_OUT),
+          new Row(
+              "swept", PoorLinkSystemTest::clearsAValueThatWasRemovedOnExpiry, MQTT_OUT, BLIP_OUT),
           new Row("reboot", PoorLinkSystemTest::replacesItsDeadConnection, MQTT_IN, BLIP_IN),
           new Row("offline", PoorLinkSystemTest::firstStartsOffline, MQTT_IN, BLIP_IN),
           new Row("dialing", PoorLinkSystemTest::firstConnectsSlowly, BLIP_IN),
@@ -244,6 +247,21 @@ final class PoorLinkSystemTest {
       throws InterruptedException {
     Message message = Message.builder(text).ttlMillis(ttlMillis).header("blip-retain", "1").build();
     rig.source().topic(rig.topic(level)).publish(message);
+  }
+
+  private static void clearsAValueThatWasRemovedOnExpiry(ConnectorRig rig)
+      throws InterruptedException {
+    connect(rig);
+    retain(rig, "door", "old", AT_LEAST_ONCE);
+    await().until(() -> rig.forwarded() == 2);
+    assertThat(retained(rig)).isEqualTo(Map.of("door", "old"));
+    rig.link.goDown();
+    await().until(rig::reportsFailure);
+    retainFor(rig, "door", "new", 100);
+    var values = ((BrokerTables<?>) rig.source()).entries(BrokerTables.RETAINED);
+    await().until(() -> !values.containsKey(rig.topic("door")));
+    rig.link.heal();
+    await().untilAsserted(() -> assertThat(retained(rig)).isEmpty());
   }
 
   private static void clearsExpiredValues(ConnectorRig rig, boolean restart)

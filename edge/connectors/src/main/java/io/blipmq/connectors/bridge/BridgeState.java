@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,6 +110,11 @@ final class BridgeState {
   /** Returns a live view of the retained messages, by topic. */
   NavigableMap<String, Message> retained() {
     return tables == null ? Collections.emptyNavigableMap() : tables.entries(BrokerTables.RETAINED);
+  }
+
+  /** See {@link BrokerTables#watchExpiry}. */
+  Runnable watchExpiry(BiConsumer<String, Message> watcher) {
+    return tables == null ? () -> {} : tables.watchExpiry(watcher);
   }
 
   /** Returns a page of {@link RetainedSource#retainedBefore} for the bridge's group. */

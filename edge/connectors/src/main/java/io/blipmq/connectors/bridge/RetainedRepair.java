@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,9 @@ final class RetainedRepair {
   /** The incoming topics whose local value the first copy has left out, until it has crossed. */
   private final Set<String> leftOut = new HashSet<>();
 
+  /** The digests of the expired values that have left the local table since the last run. */
+  private final Map<String, Long> swept = new ConcurrentHashMap<>();
+
   private final SequencedMap<String, Difference> differences = new LinkedHashMap<>();
   private @Nullable BiConsumer<String, Message> remote;
 
@@ -96,11 +100,21 @@ final class RetainedRepair {
       return;
     }
     open();
+    Runnable unwatch =
+        state.watchExpiry((topic, value) -> {
+          if (isOutgoing(topic)) {
+            swept.put(topic, RetainedDigests.of(value));
+          }
+        });
     Thread.ofVirtual()
         .name("blipmq-bridge-retained")
         .start(() -> {
-          while (!end.isDone()) {
-            Waits.atMost(runOrPause(), end);
+          try {
+            while (!end.isDone()) {
+              Waits.atMost(runOrPause(), end);
+            }
+          } finally {
+            unwatch.run();
           }
         });
   }
@@ -263,6 +277,7 @@ final class RetainedRepair {
 
   /** Does the work that is due, and returns the pause before the next call. */
   private Duration run() {
+    compareSwept();
     scanIfDue();
     synchronized (this) {
       for (int i = Math.min(differences.size(), TOPICS_PER_RUN); i > 0 && remote != null; i--) {
@@ -277,6 +292,14 @@ final class RetainedRepair {
       }
       return differences.isEmpty() ? IDLE_PAUSE : BUSY_PAUSE;
     }
+  }
+
+  /** A scan alone would take a value that expired before it crossed for an operator's removal. */
+  private void compareSwept() {
+    swept.forEach((topic, digest) -> {
+      compare(topic, digest, true, true);
+      swept.remove(topic, digest);
+    });
   }
 
   private void scanIfDue() {
@@ -335,7 +358,7 @@ final class RetainedRepair {
     Message value = state.retained().get(topic);
     long digest = RetainedDigests.of(value);
     boolean expired = hasExpired(value);
-    if (underWay.containsKey(topic)) {
+    if (underWay.containsKey(topic) || swept.containsKey(topic)) {
       return false;
     } else if (agrees(topic, digest, expired)) {
       return true;

@@ -1,6 +1,7 @@
 package io.blipmq.api.internal;
 
 import java.util.NavigableMap;
+import java.util.function.BiConsumer;
 
 /**
  * Implemented by a broker in this process, so that connectors can use its tables. Thread-safe.
@@ -28,4 +29,10 @@ public interface BrokerTables<M> {
 
   /** Removes an entry, if there is one, without waiting for the journal. */
   void remove(String table, String key);
+
+  /**
+   * Shows each expired retained value to a watcher before the broker removes it. The watcher runs
+   * on the timer thread, and must not block. Returns an action that ends the watch.
+   */
+  Runnable watchExpiry(BiConsumer<String, M> watcher);
 }

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.OptionalInt;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -120,6 +121,11 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   @Override
   public void remove(String table, String key) {
     broker.table(table).remove(key, Table.NOBODY);
+  }
+
+  @Override
+  public Runnable watchExpiry(BiConsumer<String, Message> watcher) {
+    return broker.retained().watchExpiry(watcher);
   }
 
   @Override

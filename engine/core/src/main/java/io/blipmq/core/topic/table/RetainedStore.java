@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,8 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   /** The topic after which the pass continues; empty between passes. Timer thread only. */
   private String swept = "";
+
+  private final List<BiConsumer<String, Message>> expiryWatchers = new CopyOnWriteArrayList<>();
 
   private record Place(int partition, long offset) {
     static final Place UNKNOWN = new Place(0, -1);
@@ -205,6 +209,12 @@ public final class RetainedStore implements TopicRules.Retainer {
     }
   }
 
+  /** Shows a watcher each value that a sweep is about to remove, until the returned action runs. */
+  public Runnable watchExpiry(BiConsumer<String, Message> watcher) {
+    expiryWatchers.add(watcher);
+    return () -> expiryWatchers.remove(watcher);
+  }
+
   /** Removes the expired values from the next part of the table. Runs on the timer thread. */
   public void sweep(EngineClock clock) {
     if (swept.isEmpty()) {
@@ -217,7 +227,11 @@ public final class RetainedStore implements TopicRules.Retainer {
     int removed = 0;
     for (Map.Entry<String, Message> entry : table.entries().tailMap(swept, false).entrySet()) {
       Message value = entry.getValue();
-      if (hasExpired(value, clock) && removeIfConfirmed(entry.getKey(), value)) {
+      boolean expired = hasExpired(value, clock);
+      if (expired) {
+        expiryWatchers.forEach(watcher -> watcher.accept(entry.getKey(), value));
+      }
+      if (expired && removeIfConfirmed(entry.getKey(), value)) {
         removed++;
       } else {
         noteTtl(value);
