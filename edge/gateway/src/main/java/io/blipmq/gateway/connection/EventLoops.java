@@ -13,6 +13,7 @@ import io.netty.util.concurrent.Ticker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The event loops, between which connections can move. Each active loop measures its own load and
@@ -87,6 +88,12 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
         measure(now, now - sinceNanos);
       }
       return super.runIo();
+    }
+
+    @Override
+    protected @Nullable Runnable pollTask() {
+      heartbeat().working();
+      return super.pollTask();
     }
 
     @Override

@@ -187,9 +187,9 @@ final class FairIoHandler implements IoHandler {
 
     @Override
     public final void handle(IoRegistration registration, IoEvent event) {
+      heartbeat.working();
       if (!begun) {
         begun = true;
-        heartbeat.working();
         nowNanos = clock.nanoTime();
       }
       Lane own = lane == null ? join(event) : lane;

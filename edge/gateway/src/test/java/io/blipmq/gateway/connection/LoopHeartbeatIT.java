@@ -12,6 +12,8 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +36,18 @@ final class LoopHeartbeatIT {
   void showsABlockedTask() {
     loops.execute(gate::acquireUninterruptibly);
     assertBusyUntilReleased();
+  }
+
+  @Test
+  void eachTaskOfATurnIsProgress() {
+    List<Long> steps = new CopyOnWriteArrayList<>();
+    loops.execute(() -> {
+      for (int i = 0; i < 3; i++) {
+        loops.execute(() -> steps.add(heartbeat.step()));
+      }
+    });
+    await().until(() -> steps.size() == 3);
+    assertThat(steps).doesNotHaveDuplicates().doesNotContain(Heartbeat.IDLE);
   }
 
   @Test
