@@ -141,7 +141,14 @@ jars_fit_cache() {
   if [ -r "$home/jar-times" ] && holds "$home/jar-times" "$(each_jar stat -c '%Y %s %n')"; then
     return 0
   fi
-  holds "$home/jar-sums" "$(jar_sums)" || return 1
+  if ! sums=$(jar_sums); then
+    # A system with little but a shell can only compare times.
+    for each in "$home/blipmq.jar" "$home"/lib/*.jar; do
+      [ ! "$each" -nt "$home/jar-sums" ] || return 1
+    done
+    return 0
+  fi
+  holds "$home/jar-sums" "$sums" || return 1
   restore_jar_times
 }
 
