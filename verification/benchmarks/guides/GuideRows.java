@@ -1,0 +1,221 @@
+import com.google.common.eventbus.AsyncEventBus;
+import com.google.common.eventbus.Subscribe;
+import com.sun.management.OperatingSystemMXBean;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.DeliveryListener;
+import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.Requester;
+import io.blipmq.api.Topic;
+import io.nats.client.JetStreamApiException;
+import io.nats.client.Nats;
+import io.nats.client.api.StreamConfiguration;
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.SubmissionPublisher;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+/**
+ * Runs one row of guide_figures.py: the calls that the guides show, or the same calls of a peer.
+ * The arguments are the row, the seconds, and a port on the loopback. A row's name is a product and
+ * its variations, joined by hyphens.
+ *
+ * <p>Prints a line for each second, with the rate and this process's processor time for each
+ * message. Exits with 1 unless exactly as many messages arrived as were sent.
+ */
+public final class GuideRows {
+  private static final byte[] BODY = new byte[256];
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** How far the publisher may run ahead. Some peers have no backpressure of their own. */
+  private static final int MAX_AHEAD = 4000;
+
+  private static final int SENDS_PER_CLOCK_READ = 50;
+  private static final int IDLE_REQUESTERS = 1000;
+  private static final int IDLE_CONNECTIONS = 100;
+
+  private final AtomicLong received = new AtomicLong();
+  private final String topic = "t" + System.nanoTime();
+  private final List<String> row;
+  private final String address;
+
+  private GuideRows(String name, String port) {
+    row = List.of(name.split("-"));
+    address = "127.0.0.1:" + port;
+  }
+
+  public static void main(String[] arguments) {
+    int status = 1;
+    try {
+      new GuideRows(arguments[0], arguments[2]).measure(Integer.parseInt(arguments[1]));
+      status = 0;
+    } catch (Exception | LinkageError e) {
+      e.printStackTrace();
+    }
+    System.exit(status);
+  }
+
+  private void measure(int seconds) throws Exception {
+    Callable<?> send =
+        switch (row.getFirst()) {
+          case "jdk" -> submissionPublisher();
+          case "guava" -> guava();
+          case "vertx" -> vertx();
+          case "nats", "jetstream" -> nats();
+          case "bus" -> embedded(BlipMQ.open());
+          case "journal" -> embedded(BlipMQ.open(EmbeddedOptions.journaled(Path.of("data"))));
+          case "remote" -> blipMq(BlipMQ.connect(address), BlipMQ.connect(address));
+          default -> throw new IllegalArgumentException("unknown product " + row.getFirst());
+        };
+    var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
+    long sent = 0;
+    for (int second = 0; second < seconds; second++) {
+      long cpuNanos = system.getProcessCpuTime();
+      long before = received.get();
+      long beganNanos = System.nanoTime();
+      sent = sendUntil(beganNanos + 1_000_000_000, send, sent);
+      long count = received.get() - before;
+      double rate = count * 1e9 / (System.nanoTime() - beganNanos);
+      double micros = (system.getProcessCpuTime() - cpuNanos) / 1e3 / count;
+      System.out.println("second " + rate + " " + micros);
+    }
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    while (received.get() < sent && System.nanoTime() - deadlineNanos < 0) {
+      LockSupport.parkNanos(1_000_000);
+    }
+    if (received.get() != sent) {
+      throw new IllegalStateException(received + " of " + sent + " messages arrived");
+    }
+  }
+
+  private long sendUntil(long endNanos, Callable<?> send, long sentBefore) throws Exception {
+    long sent = sentBefore;
+    while (System.nanoTime() - endNanos < 0) {
+      if (sent - received.get() > MAX_AHEAD) {
+        LockSupport.parkNanos(20_000);
+        continue;
+      }
+      for (int i = 0; i < SENDS_PER_CLOCK_READ; i++, sent++) {
+        send.call();
+      }
+    }
+    return sent;
+  }
+
+  /** Counts a message or a reply. Guava finds this method by its annotation. */
+  @Subscribe
+  public Object count(Object message) {
+    received.incrementAndGet();
+    return message;
+  }
+
+  private Callable<?> embedded(BlipMQ bus) {
+    return blipMq(bus, bus);
+  }
+
+  private Callable<?> blipMq(BlipMQ in, BlipMQ out) {
+    boolean group = row.contains("group") || row.contains("request");
+    Consumer consumer = group ? in.subscribe(topic, "workers") : in.subscribe(topic);
+    Supplier<Message> message =
+        row.contains("qos0")
+            ? () -> Message.builder(BODY).qos(QoS.AT_MOST_ONCE).build()
+            : () -> Message.of(BODY);
+    if (row.contains("request")) {
+      listen(consumer, request -> in.reply(request, message.get()).join());
+      openIdleRequesters(out);
+      Requester requester = out.requester();
+      return () -> count(requester.request(topic, message.get(), TIMEOUT));
+    }
+    listen(consumer, this::count);
+    if (row.contains("async")) {
+      Topic handle = out.topic(topic);
+      return () -> handle.publishAsync(message.get());
+    }
+    return () -> out.publish(topic, BODY);
+  }
+
+  private void openIdleRequesters(BlipMQ shared) {
+    BlipMQ connection = shared;
+    for (int i = 0; row.contains("idle") && i < IDLE_REQUESTERS; i++) {
+      if (row.contains("apart") && i % (IDLE_REQUESTERS / IDLE_CONNECTIONS) == 0) {
+        connection = BlipMQ.connect(address);
+      }
+      connection.requester();
+    }
+  }
+
+  private void listen(Consumer consumer, DeliveryListener handler) {
+    if (row.contains("listen")) {
+      consumer.listen(handler);
+      return;
+    }
+    try {
+      consumer.onMessage(handler);
+    } catch (NoSuchMethodError olderRelease) {
+      consumer.listen(handler);
+    }
+  }
+
+  /** Copies the body, as BlipMQ and Vert.x do. */
+  private Callable<?> submissionPublisher() {
+    var bus = new SubmissionPublisher<byte[]>(Executors.newSingleThreadExecutor(), 32_768);
+    bus.consume(this::count);
+    return () -> bus.submit(BODY.clone());
+  }
+
+  private Callable<?> guava() {
+    var bus = new AsyncEventBus(Executors.newSingleThreadExecutor());
+    bus.register(this);
+    return () -> {
+      bus.post(BODY.clone());
+      return bus;
+    };
+  }
+
+  private Callable<?> vertx() {
+    var bus = Vertx.vertx().eventBus();
+    if (row.contains("request")) {
+      bus.consumer(topic, request -> request.reply(BODY)).completion().await();
+      return () -> count(bus.request(topic, BODY).await());
+    }
+    bus.consumer(topic, this::count).completion().await();
+    return () -> bus.publish(topic, BODY);
+  }
+
+  private Callable<?> nats()
+      throws IOException, InterruptedException, JetStreamApiException, TimeoutException {
+    var in = Nats.connect("nats://" + address);
+    var out = Nats.connect("nats://" + address);
+    if (row.contains("jetstream")) {
+      in.jetStreamManagement()
+          .addStream(StreamConfiguration.builder().name(topic).subjects(topic).build());
+      in.jetStream().subscribe(topic, in.createDispatcher(), this::count, true);
+      var stream = out.jetStream();
+      return row.contains("async")
+          ? () -> stream.publishAsync(topic, BODY)
+          : () -> stream.publish(topic, BODY);
+    }
+    if (row.contains("request")) {
+      in.createDispatcher(request -> in.publish(request.getReplyTo(), BODY)).subscribe(topic);
+      in.flush(TIMEOUT);
+      return () -> count(out.request(topic, BODY).get());
+    }
+    in.createDispatcher(this::count).subscribe(topic);
+    in.flush(TIMEOUT);
+    return () -> {
+      out.publish(topic, BODY);
+      return out;
+    };
+  }
+}
