@@ -17,6 +17,9 @@ abstract class Puller {
   /** How long the loop works through a backlog before it lets other work use its thread. */
   private static final long RUN_NANOS = 10_000_000;
 
+  /** A run with this many deliveries has a quick handler, and then reads the clock less often. */
+  private static final int QUICK_RUN = 1_024;
+
   private enum State {
     IDLE,
     RUNNING,
@@ -28,7 +31,11 @@ abstract class Puller {
   private volatile boolean stopped;
   private @Nullable CompletableFuture<Delivery> asked;
   private long runBeganNanos = System.nanoTime();
+  private int runLength;
   private boolean over;
+
+  /** The thread that is in the loop. Others only compare it with themselves. */
+  private @Nullable Thread looping;
 
   Puller(Consumer consumer) {
     this.consumer = consumer;
@@ -81,30 +88,45 @@ abstract class Puller {
     return stopped;
   }
 
+  /** Returns whether the current thread is in the loop. Any thread. */
+  final boolean isInLoop() {
+    return Thread.currentThread().equals(looping);
+  }
+
   final void loop() {
     assert state.get() != State.IDLE : "only the thread that was scheduled may run the loop";
     do {
       state.set(State.RUNNING);
+      looping = Thread.currentThread();
       try {
         while (!over && collect() && wants()) {
-          if (System.nanoTime() - runBeganNanos >= RUN_NANOS) {
+          if ((++runLength < QUICK_RUN || runLength % 8 == 0)
+              && System.nanoTime() - runBeganNanos >= RUN_NANOS) {
+            looping = null;
             if (yieldThread()) {
               return;
             }
-            runBeganNanos = System.nanoTime();
+            looping = Thread.currentThread();
+            beginRun();
           }
           ask();
         }
       } catch (RuntimeException | Error e) {
         end(e instanceof CompletionException && e.getCause() != null ? e.getCause() : e);
       }
+      looping = null;
     } while (!state.compareAndSet(State.RUNNING, State.IDLE));
   }
 
   /** Continues the loop after {@link #yieldThread} has returned true. */
   final void resume() {
-    runBeganNanos = System.nanoTime();
+    beginRun();
     loop();
+  }
+
+  private void beginRun() {
+    runBeganNanos = System.nanoTime();
+    runLength = 0;
   }
 
   /** Finishes the receive that had to wait, if any; returns whether another one may begin. */
@@ -116,7 +138,7 @@ abstract class Puller {
         return false;
       }
       asked = null;
-      runBeganNanos = System.nanoTime();
+      beginRun();
       if (!canceled) {
         got(next.join());
       }
