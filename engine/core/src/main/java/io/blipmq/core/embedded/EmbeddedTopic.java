@@ -17,6 +17,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.port.EventLoopThread;
 import io.blipmq.core.port.LogThread;
+import io.blipmq.core.runtime.Callbacks;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
@@ -130,12 +131,14 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
     return EmbeddedConsumer.attach(broker, name, options, worker);
   }
 
-  private void publish(List<Message> messages, long waitNanos, PublishListener answer) {
+  private void publish(List<Message> messages, long waitNanos, Answer<?> answer) {
+    answer.publishing = Thread.currentThread();
     try {
       handle().publish(publication(messages, waitNanos), answer);
     } catch (BlipException e) {
       answer.refused(e.code(), String.valueOf(e.getMessage()));
     }
+    answer.publishing = null;
   }
 
   private Publication publication(List<Message> messages, long waitNanos) {
@@ -157,6 +160,17 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   abstract static class Answer<T> extends CompletableFuture<T> implements PublishListener {
     /** Space often frees up within microseconds, sooner than a parked thread would wake. */
     private static final int SPINS = 64;
+
+    /** The thread that has yet to return this future. Others only compare it with themselves. */
+    private @Nullable Thread publishing;
+
+    final void answer(T value) {
+      if (Thread.currentThread().equals(publishing)) {
+        complete(value);
+      } else {
+        Callbacks.run(() -> complete(value));
+      }
+    }
 
     final T await() throws InterruptedException {
       for (int i = 0; i < SPINS && !isDone(); i++) {
@@ -180,12 +194,12 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   private static final class Confirmed extends Answer<Confirmation> {
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-      complete(new Confirmation(partition, firstOffset, count, durability));
+      answer(new Confirmation(partition, firstOffset, count, durability));
     }
 
     @Override
     public void refused(ErrorCode code, String message) {
-      completeExceptionally(BlipException.of(code, message));
+      Callbacks.run(() -> completeExceptionally(BlipException.of(code, message)));
     }
   }
 
@@ -193,13 +207,13 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   private static final class Tried extends Answer<PublishResult> {
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-      complete(
+      answer(
           new PublishResult.Accepted(new Confirmation(partition, firstOffset, count, durability)));
     }
 
     @Override
     public void refused(ErrorCode code, String message) {
-      complete(new PublishResult.Refused(code, message));
+      answer(new PublishResult.Refused(code, message));
     }
   }
 }

@@ -14,6 +14,7 @@ import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.runtime.Callbacks;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.IdDeduplication;
@@ -260,11 +261,12 @@ public final class Registry {
       // A publisher may hold a lock that the holder of the registry lock is waiting for.
       if (services.budget().hasLentTooMuch()
           && registryLock.tryLock(RECLAIM_PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
-        try {
-          passiveReaders.makeRoomForMessages();
-        } finally {
-          registryLock.unlock();
-        }
+        Callbacks.unlockAfter(
+            registryLock,
+            () -> {
+              passiveReaders.makeRoomForMessages();
+              return true;
+            });
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -458,11 +460,7 @@ public final class Registry {
   /** Runs an action under the registry lock. */
   public <T> T locked(Supplier<T> action) {
     registryLock.lock();
-    try {
-      return action.get();
-    } finally {
-      registryLock.unlock();
-    }
+    return Callbacks.unlockAfter(registryLock, action);
   }
 
   /**

@@ -14,7 +14,7 @@
  * the thread that advances the wheel, outside its lock.
  *
  * <p>{@code DeferringLock} is the lock of a subscription. It runs calls to other components once it
- * is free.
+ * is free. {@code Callbacks} does the same for a program's code and the locks around that one.
  */
 @NullMarked
 package io.blipmq.core.runtime;
