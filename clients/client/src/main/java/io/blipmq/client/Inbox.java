@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ final class Inbox extends ReceiveQueue {
   private final IntConsumer taken;
   private final Runnable wantsMore;
   private final Runnable firstStart;
+  private final Consumer<Delivery> skipped;
 
   /** The messages that listeners hold, and whether a new connection will deliver each again. */
   private final Map<Held, Boolean> handling = new ConcurrentHashMap<>(0);
@@ -80,17 +82,20 @@ final class Inbox extends ReceiveQueue {
    * @param taken receives the number of QoS 0 deliveries taken, which are never settled
    * @param wantsMore called when receivers want more than the broker has credit for; must not block
    * @param firstStart called for the first start after {@link #tellNextStart}; must not block
+   * @param skipped acknowledges a delivery
    */
   Inbox(
       String pattern,
       SubscribeOptions options,
       IntConsumer taken,
       Runnable wantsMore,
-      Runnable firstStart) {
+      Runnable firstStart,
+      Consumer<Delivery> skipped) {
     super(pattern, options);
     this.firstStart = firstStart;
     this.wantsMore = wantsMore;
     this.taken = taken;
+    this.skipped = skipped;
   }
 
   /** How the application receives messages. */
@@ -384,6 +389,11 @@ final class Inbox extends ReceiveQueue {
     completion.run();
   }
 
+  @Override
+  protected void ack(Delivery delivery) {
+    skipped.accept(delivery);
+  }
+
   /** Frees the credit of the QoS 0 deliveries that a receiver has taken. Call without the lock. */
   void freeCredit(List<Delivery> batch) {
     int atMostOnce = countAtMostOnce(batch);
@@ -505,6 +515,7 @@ final class Inbox extends ReceiveQueue {
     lock.lock();
     try {
       resumeAt = -1;
+      sought();
       handling.clear();
       return removeAllButGaps();
     } finally {

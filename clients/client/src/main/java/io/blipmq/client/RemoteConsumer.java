@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +48,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     this.options = options;
     this.clientSession = clientSession;
     unacked = new UnackedDeliveries(options, this::wake, this::superseded);
-    inbox = new Inbox(pattern, options, unacked::taken, this::wake, this::started);
+    inbox = new Inbox(pattern, options, unacked::taken, this::wake, this::started, this::ack);
     resumption =
         options.group().isPresent()
             ? null
@@ -136,8 +137,13 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public CompletableFuture<Void> settle(Settlement settlement, String reason) {
+    if (settlement instanceof Settlement.Accept accept) {
+      inbox.acknowledged(accept.deliveries());
+    }
+    String cut = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH + 1));
+    Supplier<CompletableFuture<Void>> send = () -> unacked.settle(settlement, cut);
     if (resumption != null) {
-      return resumption.settle(settlement, () -> send(settlement, reason));
+      return resumption.settle(settlement, send);
     }
     List<Delivery> deliveries =
         switch (settlement) {
@@ -147,22 +153,16 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
           case Settlement.Reject reject -> reject.deliveries();
           case Settlement.Commit ignored -> List.of();
         };
-    return deliveries.isEmpty()
-        ? send(settlement, reason)
-        : attachment.carried().request(deliveries, () -> send(settlement, reason));
-  }
-
-  private CompletableFuture<Void> send(Settlement settlement, String reason) {
-    String cut = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH + 1));
     if (!takesBackKey(settlement)) {
-      return unacked.settle(settlement, cut);
+      return deliveries.isEmpty() ? send.get() : attachment.carried().request(deliveries, send);
     }
     // The inbox may have later messages of the key, which the broker is about to take back.
     inbox.hold();
     var answer = new CompletableFuture<Void>();
     var ignored =
-        unacked
-            .settle(settlement, cut)
+        attachment
+            .carried()
+            .request(deliveries, send)
             .whenComplete((done, failure) -> {
               inbox.resume();
               if (failure == null) {
@@ -176,7 +176,6 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   private boolean takesBackKey(Settlement settlement) {
     return settlement instanceof Settlement.Retry retry
-        && options.group().isPresent()
         && retry.deliveries().stream().anyMatch(delivery -> delivery.message().keyOrNull() != null);
   }
 
@@ -251,6 +250,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public void ack(Collection<Delivery> deliveries) {
+    inbox.acknowledged(deliveries);
     if (resumption != null) {
       resumption.acknowledge(deliveries);
     }

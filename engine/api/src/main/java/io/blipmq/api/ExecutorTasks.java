@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -22,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  * runs or is refused, once, and none runs on a broker's thread. Thread-safe.
  */
 final class ExecutorTasks {
-  /** How often a wait checks whether the executor can still start the queued tasks. */
-  static final long CHECK_NANOS = 100_000_000;
-
   /** How long a task that has finished its work may still occupy the executor's thread. */
   private static final long FINISHING_NANOS = 1_000_000_000;
 
@@ -97,14 +95,15 @@ final class ExecutorTasks {
    * executor may discard the work, or block until the current task ends.
    */
   boolean requeue(Runnable work) {
-    if (!isPool(
-        pool ->
-            !(pool instanceof ThreadPoolExecutor known)
-                || known.getQueue().remainingCapacity() > 0)) {
+    if (!isPool(ExecutorTasks::hasRoom)) {
       return false;
     }
     Task task = enqueue(new Task(work, ignored -> {}));
     return task.execute() == null || !withdraw(task);
+  }
+
+  private static boolean hasRoom(ExecutorService pool) {
+    return !(pool instanceof ThreadPoolExecutor known) || known.getQueue().remainingCapacity() > 0;
   }
 
   /** Returns whether the current thread is running one of these tasks. */
@@ -139,8 +138,9 @@ final class ExecutorTasks {
   }
 
   /**
-   * Refuses the queued tasks if {@code shutdownNow} drops them. An executor does not announce that,
-   * so a timer checks for as long as a task is queued.
+   * Refuses the queued tasks if {@code shutdownNow} drops them, and offers them again if a full
+   * pool has discarded them. An executor announces neither, so a timer checks for as long as a task
+   * is queued.
    */
   void watch() {
     if (executor instanceof ExecutorService && !watching.get() && !watching.getAndSet(true)) {
@@ -155,6 +155,9 @@ final class ExecutorTasks {
     if (wasEmptied || isPool(ExecutorService::isTerminated)) {
       refuseQueued();
     } else if (!queued().isEmpty()) {
+      if (isPool(ExecutorTasks::hasDiscarded)) {
+        offerAgain();
+      }
       watch();
     }
   }
@@ -165,39 +168,64 @@ final class ExecutorTasks {
         && known.getQueue().isEmpty();
   }
 
+  private static boolean hasDiscarded(ExecutorService pool) {
+    return pool instanceof ThreadPoolExecutor known
+        && known.getQueue().isEmpty()
+        && !(known.getRejectedExecutionHandler() instanceof ThreadPoolExecutor.AbortPolicy)
+        && !(known.getRejectedExecutionHandler() instanceof ThreadPoolExecutor.CallerRunsPolicy);
+  }
+
+  /** Passes the queued tasks to the executor once more; returns false if it throws. */
+  private boolean offerAgain() {
+    return queued().stream()
+        .allMatch(task -> task.relayed || task.submitter != null || task.execute() == null);
+  }
+
   private void refuseQueued() {
     var reason = new RejectedExecutionException("the executor has shut down, and dropped a call");
     queued().forEach(task -> task.refuse(reason));
   }
 
-  /**
-   * Runs the queued tasks if they wait for the current thread. Returns whether a wait for the rest
-   * might never end, because the executor may have dropped them or may need this thread.
-   */
+  /** Runs the tasks if they wait for the current thread; returns whether they all still wait. */
   boolean runOrFindStuck() {
     List<Task> queued = queued();
     if (queued.isEmpty() || queued.size() < unfinished.size()) {
       return false;
     }
-    Thread last = lastThread;
-    if (Thread.currentThread().equals(last) || isOnRelay()) {
+    if (Thread.currentThread().equals(lastThread) || isOnRelay()) {
       queued.forEach(Task::run);
-      return false;
-    }
-    if (isPool(ExecutorService::isTerminated)) {
+    } else if (isPool(ExecutorService::isTerminated)) {
       refuseQueued();
-      return false;
     }
-    boolean tellsOfItsEnd = isPool(pool -> !pool.isTerminated());
-    boolean hasOtherThread = last == null ? relay != null : last.isVirtual() || last.isAlive();
-    return !hasOtherThread && (!tellsOfItsEnd || isPoolWorker());
+    return !queued().isEmpty();
   }
 
-  private static boolean isPoolWorker() {
-    String pool = ThreadPoolExecutor.class.getName();
-    return ForkJoinTask.inForkJoinPool()
-        || StackWalker.getInstance()
-            .walk(calls -> calls.anyMatch(call -> call.getClassName().equals(pool)));
+  /** Offers stuck tasks again; returns false if the current thread must not wait for them. */
+  boolean revive() {
+    Thread last = lastThread;
+    boolean hasOtherThread =
+        last == null
+            ? relay != null
+            : (last.isVirtual() || last.isAlive()) && !isIn(last, Listening.class, "close");
+    if (!hasOtherThread && mayBeWorker()) {
+      return false;
+    }
+    boolean accepted = isPool(pool -> !hasRoom(pool)) || offerAgain();
+    return accepted || hasOtherThread || isPool(pool -> !pool.isTerminated());
+  }
+
+  /** Only a fork-join pool tells which threads are its own. */
+  private boolean mayBeWorker() {
+    if (executor instanceof ForkJoinPool || ForkJoinTask.inForkJoinPool()) {
+      return executor.equals(ForkJoinTask.getPool());
+    }
+    return isIn(Thread.currentThread(), ThreadPoolExecutor.class, "runWorker");
+  }
+
+  private static boolean isIn(Thread thread, Class<?> type, String method) {
+    return Stream.of(thread.getStackTrace())
+        .anyMatch(call ->
+            call.getClassName().equals(type.getName()) && call.getMethodName().equals(method));
   }
 
   private final class Task implements Runnable {
@@ -209,7 +237,7 @@ final class ExecutorTasks {
     private final Runnable work;
     private final java.util.function.Consumer<Throwable> refused;
 
-    /** The thread that is within {@code execute}. Others only compare it with themselves. */
+    /** The thread that is within {@code execute}. Others may see a stale value. */
     private @Nullable Thread submitter;
 
     /** Whether this task has already waited for its turn on a relay. */

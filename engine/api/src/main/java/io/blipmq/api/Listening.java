@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
+// style: its three intakes share the rules for a call and for the end
 /**
  * A running listener, as returned by {@link Consumer#onMessage} and {@link Consumer#listen}. It
  * runs until it is closed or its consumer ends. Instances are thread-safe.
@@ -31,8 +32,14 @@ public final class Listening implements AutoCloseable {
   /** The executor of {@link Consumer#onMessage}, whose thread a listener may keep. */
   static final Executor OWN_THREAD = task -> LibraryThreads.start("blipmq-listener", task);
 
+  /** The executor of {@link Consumer#listen(DeliveryListener)}. */
+  static final Executor NEW_THREADS = task -> LibraryThreads.start("", task);
+
   /** Limits how often the ack deadlines of waiting deliveries are restarted. */
   private static final long RESTART_NANOS = 10_000_000;
+
+  /** How often {@link #close} checks whether the executor can still start the queued calls. */
+  private static final long CHECK_NANOS = 100_000_000;
 
   private static final long BROKER_THREAD_PATIENCE_NANOS = 1_000_000_000;
   private static final long STUCK_PATIENCE_NANOS = 5_000_000_000L;
@@ -72,11 +79,13 @@ public final class Listening implements AutoCloseable {
     this.grouped = consumer.options().group().isPresent();
     this.tasks = new ExecutorTasks(executor);
     this.lanes = new ListenerLanes(options, grouped);
-    boolean keepsThread =
-        OWN_THREAD.equals(executor)
-            && options.concurrency() == 1
-            && options.order() == ListenOptions.Order.NONE;
-    this.intake = keepsThread ? new ThreadIntake() : new Intake();
+    boolean inTurn = options.concurrency() == 1 && options.order() == ListenOptions.Order.NONE;
+    if (inTurn && OWN_THREAD.equals(executor)) {
+      this.intake = new ThreadIntake();
+    } else {
+      this.intake =
+          inTurn && NEW_THREADS.equals(executor) ? new ThreadPerCallIntake() : new Intake();
+    }
     this.retained =
         consumer.options().hasRetained()
             ? new RetainedRetries(consumer.options(), intake::pull)
@@ -130,9 +139,9 @@ public final class Listening implements AutoCloseable {
    * waits for at most a second. Closing again has no effect.
    *
    * <p>On the executor's thread that ran the last call, this method runs the queued calls itself.
-   * If the executor may have dropped them, or may need the calling thread, and starts none for five
-   * seconds, this method returns and leaves them queued. It keeps waiting if the thread of the last
-   * call is alive or virtual.
+   * If the executor starts none of them for five seconds, this method submits them again, and each
+   * still runs once. It returns and leaves them queued only if it knows of no thread that could run
+   * them, and the executor rejects them or the caller may be one of its workers.
    *
    * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
    * will be lost.
@@ -144,14 +153,20 @@ public final class Listening implements AutoCloseable {
     long leftNanos =
         LibraryThreads.isBrokerThread() ? BROKER_THREAD_PATIENCE_NANOS : Long.MAX_VALUE;
     long stuckNanos = 0;
+    long patienceNanos = STUCK_PATIENCE_NANOS;
     try {
       while (leftNanos > 0
-          && stuckNanos < STUCK_PATIENCE_NANOS
           && !ended.isDone()
-          && !tasks.isInTask()
-          && !quiet.await(ExecutorTasks.CHECK_NANOS, TimeUnit.NANOSECONDS)) {
-        leftNanos -= ExecutorTasks.CHECK_NANOS;
-        stuckNanos = tasks.runOrFindStuck() ? stuckNanos + ExecutorTasks.CHECK_NANOS : 0;
+          && !intake.needsCurrentThread()
+          && !quiet.await(CHECK_NANOS, TimeUnit.NANOSECONDS)) {
+        leftNanos -= CHECK_NANOS;
+        stuckNanos = tasks.runOrFindStuck() ? stuckNanos + CHECK_NANOS : 0;
+        if (stuckNanos >= patienceNanos) {
+          if (!tasks.revive()) {
+            return;
+          }
+          patienceNanos *= 2;
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -162,6 +177,10 @@ public final class Listening implements AutoCloseable {
   private class Intake extends Puller {
     Intake() {
       super(Listening.this.consumer);
+    }
+
+    boolean needsCurrentThread() {
+      return isInLoop() || tasks.isInTask();
     }
 
     @Override
@@ -191,9 +210,8 @@ public final class Listening implements AutoCloseable {
 
     @Override
     final void got(Delivery delivery) {
-      if (retained != null && !retained.admit(delivery)) {
-        consumer.ack(delivery);
-        return;
+      if (retained != null) {
+        retained.admit(delivery);
       }
       try {
         handling(delivery, true);
@@ -262,6 +280,44 @@ public final class Listening implements AutoCloseable {
     void begin(Delivery delivery) {
       Thread.interrupted();
       var ignored = call(delivery);
+    }
+  }
+
+  /** Runs one call at a time on new threads, which needs no lanes and no rules for executors. */
+  private final class ThreadPerCallIntake extends Intake {
+    /** The thread of the running call. Others only compare it with themselves. */
+    private @Nullable Thread calling;
+
+    @Override
+    boolean needsCurrentThread() {
+      return isInLoop() || Thread.currentThread().equals(calling);
+    }
+
+    @Override
+    boolean wants() {
+      return active.get() == 1;
+    }
+
+    @Override
+    void begin(Delivery delivery) {
+      active.incrementAndGet();
+      try {
+        NEW_THREADS.execute(() -> run(delivery));
+      } catch (RuntimeException | Error e) {
+        leave();
+        throw e;
+      }
+    }
+
+    private void run(Delivery delivery) {
+      calling = Thread.currentThread();
+      try {
+        var ignored = call(delivery);
+      } catch (RuntimeException | Error e) {
+        giveBack(List.of(delivery), e);
+      }
+      leave();
+      pull();
     }
   }
 

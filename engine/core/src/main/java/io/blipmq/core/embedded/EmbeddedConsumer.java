@@ -25,6 +25,8 @@ import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
+import io.blipmq.core.runtime.Callbacks;
+import io.blipmq.core.runtime.Timeout;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -34,10 +36,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
+// style: the receivers, the sink and the prefetch share one buffer and its lock
 /**
  * A consumer of an embedded broker. It takes messages from the subscription only on demand, so no
  * message waits here while another consumer of the group is idle. An unnamed subscription has no
- * other consumers, so it prefetches QoS 0 messages that do not expire.
+ * other consumers, so it prefetches QoS 0 messages that do not expire. For {@code onMessage} it
+ * does so at QoS 1 too, and restarts their ack deadlines while they wait.
  *
  * <p>A receiver that finds nothing spins for some microseconds before it parks, because waking a
  * thread costs the publisher more than that.
@@ -47,6 +51,11 @@ import org.jspecify.annotations.Nullable;
 final class EmbeddedConsumer extends ReceiveQueue
     implements Consumer, SubscriberSink, WorkTracker<Delivery> {
   private static final int MAX_PREFETCH = 256;
+
+  private static final Duration RESTART_PERIOD = Duration.ofMillis(500);
+
+  /** A prefetched message loses the time since its last restart, so a short limit forbids that. */
+  private static final long MIN_PROCESSING_SECONDS = 60;
 
   /** Spinning helps only if another processor can run the publisher meanwhile. */
   private static final boolean SPINS = Runtime.getRuntime().availableProcessors() > 1;
@@ -81,6 +90,14 @@ final class EmbeddedConsumer extends ReceiveQueue
   @GuardedBy("lock")
   private int wanted;
 
+  /** Whether the current poll may prefetch at QoS 1. */
+  @GuardedBy("lock")
+  private boolean prefetchesAll;
+
+  /** Whether the buffer may hold such messages, which a {@link DeadlineRestart} then watches. */
+  @GuardedBy("lock")
+  private boolean hasPrefetched;
+
   /** The number of spin-wait hints between two polls. */
   @GuardedBy("lock")
   private int pause = MIN_PAUSE;
@@ -96,11 +113,11 @@ final class EmbeddedConsumer extends ReceiveQueue
     this.retained = options.hasRetained() ? new RetainedTopics(broker.clock()::nanos) : null;
     this.subscriber =
         options.group().isEmpty()
-            ? broker.access(LocalCaller.BROKER).followLocally(pattern, options, this::signal)
+            ? broker.access(LocalCaller.BROKER).followLocally(pattern, options, this::ready)
             : null;
     this.consumer =
         subscriber == null
-            ? broker.subscribe(pattern, options, this::signal)
+            ? broker.subscribe(pattern, options, this::ready)
             : subscriber.consumer();
     this.cancelSignals =
         new CancelSignals(
@@ -178,8 +195,12 @@ final class EmbeddedConsumer extends ReceiveQueue
     Delivery found;
     lock.lock();
     try {
+      prefetchesAll =
+          Math.max(options.maxProcessingTime().toSeconds(), options.ackDeadline().toSeconds())
+              >= MIN_PROCESSING_SECONDS;
       found = spin(1);
     } finally {
+      prefetchesAll = false;
       passOn();
       lock.unlock();
       serve();
@@ -272,15 +293,29 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   // ---- the engine
 
-  /** The engine may signal under the registry's lock, and a publisher must not wait for a poll. */
+  private void ready() {
+    Callbacks.run(this::signal);
+  }
+
+  /** A publisher must not wait for a poll. */
   @Override
   protected boolean lockForSignal() {
     return lock.tryLock();
   }
 
   @Override
+  @GuardedBy("lock")
   protected boolean refresh() {
-    consumer.showRevoked(this);
+    if (hasPrefetched && sourceEnd() != null) {
+      buffer.removeIf(one -> !isGap(one) && needsSettling(one));
+    } else if (consumer.wasRevoked()) {
+      Collection<Runnable> outer = Callbacks.deferTo(deferred);
+      try {
+        consumer.showRevoked(this);
+      } finally {
+        Callbacks.deferTo(outer);
+      }
+    }
     return true;
   }
 
@@ -291,12 +326,17 @@ final class EmbeddedConsumer extends ReceiveQueue
     wanted = (int) Math.min(count, allowed());
     int most =
         subscriber == null ? wanted : (int) Math.min(Math.max(count, MAX_PREFETCH), allowed());
-    int got = pollEngine(most, lingers);
-    if (atMostOnceTaken > options.prefetch() / 2) {
-      consumer.addCredit(atMostOnceTaken, 0);
-      atMostOnceTaken = 0;
+    Collection<Runnable> outer = Callbacks.deferTo(deferred);
+    try {
+      int got = pollEngine(most, lingers);
+      if (atMostOnceTaken > options.prefetch() / 2) {
+        consumer.addCredit(atMostOnceTaken, 0);
+        atMostOnceTaken = 0;
+      }
+      return got > 0 || buffer.size() != before || !gaps.isEmpty();
+    } finally {
+      Callbacks.deferTo(outer);
     }
-    return got > 0 || buffer.size() != before || !gaps.isEmpty();
   }
 
   private int pollEngine(int count, boolean spinning) {
@@ -315,7 +355,9 @@ final class EmbeddedConsumer extends ReceiveQueue
   @GuardedBy("lock")
   public boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
     boolean settled = qos == QoS.AT_MOST_ONCE;
-    if (!gaps.isEmpty() || (wanted <= 0 && (!settled || cursor.brokerTopic().expires(message)))) {
+    if (!gaps.isEmpty()
+        || (wanted <= 0
+            && (!(settled || prefetchesAll) || cursor.brokerTopic().expires(message)))) {
       return false;
     }
     wanted--;
@@ -330,8 +372,35 @@ final class EmbeddedConsumer extends ReceiveQueue
       atMostOnceTaken++;
     } else {
       consumer.handedOut(delivery, options.prefetch());
+      if (wanted < 0 && !hasPrefetched) {
+        hasPrefetched = true;
+        broker.schedule(new DeadlineRestart(), RESTART_PERIOD);
+      }
     }
     return true;
+  }
+
+  /** Keeps a hanging handler from using up the attempts of the prefetched messages behind it. */
+  private final class DeadlineRestart extends Timeout {
+    @Override
+    protected void fire() {
+      if (!lock.tryLock()) {
+        broker.schedule(this, RESTART_PERIOD);
+        return;
+      }
+      List<Delivery> waiting;
+      try {
+        waiting = buffer.stream().filter(one -> !isGap(one) && needsSettling(one)).toList();
+        hasPrefetched = !waiting.isEmpty();
+        if (hasPrefetched && sourceEnd() == null) {
+          broker.schedule(this, RESTART_PERIOD);
+        }
+      } finally {
+        lock.unlock();
+      }
+      consumer.settle(waiting, Disposition.START);
+      serve();
+    }
   }
 
   @Override
@@ -389,6 +458,7 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   @Override
   public void ack(Collection<Delivery> deliveries) {
+    acknowledged(deliveries);
     consumer.settle(List.copyOf(deliveries), Disposition.ACCEPT);
   }
 
@@ -399,6 +469,9 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   @Override
   public CompletableFuture<Void> settle(Settlement settlement, String reason) {
+    if (settlement instanceof Settlement.Accept accept) {
+      acknowledged(accept.deliveries());
+    }
     try {
       return afterRecorded(new RecordedFuture(consumer.settle(settlement, reason)));
     } catch (BlipException e) {
@@ -463,6 +536,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   public CompletableFuture<Void> seek(StartPosition position) {
     lock.lock();
     try {
+      sought();
       // QoS 1 deliveries are removed by the next poll; see revoked().
       buffer.removeIf(delivery -> !needsSettling(delivery) && !delivery.isRetained());
     } finally {

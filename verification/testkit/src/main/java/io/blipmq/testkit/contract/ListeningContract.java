@@ -24,6 +24,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -52,6 +54,22 @@ public abstract class ListeningContract extends BrokerContract {
 
   private long lag() {
     return blip.topics().describe("t").subscriptions().getFirst().lag();
+  }
+
+  @Test
+  void aCallThatAFullPoolHasDiscardedStillRuns() throws InterruptedException {
+    var discarded = new CountDownLatch(1);
+    var calls = new AtomicInteger();
+    try (var pool = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>());
+        Consumer consumer = topic.subscribe(quickRetries())) {
+      pool.setRejectedExecutionHandler((task, full) -> discarded.countDown());
+      var ignored = pool.submit(() -> discarded.await(1, TimeUnit.MINUTES));
+      Listening listening = consumer.listen(pool, delivery -> calls.incrementAndGet());
+      topic.publish("a");
+      discarded.await();
+      listening.close();
+      assertThat(calls).hasValue(1);
+    }
   }
 
   @Test

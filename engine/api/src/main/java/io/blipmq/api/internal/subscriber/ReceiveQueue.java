@@ -4,12 +4,14 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Plural;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
@@ -47,9 +49,6 @@ public abstract class ReceiveQueue {
   /** How many more deliveries a receiver with a predicate fetches in one step. */
   private static final int MATCH_BATCH = 64;
 
-  /** The queue whose source this thread is polling. */
-  private static final ThreadLocal<@Nullable ReceiveQueue> FETCHING = new ThreadLocal<>();
-
   protected final ReentrantLock lock = new ReentrantLock();
 
   @GuardedBy("lock")
@@ -65,9 +64,10 @@ public abstract class ReceiveQueue {
   @GuardedBy("lock")
   private final Deque<Blocked> blocked = new ArrayDeque<>(1);
 
-  /** Other queues that a fetch has signaled. Their futures must not run under this lock. */
-  private final Queue<ReceiveQueue> deferred = new ConcurrentLinkedQueue<>();
+  /** Calls that must wait until the lock is free, such as callbacks that a fetch has caused. */
+  protected final Queue<Runnable> deferred = new ConcurrentLinkedQueue<>();
 
+  private final @Nullable RetainedOrder order;
   private final GapReporter reporter;
   private final long limit;
   private volatile boolean marked;
@@ -87,6 +87,8 @@ public abstract class ReceiveQueue {
   protected ReceiveQueue(String pattern, SubscribeOptions options) {
     this.reporter = new GapReporter(pattern, options);
     this.limit = options.limit();
+    this.order =
+        options.hasRetained() && options.qos() == QoS.AT_LEAST_ONCE ? new RetainedOrder() : null;
   }
 
   // ---- the source
@@ -100,6 +102,9 @@ public abstract class ReceiveQueue {
 
   /** Runs the completion of a future, now or later. Called without the lock. */
   protected abstract void handOver(Delivery delivery, Runnable completion);
+
+  /** Acknowledges a delivery that no receiver may get. Called without the lock. */
+  protected abstract void ack(Delivery delivery);
 
   /**
    * Adds what is available to the buffer; returns whether there was anything.
@@ -176,6 +181,28 @@ public abstract class ReceiveQueue {
     buffer.clear();
   }
 
+  /** Notes deliveries that will not come again. */
+  public final void acknowledged(Collection<Delivery> deliveries) {
+    if (order != null) {
+      deliveries.forEach(order::acknowledged);
+    }
+  }
+
+  /** Notes a seek, after which older retained values are wanted. */
+  protected final void sought() {
+    if (order != null) {
+      order.clear();
+    }
+  }
+
+  private boolean admit(Delivery delivery) {
+    if (order == null || order.admit(delivery)) {
+      return true;
+    }
+    deferred.add(() -> ack(delivery));
+    return false;
+  }
+
   // ---- receivers
 
   /** Takes the first delivery, or the first that matches; returns null on timeout. */
@@ -202,8 +229,10 @@ public abstract class ReceiveQueue {
       }
       List<Delivery> batch = new ArrayList<>(Math.min(max, buffer.size() + 1));
       batch.add(first);
-      while (batch.size() < max && !buffer.isEmpty() && !isGap(buffer.peek())) {
-        batch.add(took(buffer.remove()));
+      for (Delivery next; batch.size() < max && (next = buffer.peek()) != null && !isGap(next); ) {
+        if (admit(buffer.remove())) {
+          batch.add(took(next));
+        }
       }
       return batch;
     } finally {
@@ -296,10 +325,13 @@ public abstract class ReceiveQueue {
       @Nullable Predicate<? super Delivery> matching, boolean ownThread) {
     while (!buffer.isEmpty() && !awaitsReport() && refresh()) {
       Delivery entry = matching == null ? buffer.poll() : removeGapOrMatch(matching);
-      if (!isGap(entry)) {
-        return entry == null ? null : took(entry);
+      if (entry == null) {
+        return null;
+      } else if (isGap(entry)) {
+        report(gaps.remove(), ownThread && !LibraryThreads.isBrokerThread());
+      } else if (admit(entry)) {
+        return took(entry);
       }
-      report(gaps.remove(), ownThread && !LibraryThreads.isBrokerThread());
     }
     return null;
   }
@@ -322,13 +354,7 @@ public abstract class ReceiveQueue {
       marked = true;
       return false;
     }
-    ReceiveQueue outer = FETCHING.get();
-    FETCHING.set(this);
-    try {
-      return ended == null && !awaitsReport() && allowed() > 0 && fetch(count, lingers);
-    } finally {
-      FETCHING.set(outer);
-    }
+    return ended == null && !awaitsReport() && allowed() > 0 && fetch(count, lingers);
   }
 
   @GuardedBy("lock")
@@ -396,11 +422,6 @@ public abstract class ReceiveQueue {
     if ((!marked && deferred.isEmpty()) || lock.isHeldByCurrentThread()) {
       return;
     }
-    ReceiveQueue fetching = FETCHING.get();
-    if (fetching != null) {
-      fetching.deferred.add(this);
-      return;
-    }
     finish(null);
     while (marked && lockForSignal()) {
       Runnable completion;
@@ -420,9 +441,9 @@ public abstract class ReceiveQueue {
 
   /** Does what had to wait until the lock was free. */
   private void finish(@Nullable Runnable completion) {
-    ReceiveQueue other;
-    while (!lock.isHeldByCurrentThread() && (other = deferred.poll()) != null) {
-      other.serve();
+    Runnable callback;
+    while (!lock.isHeldByCurrentThread() && (callback = deferred.poll()) != null) {
+      callback.run();
     }
     if (completion != null) {
       completion.run();

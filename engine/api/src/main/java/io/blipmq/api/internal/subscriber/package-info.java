@@ -6,6 +6,7 @@
  *   a receiver       ReceiveQueue
  *   a gap            GapReporter
  *   a cleared value  RetainedTopics
+ *   an older value   RetainedOrder
  *   a reused offset  ReusedOffsets
  * </pre>
  */

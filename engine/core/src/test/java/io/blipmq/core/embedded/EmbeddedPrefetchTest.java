@@ -1,0 +1,98 @@
+package io.blipmq.core.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.Listening;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.Broker;
+import io.blipmq.core.port.Environment;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What happens to the messages behind a handler of {@code onMessage} that hangs. */
+final class EmbeddedPrefetchTest {
+  private final AtomicLong nanos = new AtomicLong(1);
+  private final Broker broker =
+      Broker.open(
+          EmbeddedProvider.config(EmbeddedOptions.inMemory(), BrokerSettings.defaults()),
+          Optional.empty(),
+          Environment.stopped(nanos::get, Instant::now, new SplittableRandom(1)));
+  private final BlipMQ bus = new EmbeddedBroker(broker);
+  private final BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+  private final CompletableFuture<Void> release = new CompletableFuture<>();
+
+  @AfterEach
+  void close() {
+    release.complete(null);
+    bus.close();
+  }
+
+  private Listening hangOnFirstOfThree(Consumer consumer) throws InterruptedException {
+    for (String text : List.of("a", "b", "c")) {
+      bus.publish("t", text);
+    }
+    Listening listening =
+        consumer.onMessage(delivery -> {
+          seen.add(delivery.text() + delivery.attempt());
+          release.join();
+        });
+    assertThat(seen.take()).isEqualTo("a1");
+    return listening;
+  }
+
+  private long inFlight() {
+    return bus.topics().describe("t").subscriptions().getFirst().inFlight();
+  }
+
+  @Test
+  void theyKeepTheirAttempts() throws Exception {
+    hangOnFirstOfThree(bus.subscribe("t", SubscribeOptions.unnamed().withMaxRetries(0)));
+    assertThat(inFlight()).isEqualTo(3);
+    for (int minute = 0; minute < 130; minute++) {
+      nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
+      broker.runTimers();
+    }
+    assertThat(inFlight()).isEqualTo(2);
+    release.complete(null);
+    assertThat(List.of(seen.take(), seen.take())).containsExactly("b1", "c1");
+  }
+
+  @Test
+  void aGroupLeavesThemToItsOtherConsumers() throws Exception {
+    hangOnFirstOfThree(bus.subscribe("t", "g"));
+    assertThat(bus.subscribe("t", "g").tryReceive().orElseThrow().text()).isEqualTo("b");
+  }
+
+  @Test
+  void aSeekSkipsThem() throws Exception {
+    Consumer consumer = bus.subscribe("t");
+    hangOnFirstOfThree(consumer);
+    consumer.seek(new StartPosition.Latest()).join();
+    bus.publish("t", "d");
+    release.complete(null);
+    assertThat(seen.take()).isEqualTo("d1");
+  }
+
+  @Test
+  void theyEndWithTheBroker() throws Exception {
+    Listening listening = hangOnFirstOfThree(bus.subscribe("t"));
+    bus.close();
+    release.complete(null);
+    listening.ended().get();
+    assertThat(seen).isEmpty();
+  }
+}
