@@ -9,6 +9,7 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
+import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import java.util.ArrayList;
@@ -46,6 +47,24 @@ public abstract class SubscriberContract extends BrokerContract {
       retain("flags/a", "");
       assertThat(describe(next(flags))).isEqualTo("flags/b=on");
       assertThat(describe(next(flags))).isEqualTo("flags/a=");
+    }
+  }
+
+  @Test
+  void aRetriedChangeComesAgainOnlyWhileItIsTheNewest() throws InterruptedException {
+    retain("flag", "first");
+    try (Consumer flags = blip.subscribe("flag", RETAINED)) {
+      assertThat(next(flags).text()).isEqualTo("first");
+      retain("flag", "old");
+      retain("flag", "new");
+      List<Delivery> both = List.of(next(flags), next(flags));
+      flags.settle(Settlement.Retry.now(both)).join();
+
+      Delivery again = next(flags);
+
+      assertThat(again.text()).isEqualTo("new");
+      flags.ack(again);
+      await().atMost(LONG).until(() -> flags.position().committed() == 3);
     }
   }
 
