@@ -28,14 +28,19 @@ import java.util.function.Supplier;
 
 /**
  * Runs one row of guide_figures.py: the calls that the guides show, or the same calls of a peer.
- * The arguments are the row, the seconds, and a port on the loopback. A row's name is a product and
- * its variations, joined by hyphens.
+ * The arguments are the row and a port on the loopback. A row's name is a product and its
+ * variations, joined by hyphens.
  *
- * <p>Prints a line for each second, with the rate and this process's processor time for each
- * message. Exits with 1 unless exactly as many messages arrived as were sent.
+ * <p>Each line of input starts a turn of that many seconds. After it, the program prints the rate
+ * and its own processor time for each message. It exits with 1 unless exactly as many messages
+ * arrived as were sent.
  */
 public final class GuideRows {
+  /**
+   * Every product gets the same array for each message. Vert.x copies it; the other buses do not.
+   */
   private static final byte[] BODY = new byte[256];
+
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** How far the publisher may run ahead. Some peers have no backpressure of their own. */
@@ -58,7 +63,7 @@ public final class GuideRows {
   public static void main(String[] arguments) {
     int status = 1;
     try {
-      new GuideRows(arguments[0], arguments[2]).measure(Integer.parseInt(arguments[1]));
+      new GuideRows(arguments[0], arguments[1]).takeTurns();
       status = 0;
     } catch (Exception | LinkageError e) {
       e.printStackTrace();
@@ -66,7 +71,7 @@ public final class GuideRows {
     System.exit(status);
   }
 
-  private void measure(int seconds) throws Exception {
+  private void takeTurns() throws Exception {
     Callable<?> send =
         switch (row.getFirst()) {
           case "jdk" -> submissionPublisher();
@@ -80,19 +85,22 @@ public final class GuideRows {
         };
     var system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
     long sent = 0;
-    for (int second = 0; second < seconds; second++) {
+    for (String seconds = IO.readln(); seconds != null; seconds = IO.readln()) {
       long cpuNanos = system.getProcessCpuTime();
-      long before = received.get();
+      long before = sent;
       long beganNanos = System.nanoTime();
-      sent = sendUntil(beganNanos + 1_000_000_000, send, sent);
-      long count = received.get() - before;
-      double rate = count * 1e9 / (System.nanoTime() - beganNanos);
-      double micros = (system.getProcessCpuTime() - cpuNanos) / 1e3 / count;
-      System.out.println("second " + rate + " " + micros);
+      sent = sendUntil(beganNanos + (long) (Double.parseDouble(seconds) * 1e9), send, sent);
+      awaitAll(sent);
+      double rate = (sent - before) * 1e9 / (System.nanoTime() - beganNanos);
+      double micros = (system.getProcessCpuTime() - cpuNanos) / 1e3 / (sent - before);
+      System.out.println("turn " + rate + " " + micros);
     }
+  }
+
+  private void awaitAll(long sent) {
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     while (received.get() < sent && System.nanoTime() - deadlineNanos < 0) {
-      LockSupport.parkNanos(1_000_000);
+      LockSupport.parkNanos(20_000);
     }
     if (received.get() != sent) {
       throw new IllegalStateException(received + " of " + sent + " messages arrived");
@@ -133,8 +141,7 @@ public final class GuideRows {
             : () -> Message.of(BODY);
     if (row.contains("request")) {
       listen(consumer, request -> in.reply(request, message.get()).join());
-      openIdleRequesters(out);
-      Requester requester = out.requester();
+      Requester requester = row.contains("idle") ? besideIdleRequesters(out) : out.requester();
       return () -> count(requester.request(topic, message.get(), TIMEOUT));
     }
     listen(consumer, this::count);
@@ -145,14 +152,17 @@ public final class GuideRows {
     return () -> out.publish(topic, BODY);
   }
 
-  private void openIdleRequesters(BlipMQ shared) {
+  /** Uses a reply topic of its own, so that the idle requesters do not slow the other rows. */
+  private Requester besideIdleRequesters(BlipMQ shared) {
+    String replies = topic + "-replies";
     BlipMQ connection = shared;
-    for (int i = 0; row.contains("idle") && i < IDLE_REQUESTERS; i++) {
+    for (int i = 0; i < IDLE_REQUESTERS; i++) {
       if (row.contains("apart") && i % (IDLE_REQUESTERS / IDLE_CONNECTIONS) == 0) {
         connection = BlipMQ.connect(address);
       }
-      connection.requester();
+      connection.requester(replies);
     }
+    return shared.requester(replies);
   }
 
   private void listen(Consumer consumer, DeliveryListener handler) {
@@ -167,18 +177,17 @@ public final class GuideRows {
     }
   }
 
-  /** Copies the body, as BlipMQ and Vert.x do. */
   private Callable<?> submissionPublisher() {
     var bus = new SubmissionPublisher<byte[]>(Executors.newSingleThreadExecutor(), 32_768);
     bus.consume(this::count);
-    return () -> bus.submit(BODY.clone());
+    return () -> bus.submit(BODY);
   }
 
   private Callable<?> guava() {
     var bus = new AsyncEventBus(Executors.newSingleThreadExecutor());
     bus.register(this);
     return () -> {
-      bus.post(BODY.clone());
+      bus.post(BODY);
       return bus;
     };
   }

@@ -1,8 +1,7 @@
 """Measures the Java code that the guides show, beside Guava, Vert.x, SubmissionPublisher and jnats.
 
-Each run is a new JVM, and the rows take turns. The servers stay up, and are warmed first. Prints a Markdown table
-of medians. A run's warm rate is the median of its second half, and a ratio is the median of the rounds' ratios.
-Fails unless every message arrives.
+Each row has a JVM of its own, which measures its first second and warms up. The rows then take turns. Prints a
+Markdown table of medians; a ratio is the median of the rounds' ratios. Fails unless every message arrives.
 
 Requires a built checkout, JDK 25 in JAVA_HOME, Maven and nats-server. JAVA_OPTS adds options to the measured JVM.
 """
@@ -19,7 +18,6 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
-from typing import NamedTuple
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "queues"))
 from broker import REPOSITORY, Broker
@@ -29,6 +27,9 @@ PEER_JARS = HERE.parent / "target/guide-peers"
 CLASSES = HERE.parent / "target/guide-classes"
 LIBRARIES = "clients/cli/target/blipmq/lib/*"
 OTHER = "@other"
+
+# A client makes fewer calls a second than an embedded bus, so the JVM compiles it later.
+REMOTE_WARM_UP_FACTOR = 3
 
 # Each of BlipMQ's rows, and the rows that it is compared with. GuideRows.java interprets the names.
 COMPARISONS = {
@@ -47,12 +48,6 @@ COMPARISONS = {
     "remote-request-idle-apart": ["remote-request"],
 }
 ROWS = list(dict.fromkeys(row for ours, peers in COMPARISONS.items() for row in [ours, *peers]))
-
-
-class Run(NamedTuple):
-    warm_rate: float
-    first_rate: float
-    cpu_micros: float
 
 
 def jdk_tool(name: str) -> str:
@@ -90,65 +85,84 @@ def start_nats(stack: ExitStack) -> int:
     sys.exit("nats-server did not start")
 
 
-def run(row: str, seconds: int, checkout: Path, port: int) -> Run:
-    options = ["--enable-native-access=ALL-UNNAMED", *os.environ.get("JAVA_OPTS", "").split()]
-    arguments = [row.removesuffix(OTHER), str(seconds), str(port)]
-    command = [jdk_tool("java"), *options, "-cp", class_path(checkout), "GuideRows", *arguments]
-    with tempfile.TemporaryDirectory() as folder:
-        done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=seconds + 60, check=False)
-    if done.returncode:
-        sys.exit(f"{row} failed:\n{done.stderr}")
-    lines = [line.split() for line in done.stdout.splitlines() if line.startswith("second ")]
-    rates, micros = ([float(line[column]) for line in lines] for column in (1, 2))
-    print(row, *(f"{rate:,.0f}" for rate in rates), file=sys.stderr)
-    return Run(median(rates[seconds // 2 :]), rates[0], median(micros[seconds // 2 :]))
+class Row:
+    """The JVM of a row, warmed up, and its measurements. It runs until the stack closes."""
+
+    def __init__(self, stack: ExitStack, name: str, checkout: Path, port: int, warm_up: float) -> None:
+        self.name = name
+        self.rates: list[float] = []
+        self.cpu_micros: list[float] = []
+        java = [jdk_tool("java"), *os.environ.get("JAVA_OPTS", "").split(), "-cp", class_path(checkout)]
+        command = [*java, "GuideRows", name.removesuffix(OTHER), str(port)]
+        folder = stack.enter_context(tempfile.TemporaryDirectory())
+        pipe = subprocess.PIPE
+        self.process = stack.enter_context(subprocess.Popen(command, cwd=folder, stdin=pipe, stdout=pipe, text=True))
+        self.first_rate, _ = self.run(1)
+        self.run(warm_up * (REMOTE_WARM_UP_FACTOR if port else 1))
+
+    def run(self, seconds: float) -> tuple[float, float]:
+        """Returns the rate, and the microseconds of processor time for each message."""
+        print(seconds, file=self.process.stdin, flush=True)
+        for line in self.process.stdout:
+            if line.startswith("turn "):
+                rate, micros = map(float, line.split()[1:])
+                return rate, micros
+        sys.exit(f"{self.name} failed")
+
+    def take_turn(self, seconds: float) -> None:
+        rate, micros = self.run(seconds)
+        self.rates.append(rate)
+        self.cpu_micros.append(micros)
 
 
-def measure(options: argparse.Namespace) -> dict[str, list[Run]]:
-    results: dict[str, list[Run]] = {row: [] for row in options.rows}
+def measure(options: argparse.Namespace) -> dict[str, Row]:
+    rows: dict[str, Row] = {}
     ports: dict[Path | str, int] = {}
     with ExitStack() as stack:
-        for row in options.rows * options.rounds:
-            checkout = options.other.resolve() if row.endswith(OTHER) else REPOSITORY
-            server = "nats" if row.startswith(("nats", "jetstream")) else checkout
-            if server == "nats" and server not in ports:
-                ports[server] = start_nats(stack)
-            elif row.startswith("remote") and server not in ports:
-                ports[server] = stack.enter_context(Broker(checkout=checkout)).port
-                run(row, options.warm_up, checkout, ports[server])
-            results[row].append(run(row, options.seconds, checkout, ports.get(server, 0)))
-    return results
+        for name in options.rows:
+            print("warming up", name, file=sys.stderr)
+            checkout = options.other.resolve() if name.endswith(OTHER) else REPOSITORY
+            port = 0
+            if name.startswith(("nats", "jetstream")):
+                port = ports["nats"] = ports.get("nats") or start_nats(stack)
+            elif name.startswith("remote"):
+                port = ports[checkout] = ports.get(checkout) or stack.enter_context(Broker(checkout=checkout)).port
+            rows[name] = Row(stack, name, checkout, port, options.warm_up)
+        for name in options.rows * options.rounds:
+            rows[name].take_turn(options.seconds)
+    return rows
 
 
-def print_table(results: dict[str, list[Run]]) -> None:
-    print("| Row | A second, warm | Range | First second | Processor µs each, without a server | Ratios |")
+def print_table(rows: dict[str, Row]) -> None:
+    print("| Row | A second, warm | Range | First second | Processor µs each, without the server | Ratios |")
     print("|---|--:|--:|--:|--:|---|")
-    for row, runs in results.items():
-        warm, first, micros = zip(*runs)
+    for name, row in rows.items():
         ratios = ", ".join(
-            f"{median(rate / its.warm_rate for rate, its in zip(warm, results[peer])):.2f} of {peer}"
-            for peer in [*COMPARISONS.get(row, []), row + OTHER]
-            if peer in results
+            f"{median(ours / its for ours, its in zip(row.rates, rows[peer].rates)):.2f} of {peer}"
+            for peer in [*COMPARISONS.get(name, []), name + OTHER]
+            if peer in rows
         )
         print(
-            f"| {row} | {median(warm):,.0f} | {min(warm):,.0f} to {max(warm):,.0f} "
-            f"| {median(first):,.0f} | {median(micros):.2f} | {ratios} |"
+            f"| {name} | {median(row.rates):,.0f} | {min(row.rates):,.0f} to {max(row.rates):,.0f} "
+            f"| {row.first_rate:,.0f} | {median(row.cpu_micros):.2f} | {ratios} |"
         )
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("rows", nargs="*", default=ROWS, help="by default all: " + " ".join(ROWS))
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=int, default=10, help="the length of each run")
-    parser.add_argument("--warm-up", type=int, default=20, help="seconds of load on a new BlipMQ server")
+    parser.add_argument("--rounds", type=int, default=7)
+    parser.add_argument("--seconds", type=float, default=1, help="the length of each turn")
+    parser.add_argument(
+        "--warm-up", type=float, default=6, help=f"seconds for each row, times {REMOTE_WARM_UP_FACTOR} with a server"
+    )
     parser.add_argument("--other", type=Path, help=f"another built checkout, for rows such as bus{OTHER}")
     options = parser.parse_args()
     known = ROWS + [row + OTHER for row in COMPARISONS if options.other]
     if unknown := [row for row in options.rows if row not in known]:
         parser.error(f"unknown row {unknown[0]}; use {' '.join(known)}")
-    if min(options.rounds, options.seconds, options.warm_up) < 1:
-        parser.error("rounds and seconds must be at least 1")
+    if min(options.rounds, options.seconds, options.warm_up) <= 0:
+        parser.error("rounds and seconds must be positive")
     build()
     print_table(measure(options))
 
