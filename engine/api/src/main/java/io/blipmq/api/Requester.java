@@ -46,6 +46,9 @@ public final class Requester implements AutoCloseable {
   /** How long before a timeout the broker is asked whether the topic has a consumer. */
   private static final long MAX_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** Spin-wait hints, of about 20 ns each. They help only if another processor can reply. */
+  private static final int SPINS = Runtime.getRuntime().availableProcessors() > 1 ? 1024 : 0;
+
   private static final String NO_CONSUMER =
       "; the topic has no consumer, so check its name and start a responder";
 
@@ -100,11 +103,22 @@ public final class Requester implements AutoCloseable {
    */
   public Delivery request(String topic, Message message, Duration timeout)
       throws InterruptedException {
-    CompletableFuture<Delivery> answer = send(topic, message, timeout, true);
+    Answer answer = new Answer(topic, timeout, true);
     try {
+      // An embedded responder often replies sooner than a parked thread would wake.
+      int spins = send(answer, message) && waiting.size() == 1 ? SPINS : 0;
+      for (; spins > 0 && !answer.isDone(); spins--) {
+        Thread.onSpinWait();
+      }
+      if (!Futures.await(answer, answer.nanosToProbe())) {
+        Future<Boolean> noConsumer = probe.hasNone(topic);
+        if (!Futures.await(answer, answer.nanosLeft())) {
+          answer.timeOut(noConsumer);
+        }
+      }
       return Futures.join(answer);
     } finally {
-      answer.cancel(false);
+      answer.forget();
     }
   }
 
@@ -121,95 +135,108 @@ public final class Requester implements AutoCloseable {
    *     error if the request cannot be published
    */
   public CompletableFuture<Delivery> requestAsync(String topic, Message message, Duration timeout) {
-    return send(topic, message, timeout, false);
+    Answer answer = new Answer(topic, timeout, false);
+    send(answer, message);
+    return answer;
   }
 
+  /** Registers and publishes a request; returns whether the broker has answered at once. */
   @SuppressWarnings("unchecked") // a topic checks the API's messages
-  private CompletableFuture<Delivery> send(
-      String topic, Message message, Duration timeout, boolean blocking) {
-    Topic asked = broker.topic(topic, PublishOptions.defaults().withDeadline(timeout));
-    if (blocking && asked instanceof WaitCheck<?> check) {
+  private boolean send(Answer answer, Message message) {
+    Topic asked =
+        broker.topic(answer.topic, PublishOptions.defaults().withDeadline(answer.timeout));
+    if (answer.blocking && asked instanceof WaitCheck<?> check) {
       ((WaitCheck<Message>) check).checkMayWaitFor(message);
     }
     if (!space.tryAcquire()) {
-      return CompletableFuture.failedFuture(
+      answer.completeExceptionally(
           new BlipException.QueueFull(
               MAX_WAITING
                   + " requests are waiting for a reply; try again when some have completed"));
+      return false;
     }
-    byte[] unique =
-        ByteBuffer.allocate(ID_BYTES + Long.BYTES).put(id).putLong(sent.getAndIncrement()).array();
-    String correlation = base64(unique);
-    Answer answer = new Answer(blocking);
-    register(answer, correlation, topic, timeout);
+    waiting.put(answer.correlation, answer);
+    if (!answer.blocking) {
+      answer.startTimer();
+    }
     BlipException over = end;
     if (over != null) {
       answer.completeExceptionally(over);
-      return answer;
+      return false;
     }
     Message.Builder request =
         message.withoutGeneratedId().toBuilder()
             .header(RESPONSE_TOPIC, inbox)
-            .header(CORRELATION_DATA, correlation);
+            .header(CORRELATION_DATA, answer.correlation);
     if (message.ttlMillis() == 0) {
-      request.ttlMillis(Math.max(1, timeout.toMillis()));
+      request.ttlMillis(Math.max(1, answer.timeout.toMillis()));
     }
-    var ignored =
-        asked
-            .publishAsync(request.build())
-            .whenComplete((confirmation, refused) -> {
-              if (refused != null) {
-                answer.fail(refused);
-              }
-            });
-    return answer;
+    return asked
+        .publishAsync(request.build())
+        .whenComplete((confirmation, refused) -> {
+          if (refused != null) {
+            answer.fail(refused);
+          }
+        })
+        .isDone();
   }
 
-  /**
-   * Registers the future of a reply under its correlation data, until it completes or times out.
-   */
-  private void register(Answer answer, String correlation, String topic, Duration timeout) {
-    long gapsBefore = gaps.get();
-    long probeNanos = Math.min(timeout.toNanos() / 2, MAX_PROBE_NANOS);
-    Future<?> timer =
-        LibraryThreads.after(
-            timeout.toNanos() - probeNanos,
-            () -> failAfter(probeNanos, answer, topic, timeout, gapsBefore));
-    waiting.put(correlation, answer);
-    var ignored =
-        answer.whenComplete((delivery, failure) -> {
-          waiting.remove(correlation);
-          space.release();
-          timer.cancel(false);
-        });
-  }
-
-  /** Uses the rest of a timeout to find its cause, so that the search never delays the failure. */
-  private void failAfter(
-      long nanos,
-      CompletableFuture<Delivery> answer,
-      String topic,
-      Duration timeout,
-      long gapsBefore) {
-    CompletableFuture<Boolean> noConsumer = probe.hasNone(topic);
-    String late = "no answer to a request on " + topic + " within " + Units.text(timeout);
-    var ignored =
-        LibraryThreads.after(
-            nanos,
-            () -> {
-              boolean known = noConsumer.state() == Future.State.SUCCESS && noConsumer.resultNow();
-              String cause = known ? NO_CONSUMER : gaps.get() > gapsBefore ? GAP : "";
-              answer.completeExceptionally(new BlipException.TimedOut(late + cause));
-            });
+  private String nextCorrelation() {
+    return base64(
+        ByteBuffer.allocate(ID_BYTES + Long.BYTES).put(id).putLong(sent.getAndIncrement()).array());
   }
 
   /** The future of a reply. Its callbacks may block, so they never run on a broker's thread. */
-  private static final class Answer extends CompletableFuture<Delivery> {
-    /** Whether only {@link #request} waits for it, so that any thread may complete it. */
+  private final class Answer extends CompletableFuture<Delivery> {
+    private final String correlation = nextCorrelation();
+    private final long gapsBefore = gaps.get();
+    private final long beganNanos = System.nanoTime();
+    private final String topic;
+    private final Duration timeout;
+
+    /** Whether only {@link #request} waits for it. It then has no callbacks, and needs no timer. */
     private final boolean blocking;
 
-    Answer(boolean blocking) {
+    Answer(String topic, Duration timeout, boolean blocking) {
+      this.topic = topic;
+      this.timeout = timeout;
       this.blocking = blocking;
+    }
+
+    long nanosLeft() {
+      return timeout.toNanos() - (System.nanoTime() - beganNanos);
+    }
+
+    /** The search for a timeout's cause starts early, so that it never delays the failure. */
+    long nanosToProbe() {
+      return nanosLeft() - Math.min(timeout.toNanos() / 2, MAX_PROBE_NANOS);
+    }
+
+    void startTimer() {
+      Future<?> timer = LibraryThreads.after(nanosToProbe(), this::probeAndTimeOut);
+      var ignored =
+          whenComplete((delivery, failure) -> {
+            forget();
+            timer.cancel(false);
+          });
+    }
+
+    private void probeAndTimeOut() {
+      Future<Boolean> noConsumer = probe.hasNone(topic);
+      var ignored = LibraryThreads.after(nanosLeft(), () -> timeOut(noConsumer));
+    }
+
+    void timeOut(Future<Boolean> noConsumer) {
+      boolean known = noConsumer.state() == State.SUCCESS && noConsumer.resultNow();
+      String cause = known ? NO_CONSUMER : gaps.get() > gapsBefore ? GAP : "";
+      String late = "no answer to a request on " + topic + " within " + Units.text(timeout);
+      completeExceptionally(new BlipException.TimedOut(late + cause));
+    }
+
+    void forget() {
+      if (waiting.remove(correlation) != null) {
+        space.release();
+      }
     }
 
     void reply(Delivery delivery) {
@@ -217,7 +244,7 @@ public final class Requester implements AutoCloseable {
     }
 
     void fail(Throwable reason) {
-      if (LibraryThreads.isBrokerThread()) {
+      if (!blocking && LibraryThreads.isBrokerThread()) {
         LibraryThreads.dispatch(() -> completeExceptionally(reason));
       } else {
         completeExceptionally(reason);
