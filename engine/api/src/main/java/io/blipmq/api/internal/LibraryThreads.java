@@ -14,6 +14,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Starts every thread on which the library calls a program. Any thread may call it.
  *
  * <p>Callbacks and timeouts run on platform threads, so they need neither the common pool nor a
- * free carrier. Those threads are daemons, and end after a second without work.
+ * free carrier. Those threads are daemons, and end after a second without work. While {@value
+ * #MAX_PLATFORM_THREADS} callbacks run or block, further ones get virtual threads. If no carrier is
+ * free then, they get platform threads after all.
  */
 public final class LibraryThreads {
   private static final String CALLBACK = "blipmq-callback";
@@ -36,6 +39,13 @@ public final class LibraryThreads {
 
   /** Whether a thread is on its way to the callbacks. One at a time keeps a burst's threads few. */
   private static final AtomicBoolean WAKING = new AtomicBoolean();
+
+  private static final int MAX_PLATFORM_THREADS = 128;
+  private static final AtomicInteger POOL_BUSY = new AtomicInteger();
+  private static final long CARRIER_PATIENCE_MILLIS = 50;
+
+  /** Whether a virtual thread for callbacks has not begun to run yet. */
+  private static volatile boolean awaitsCarrier;
 
   private static final Executor POOL =
       new ThreadPoolExecutor(
@@ -56,7 +66,7 @@ public final class LibraryThreads {
     return Thread.ofVirtual().name(name).start(task);
   }
 
-  /** Runs a task on a platform thread. It may block without delaying other tasks. */
+  /** Runs a task on a callback thread. It may block without delaying other tasks. */
   public static void dispatch(Runnable task) {
     CALLBACKS.add(task);
     wake();
@@ -124,12 +134,42 @@ public final class LibraryThreads {
   private static void wake() {
     if (!CALLBACKS.isEmpty() && WAKING.compareAndSet(false, true)) {
       try {
-        POOL.execute(LibraryThreads::runCallbacks);
+        if (POOL_BUSY.get() < MAX_PLATFORM_THREADS || awaitsCarrier) {
+          startOnPlatform();
+        } else {
+          startOnCarrier();
+        }
       } catch (OutOfMemoryError noThread) {
         WAKING.set(false);
         throw noThread;
       }
     }
+  }
+
+  private static void startOnPlatform() {
+    POOL.execute(() -> {
+      POOL_BUSY.incrementAndGet();
+      try {
+        runCallbacks();
+      } finally {
+        POOL_BUSY.decrementAndGet();
+      }
+    });
+  }
+
+  private static void startOnCarrier() {
+    awaitsCarrier = true;
+    Future<?> fallback =
+        TIMER.schedule(
+            LibraryThreads::startOnPlatform, CARRIER_PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+    Thread.ofVirtual()
+        .name(CALLBACK)
+        .inheritInheritableThreadLocals(false)
+        .start(() -> {
+          awaitsCarrier = false;
+          fallback.cancel(false);
+          runCallbacks();
+        });
   }
 
   private static void runCallbacks() {
