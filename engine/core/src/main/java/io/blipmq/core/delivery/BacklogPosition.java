@@ -1,11 +1,14 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.port.PackedNumbers;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
+import io.blipmq.core.topic.RequiredPrefix;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -108,7 +111,7 @@ public abstract class BacklogPosition {
   boolean awaitMore() {
     BacklogReader reader = backlog;
     if (reader == null) {
-      return partition.await(cursor, cursor.position);
+      return partition.await(cursor, cursor.position, indexedPrefix(cursor));
     }
     Optional<ReadPosition> end =
         cursor.position >= partition.visible()
@@ -116,10 +119,53 @@ public abstract class BacklogPosition {
             : Optional.empty();
     if (end.isPresent()) {
       moveTo(end.get());
-      return partition.await(cursor, cursor.position);
+      return partition.await(cursor, cursor.position, indexedPrefix(cursor));
     }
     reader.want();
     return false;
+  }
+
+  /**
+   * Returns the prefix that a message needs to wake a cursor; null if the cursor has to see every
+   * message, for example to record its outcome or to merge it with other partitions.
+   */
+  private static @Nullable RequiredPrefix indexedPrefix(Cursor cursor) {
+    Subscription owner = cursor.subscription;
+    RequiredPrefix prefix = owner.filter.current().requiredPrefix();
+    if (prefix == null || owner.named() || cursor.keepsSettled || cursor.head != null) {
+      return null;
+    }
+    SubscriberState subscriber = owner.subscriber;
+    if (subscriber != null && (subscriber.wantsRetained || subscriber.gaps.hasHolesToJudge())) {
+      return null;
+    }
+    return owner.settings().overflow() == OverflowPolicy.DROP_OLDEST ? prefix : null;
+  }
+
+  /** Moves a cursor past the messages that did not wake it, because its filter rejects them. */
+  static void skipRejected(Cursor cursor) {
+    RequiredPrefix prefix = indexedPrefix(cursor);
+    if (prefix != null && cursor.chunk != null) {
+      long end = cursor.partition.rejectedEnd(cursor, prefix, cursor.position);
+      if (end > cursor.position) {
+        cursor.visit(awake -> awake.backlog().passOverRejected(end));
+      }
+    }
+  }
+
+  void passOverRejected(long end) {
+    // The first message after the start time ends that limit, even if the filter rejects it.
+    while (notBeforeMillis > 0 && standsBefore(end)) {
+      if (walker.chunk.createdMillis(walker.offset) >= notBeforeMillis) {
+        notBeforeMillis = 0;
+      } else {
+        cursor.passOver(walker.offset++, Outcome.SKIPPED);
+      }
+    }
+    if (walker.offset < end) {
+      cursor.end(walker.offset, end, Outcome.FILTERED);
+    }
+    skipTo(end);
   }
 
   /**

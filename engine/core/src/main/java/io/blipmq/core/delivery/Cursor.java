@@ -350,6 +350,7 @@ public final class Cursor extends CursorShell implements SettlementRecorder.Sour
   }
 
   Position standing(long nowMillis) {
+    BacklogPosition.skipRejected(this);
     long oldest = oldestUnsettledMillis();
     return new Position(
         topic(),
@@ -364,6 +365,7 @@ public final class Cursor extends CursorShell implements SettlementRecorder.Sour
 
   /** Returns how many messages are not settled, including those in flight. */
   public long lag() {
+    BacklogPosition.skipRejected(this);
     if (!isAwake()) {
       return isSettledAhead() ? unsettledBefore(Long.MAX_VALUE) : unread();
     }

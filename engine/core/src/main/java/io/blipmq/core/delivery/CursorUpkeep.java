@@ -15,6 +15,7 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
   }
 
   void run(MemoryPressure pressure) {
+    BacklogPosition.skipRejected(cursor);
     if (cursor.isAwake()) {
       CursorParts parts = cursor.parts();
       boolean busy = parts.polled && pressure != MemoryPressure.OUT;

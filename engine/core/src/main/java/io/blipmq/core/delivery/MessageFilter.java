@@ -3,7 +3,9 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.Printable;
+import io.blipmq.core.topic.RequiredPrefix;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -27,6 +29,7 @@ public final class MessageFilter implements Predicate<Message> {
   private static final int MAX_QUOTED = 500;
 
   private final List<Condition> conditions;
+  private final @Nullable RequiredPrefix requiredPrefix;
 
   /**
    * A consumer's request for a filter that its group did not have.
@@ -40,6 +43,12 @@ public final class MessageFilter implements Predicate<Message> {
 
   private MessageFilter(List<Condition> conditions) {
     this.conditions = conditions;
+    this.requiredPrefix =
+        conditions.stream()
+            .filter(condition -> !condition.operator.equals("!="))
+            .max(Comparator.comparingInt(condition -> condition.value.length()))
+            .map(condition -> new RequiredPrefix(condition.header, condition.value))
+            .orElse(null);
   }
 
   /**
@@ -82,6 +91,11 @@ public final class MessageFilter implements Predicate<Message> {
       }
     }
     return true;
+  }
+
+  /** Returns the longest prefix that every matching message has; null if there is none. */
+  @Nullable RequiredPrefix requiredPrefix() {
+    return requiredPrefix;
   }
 
   boolean isEmpty() {

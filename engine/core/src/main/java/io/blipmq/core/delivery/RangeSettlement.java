@@ -38,6 +38,7 @@ public record RangeSettlement(
    * it.
    */
   void passOverPurged() {
+    BacklogPosition.skipRejected(cursor);
     long end = partition.purged();
     if (end == 0) {
       return;

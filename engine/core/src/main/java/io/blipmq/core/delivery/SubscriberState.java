@@ -328,6 +328,7 @@ public final class SubscriberState {
 
   /** Returns a lower bound for the number of a cursor's next message. */
   private long nextArrival(Cursor cursor, boolean confirmedOnly) {
+    BacklogPosition.skipRejected(cursor);
     if (cursor.isAwake() && cursor.pending().hasMore()) {
       return 0;
     }

@@ -63,6 +63,9 @@ public final class Partition {
   /** Null while no reader merges this partition with others. */
   private @Nullable OrderedReaders orderedReaders;
 
+  /** Null while no reader is indexed by its filter. Set under the lock. */
+  private volatile @Nullable FilteredReaders filteredReaders;
+
   /** Null unless the broker sets the timestamps. Set under the lock. */
   private volatile @Nullable Stamps stamps;
 
@@ -76,6 +79,9 @@ public final class Partition {
 
   private volatile long visible;
   private volatile boolean followed;
+
+  /** Whether there are enough readers to index their filters. */
+  private volatile boolean crowded;
 
   private static VarHandle visibleHandle() {
     try {
@@ -210,6 +216,13 @@ public final class Partition {
    * look for waiting readers in {@link #appended}, and the unlock is the fence between the two.
    */
   void show(long end) {
+    FilteredReaders filtered = filteredReaders;
+    if (filtered != null) {
+      Chunk tail = chain.tail();
+      Chunk first = visible >= tail.base ? tail : history.inMemory(visible, List.of());
+      // A reader that stays behind could hold publishers back.
+      filtered.scan(backpressure.isLimited() ? null : first, end);
+    }
     VISIBLE.setRelease(this, end);
   }
 
@@ -303,6 +316,7 @@ public final class Partition {
       readers.add(reader);
       backpressure.joined(reader);
       followed = true;
+      crowded = readers.size() >= FilteredReaders.MIN_READERS;
       eviction.followed(reader);
       backpressure.changed(limits);
     });
@@ -330,7 +344,9 @@ public final class Partition {
       if (orderedReaders != null && !orderedReaders.remove(reader)) {
         orderedReaders = null;
       }
+      unindex(reader);
       followed = !readers.isEmpty();
+      crowded = readers.size() >= FilteredReaders.MIN_READERS;
       sweep = waitingReaders.left(reader, readers.size());
     } finally {
       lock.unlock();
@@ -409,6 +425,47 @@ public final class Partition {
   public boolean await(PartitionReader reader, long position) {
     waitingReaders.add(reader);
     return visible > position;
+  }
+
+  /** Like {@link #await(PartitionReader, long)}, but only messages with the prefix must wake it. */
+  public boolean await(PartitionReader reader, long position, @Nullable RequiredPrefix prefix) {
+    boolean indexed = prefix != null && crowded && awaitMatch(reader, prefix);
+    return indexed ? visible > position : await(reader, position);
+  }
+
+  private boolean awaitMatch(PartitionReader reader, RequiredPrefix prefix) {
+    lock.lock();
+    try {
+      if (deleted || reader.gone || backpressure.isLimited()) {
+        unindex(reader);
+        return false;
+      }
+      FilteredReaders filtered = filteredReaders;
+      if (filtered == null) {
+        filtered = new FilteredReaders(waitingReaders, services.budget(), visible);
+        filteredReaders = filtered;
+      }
+      return filtered.await(reader, prefix);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Requires the lock. */
+  private void unindex(PartitionReader reader) {
+    FilteredReaders filtered = filteredReaders;
+    if (filtered != null) {
+      filtered.remove(reader);
+      filteredReaders = filtered.isEmpty() ? null : filtered;
+    }
+  }
+
+  /** Returns the end of the messages from a position that are known to lack a reader's prefix. */
+  public long rejectedEnd(PartitionReader reader, RequiredPrefix prefix, long position) {
+    FilteredReaders filtered = filteredReaders;
+    return filtered == null || position >= visible
+        ? position
+        : locked(() -> filtered.rejectedEnd(reader, prefix, position));
   }
 
   /** Registers a reader that merges this partition with others by {@link ArrivalClock}. */
@@ -794,6 +851,7 @@ public final class Partition {
     }
     all.forEach(reader -> reader.gone = true);
     all.forEach(PartitionReader::topicDeleted);
+    runLocked(() -> all.forEach(this::unindex));
     waitingReaders.wakeAll();
     roomMade();
   }

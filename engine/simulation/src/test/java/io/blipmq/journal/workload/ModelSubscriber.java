@@ -4,6 +4,7 @@ import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.util.HashMap;
@@ -32,6 +33,7 @@ final class ModelSubscriber {
   final List<String> patterns;
   final SubscribeOptions options;
 
+  private final MessageFilter filter;
   private final SimulationWorld world;
   private final List<ModelMessage> published;
 
@@ -76,6 +78,7 @@ final class ModelSubscriber {
     this.name = name;
     this.patterns = patterns;
     this.options = options;
+    this.filter = MessageFilter.parse(options.filter());
     this.world = world;
     this.published = published;
   }
@@ -86,6 +89,7 @@ final class ModelSubscriber {
 
   private boolean reads(ModelMessage one) {
     return reads(one.topic)
+        && filter.test(one.message)
         && (options.partitions().isEmpty() || options.partitions().contains(one.partition));
   }
 
@@ -234,6 +238,8 @@ final class ModelSubscriber {
         checkTold(missed);
       }
     }
+    // The broker cannot apply a filter to messages that it no longer has.
+    mayDoubt |= !options.filter().isEmpty();
     world.check(
         gap == null || (mayDoubt && !gap.isCertain()) || cameBack || mayHaveMissedAny(),
         "%s has missed nothing, but is told: %s",

@@ -3,6 +3,7 @@ package io.blipmq.journal.workload;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
 import io.blipmq.core.delivery.Cursor;
@@ -10,6 +11,8 @@ import io.blipmq.core.delivery.Disposition;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
@@ -19,10 +22,14 @@ import org.jspecify.annotations.Nullable;
  * cut loses whatever is on the wire. The client keeps the last bookmark that has reached it.
  */
 final class SubscriberConnection implements SubscriberSink {
+  /** A filtered subscriber has this many idle neighbors, so that the broker indexes its filter. */
+  private static final int NEIGHBORS = 7;
+
   final ModelSubscriber model;
 
   private final SimulationWorld world;
   private final Queue<Runnable> wire = new ArrayDeque<>();
+  private final List<Subscriber> neighbors = new ArrayList<>();
   private Optional<String> bookmark = Optional.empty();
   private @Nullable Subscriber subscriber;
   private boolean signaled;
@@ -44,6 +51,10 @@ final class SubscriberConnection implements SubscriberSink {
         return false;
       }
       SimulationTrace.say("%s connects after %s", model.name, bookmark.isPresent());
+      while (!model.options.filter().isEmpty() && neighbors.size() < NEIGHBORS) {
+        var idle = SubscribeOptions.unnamed().withFilter("key == 'nobody'");
+        neighbors.add(world.access().follow(model.patterns, idle, Optional.empty(), () -> {}));
+      }
       subscriber =
           world.access().follow(model.patterns, model.options, bookmark, () -> signaled = true);
       subscriber.consumer().addCredit(Integer.MAX_VALUE, 0);
@@ -59,11 +70,13 @@ final class SubscriberConnection implements SubscriberSink {
       SimulationTrace.say("%s is cut off, with %d frames on the wire", model.name, wire.size());
       world.broker().unsubscribe(subscriber.consumer());
     }
+    neighbors.forEach(one -> world.broker().unsubscribe(one.consumer()));
     brokerEnded();
   }
 
   void brokerEnded() {
     subscriber = null;
+    neighbors.clear();
     wire.clear();
   }
 

@@ -258,6 +258,9 @@ public final class SubscriberWorkload implements SimulationWorkload {
     } else if (random.nextInt(3) == 0) {
       options = options.from(new StartPosition.Earliest());
     }
+    if (kind <= 1 && joined % 2 == 1) {
+      options = options.withFilter("header." + ModelMessage.ID + " ^= '1'");
+    }
     String name = "subscriber " + joined++;
     SimulationTrace.say("%s follows %s with %s", name, patterns, options);
     return new ModelSubscriber(name, patterns, options, world, published);
