@@ -26,7 +26,7 @@ public final class TopicName {
    */
   public static String check(String name) {
     checkText(name);
-    if (isPattern(name) || name.indexOf('#') >= 0 || name.indexOf('+') >= 0) {
+    if (name.indexOf('#') >= 0 || name.indexOf('+') >= 0) {
       throw new BlipException.InvalidRequest(
           "topic " + name + " contains + or #; wildcards are allowed only in subscriptions");
     }
