@@ -107,7 +107,7 @@ public final class Requester implements AutoCloseable {
     try {
       // An embedded responder often replies sooner than a parked thread would wake.
       int spins = send(answer, message) && waiting.size() == 1 ? SPINS : 0;
-      for (; spins > 0 && !answer.isDone(); spins--) {
+      for (; spins > 0 && !answer.isDone() && !Thread.currentThread().isInterrupted(); spins--) {
         Thread.onSpinWait();
       }
       if (!Futures.await(answer, answer.nanosToProbe())) {
