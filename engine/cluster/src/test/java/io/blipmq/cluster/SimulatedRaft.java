@@ -146,6 +146,10 @@ final class SimulatedRaft {
     private long term;
     private int committed;
     private int purged;
+
+    /** The length of the log when a copy was last ordered, or -1. */
+    private int endAtCopy = -1;
+
     private Admitted admitted = Admitted.UNKNOWN;
     private boolean leads;
     private boolean connected = true;
@@ -347,8 +351,13 @@ final class SimulatedRaft {
       }
       if (applied > peer.log.size()
           || (applied > 0 && peer.log.get(applied - 1).term != stored.term())) {
+        if (peer.endAtCopy != peer.log.size() && peer.log.size() > peer.purged) {
+          throw new AssertionError(
+              peer.member + " has stored " + stored + " ahead of its log, and would lose its vote");
+        }
         peer.begin(stored);
       }
+      peer.endAtCopy = -1;
       applier = told;
       peer.part = this;
       threads.start("apply", () -> apply(told));
@@ -367,6 +376,7 @@ final class SimulatedRaft {
 
     private void copy(Peer leader, Applier told) {
       monitor.await(() -> busy ? Optional.empty() : Optional.of(true));
+      peer.endAtCopy = peer.log.size();
       CompletableFuture<LogPosition> copied = told.farBehind(leader.member.node());
       var _ = copied.whenComplete((ignored, failure) -> monitor.change(() -> {}));
       monitor.await(() -> copied.isDone() || closed ? Optional.of(true) : Optional.empty());

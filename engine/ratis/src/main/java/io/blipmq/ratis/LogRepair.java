@@ -3,6 +3,7 @@ package io.blipmq.ratis;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.ClusterConfig;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -11,9 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -79,21 +78,24 @@ final class LogRepair {
     }
   }
 
-  /** Returns a segment's first entry that passes a test, unless a bad entry comes before it. */
-  static Optional<LogEntryProto> find(LogSegment segment, Predicate<LogEntryProto> wanted)
-      throws IOException {
+  /** Returns a segment's entries, up to the first bad one. */
+  static Stream<LogEntryProto> entries(LogSegment segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment.file());
-    int at = HEADER.length;
-    for (long end = endOfEntry(bytes, at); isIntact(bytes, at, end); end = endOfEntry(bytes, at)) {
-      int body = endOfLength(bytes, at);
-      at = (int) end;
-      LogEntryProto entry =
-          LogEntryProto.parser().parseFrom(bytes, body, at - Integer.BYTES - body);
-      if (wanted.test(entry)) {
-        return Optional.of(entry);
-      }
+    return IntStream.iterate(
+            HEADER.length,
+            at -> isIntact(bytes, at, endOfEntry(bytes, at)),
+            at -> (int) endOfEntry(bytes, at))
+        .mapToObj(at -> parse(bytes, at));
+  }
+
+  private static LogEntryProto parse(byte[] bytes, int at) {
+    int body = endOfLength(bytes, at);
+    try {
+      return LogEntryProto.parser()
+          .parseFrom(bytes, body, (int) endOfEntry(bytes, at) - Integer.BYTES - body);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return Optional.empty();
   }
 
   private static void setAside(Path folder, Path group, Path damaged) throws IOException {

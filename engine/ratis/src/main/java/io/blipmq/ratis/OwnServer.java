@@ -127,8 +127,7 @@ final class OwnServer implements AutoCloseable {
           log.getStartIndex());
       forget(found);
     } else if (isOther(log.getTermIndex(stored.index())) || isShort(log.getLastEntryTermIndex())) {
-      // The node stopped after copying a journal and before Ratis recorded that, or the Raft log
-      // has lost its last entries.
+      // No CopyNote explains this, so the Raft log may have lost entries that it acknowledged.
       forget(found);
     } else {
       division = found;

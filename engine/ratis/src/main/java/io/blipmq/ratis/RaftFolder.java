@@ -5,6 +5,7 @@ import io.blipmq.api.internal.JournalFiles;
 import io.blipmq.cluster.LogPosition;
 import io.blipmq.cluster.StoredRaft;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -66,6 +67,19 @@ record RaftFolder(Path folder) implements StoredRaft {
         .map(entry -> entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
   }
 
+  /** Returns the last entry of the log, or {@link LogPosition#NONE}. */
+  LogPosition end() throws IOException {
+    for (Path group : LogRepair.groups(folder)) {
+      for (LogSegment segment : LogSegment.newestFirst(group.resolve("current"))) {
+        Optional<LogEntryProto> last = LogRepair.entries(segment).reduce((earlier, later) -> later);
+        if (last.isPresent()) {
+          return new LogPosition(last.get().getTerm(), last.get().getIndex());
+        }
+      }
+    }
+    return LogPosition.NONE;
+  }
+
   /** Returns the oldest wanted entry in some of the segments. */
   private Optional<LogEntryProto> find(
       Predicate<LogSegment> among, Predicate<LogEntryProto> wanted) {
@@ -73,14 +87,16 @@ record RaftFolder(Path folder) implements StoredRaft {
       for (Path group : Files.exists(folder) ? LogRepair.groups(folder) : List.<Path>of()) {
         for (LogSegment segment : LogSegment.newestFirst(group.resolve("current")).reversed()) {
           Optional<LogEntryProto> found =
-              among.test(segment) ? LogRepair.find(segment, wanted) : Optional.empty();
+              among.test(segment)
+                  ? LogRepair.entries(segment).filter(wanted).findFirst()
+                  : Optional.empty();
           if (found.isPresent()) {
             return found;
           }
         }
       }
       return Optional.empty();
-    } catch (IOException e) {
+    } catch (IOException | UncheckedIOException e) {
       throw failed(e);
     }
   }
@@ -115,7 +131,7 @@ record RaftFolder(Path folder) implements StoredRaft {
     }
   }
 
-  private StorageFailed failed(IOException cause) {
+  private StorageFailed failed(Exception cause) {
     return new StorageFailed("can't use the folder " + folder + ": " + cause);
   }
 }

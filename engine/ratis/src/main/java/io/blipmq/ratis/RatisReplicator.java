@@ -118,6 +118,7 @@ final class RatisReplicator implements Replicator {
     OwnServer started;
     try {
       LogRepair.repair(config.folder(), config.node(), stored.index());
+      CopyNote.finishCopy(config.folder(), stored);
       started = OwnServer.start(config, self, stored, applier, port, parameters());
     } catch (IOException e) {
       throw new UncheckedIOException(e);

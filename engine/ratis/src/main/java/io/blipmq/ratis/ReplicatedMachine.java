@@ -250,6 +250,10 @@ final class ReplicatedMachine extends BaseStateMachine {
   private void copy(String leader, CompletableFuture<TermIndex> copied) {
     turn.acquireUninterruptibly();
     try {
+      TermIndex end = division().getRaftLog().getLastEntryTermIndex();
+      if (end != null) {
+        CopyNote.write(config.folder(), new LogPosition(end.getTerm(), end.getIndex()));
+      }
       LogPosition last = applier.farBehind(leader).join();
       kept = last;
       passedOn = last;
@@ -257,6 +261,9 @@ final class ReplicatedMachine extends BaseStateMachine {
     } catch (CompletionException | CancellationException e) {
       // The node has logged the reason, or is stopping.
       LOG.debug("copying the journal failed", e);
+      copied.completeExceptionally(e);
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("cannot begin to copy the journal", e);
       copied.completeExceptionally(e);
     } finally {
       turn.release();

@@ -3,6 +3,7 @@ package io.blipmq.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.cluster.ClusterConfig;
+import io.blipmq.cluster.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -77,6 +78,26 @@ class LogRepairTest {
     assertThat(meta).hasContent("term=42\nvotedFor=a\n");
     assertThat(folder.resolve(ClusterConfig.LOST)).doesNotExist();
     assertThat(folder.resolve("last-term")).hasContent(" ".repeat(20));
+  }
+
+  /** The sample, which notes entry 3 of term 1, is stored data: never edit it. */
+  @ParameterizedTest
+  @CsvSource({"1, 2, true", "1, 3, true", "1, 4, false", "2, 2, false"})
+  void discardsTheLogOnlyIfACopyHasSupersededIt(long term, long index, boolean stays)
+      throws IOException {
+    Path file = segment(OPEN);
+    Files.copy(Path.of("src/test/resources/copying-1/copying"), folder.resolve("copying"));
+    CopyNote.finishCopy(folder, new LogPosition(term, index));
+    assertThat(Files.exists(file)).isEqualTo(stays);
+    assertThat(folder.resolve("copying")).doesNotExist();
+  }
+
+  @Test
+  void aCopyDoesNotHideThatTheLogHasLostItsEnd() throws IOException {
+    Path file = segment(CLOSED);
+    CopyNote.write(folder, new LogPosition(1, 5));
+    CopyNote.finishCopy(folder, new LogPosition(1, 4));
+    assertThat(file).exists();
   }
 
   @Test

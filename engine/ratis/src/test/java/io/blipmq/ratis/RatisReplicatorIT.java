@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.cluster.Change;
+import io.blipmq.cluster.LogPosition;
 import io.blipmq.cluster.Member;
 import io.blipmq.cluster.Standing.Role;
 import io.blipmq.testkit.daemon.Ports;
@@ -128,6 +129,34 @@ class RatisReplicatorIT {
     wiped.restart();
     apply(40);
     assertThat(wiped.copied).isTrue();
+  }
+
+  @Test
+  void aNodeThatStopsJustAfterACopyKeepsItsVote() {
+    apply(10);
+    TestNode behind = follower();
+    behind.close();
+    nodes.remove(behind);
+    apply(20);
+    change(new Change.MoveLeader(follower().name()));
+    apply(30);
+    nodes.forEach(node -> node.replicator.purge(node.stored, 0));
+    TestNode lost = leader();
+    var copy = behind.copy;
+    var neverReported = new CompletableFuture<LogPosition>();
+    behind.copy = leader -> copy.apply(leader).thenCompose(_ -> neverReported);
+    nodes.add(behind);
+    behind.restart();
+    await().until(() -> neverReported.getNumberOfDependents() > 0);
+
+    lost.close();
+    nodes.remove(lost);
+    neverReported.cancel(false);
+    behind.close();
+    behind.copy = copy;
+    behind.restart();
+
+    apply(40);
   }
 
   @Test
