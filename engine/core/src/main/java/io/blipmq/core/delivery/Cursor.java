@@ -7,10 +7,13 @@ import io.blipmq.api.WhenFull;
 import io.blipmq.core.delivery.attempt.AttemptTable;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.delivery.outcome.SettledOffsets;
+import io.blipmq.core.delivery.outcome.SettlementLedger;
 import io.blipmq.core.delivery.outcome.SettlementRecorder;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
+import io.blipmq.core.port.PackedNumbers;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
@@ -20,15 +23,47 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A subscription's position in one partition: its unread, unsettled and settled messages. Guarded
  * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
+ *
+ * <p>A pattern has a cursor on every topic that it matches, and most of them are idle. So a cursor
+ * can sleep as little more than its position, without its {@link CursorParts}. A method that needs a part wakes the
+ * cursor, which is charged and never refused. A loop over all cursors uses {@link #visit}, so that
+ * they are not all awake at once.
  */
-public final class Cursor extends CursorShell implements SettlementRecorder.Source {
+// style: an idle cursor must be a single small object, so its sleep cannot be a class of its own
+public final class Cursor extends PartitionReader implements SettlementRecorder.Source {
   private static final VarHandle TO_ENFORCE = toEnforceHandle();
   private static final byte NOTHING_TO_ENFORCE = -1;
+  private static final byte[] NOT_PACKED = {};
+
+  /** {@link Subscription#CURSOR_BYTES} includes this many packed bytes. */
+  private static final int USUAL_PACKED_BYTES = 20;
+
+  final Subscription subscription;
+  final Partition partition;
+
+  /** Null while the cursor sleeps; {@code packed} and {@code kept} stand in for the parts then. */
+  private @Nullable CursorParts parts;
+
+  private byte[] packed = NOT_PACKED;
+  private CursorParts.@Nullable Kept kept;
+
+  private boolean settledAhead;
+
+  /** Whether the cursor has ended, and so is not charged any more. */
+  private boolean forgotten;
+
+  /** The chunk to be read next; null if it has to be read from the log. */
+  volatile @Nullable Chunk chunk;
+
+  /** The offset to be read next. */
+  volatile long position;
 
   /** Null until an attempt or a delivery is stored. */
   @Nullable AttemptTable attempts;
@@ -72,7 +107,8 @@ public final class Cursor extends CursorShell implements SettlementRecorder.Sour
   boolean starved;
 
   Cursor(Subscription subscription, Partition partition, int id, ReadPosition readPosition) {
-    super(subscription, partition);
+    this.subscription = subscription;
+    this.partition = partition;
     this.topic = partition.topic();
     this.partitionIndex = partition.index();
     this.deadLetters = topic.hasDeadLetters();
@@ -212,6 +248,148 @@ public final class Cursor extends CursorShell implements SettlementRecorder.Sour
     return attempts == null ? null : attempts.get(offset);
   }
 
+  // ---- sleeping and waking
+
+  boolean isAwake() {
+    return parts != null;
+  }
+
+  /** Returns whether the cursor sleeps, and has nothing to read. */
+  boolean isAsleepAtEnd() {
+    return parts == null && position >= partition.visible();
+  }
+
+  /** Returns whether some unread offsets were settled when the cursor last fell asleep. */
+  boolean isSettledAhead() {
+    return settledAhead;
+  }
+
+  CursorParts.@Nullable Kept kept() {
+    return kept;
+  }
+
+  /** Returns the parts, after waking the cursor if it sleeps. */
+  CursorParts parts() {
+    CursorParts awake = parts;
+    return awake == null ? unpack() : awake;
+  }
+
+  private CursorParts unpack() {
+    assert subscription.lock.isHeld();
+    var awake = new CursorParts(this, new PackedNumbers.Reader(packed), kept);
+    charge(-sleepingBytes());
+    packed = NOT_PACKED;
+    kept = null;
+    setParts(awake);
+    return awake;
+  }
+
+  private void setParts(CursorParts awake) {
+    parts = awake;
+    if (forgotten) {
+      awake.ledger.outcomes().release();
+    } else {
+      subscription.cursors.awake.add(this, awake);
+      charge(CursorParts.BYTES);
+    }
+  }
+
+  /** Gives up the parts, unless they hold a message. The caller must not be using any of them. */
+  void sleep() {
+    CursorParts awake = parts;
+    if (awake == null || !awake.canPack()) {
+      return;
+    }
+    var numbers = new PackedNumbers();
+    kept = awake.pack(numbers);
+    packed = numbers.toBytes();
+    settledAhead = position < awake.recoveredEnd;
+    parts = null;
+    if (!forgotten) {
+      subscription.cursors.awake.remove(awake);
+      charge(sleepingBytes() - CursorParts.BYTES);
+    }
+  }
+
+  /** Releases the memory of the parts for good. A last checkpoint may still read them. */
+  private void stopCharging() {
+    CursorParts awake = parts();
+    awake.ledger.outcomes().release();
+    if (!forgotten) {
+      subscription.cursors.awake.remove(awake);
+      charge(-CursorParts.BYTES);
+      forgotten = true;
+    }
+  }
+
+  /** Returns what the sleeping cursor takes beyond {@link Subscription#CURSOR_BYTES}. */
+  private int sleepingBytes() {
+    return Math.max(0, packed.length - USUAL_PACKED_BYTES) + (kept == null ? 0 : kept.bytes());
+  }
+
+  private void charge(int bytes) {
+    if (!forgotten) {
+      subscription.services().budget().take(bytes);
+    }
+  }
+
+  /** Runs an action; if that wakes the cursor, it sleeps again. */
+  void visit(Consumer<Cursor> action) {
+    boolean slept = parts == null;
+    action.accept(this);
+    if (slept) {
+      sleep();
+    }
+  }
+
+  /** Like {@link #visit}, with a result. */
+  <T extends @Nullable Object> T inspect(Function<Cursor, T> question) {
+    boolean slept = parts == null;
+    T answer = question.apply(this);
+    if (slept) {
+      sleep();
+    }
+    return answer;
+  }
+
+  // ---- the parts
+
+  public Backlog backlog() {
+    return parts().backlog;
+  }
+
+  CursorCounters counters() {
+    return parts().counters;
+  }
+
+  UnackedMessages taken() {
+    return parts().taken;
+  }
+
+  SettlementLedger ledger() {
+    return parts().ledger;
+  }
+
+  PendingMessages pending() {
+    return parts().pending;
+  }
+
+  Redeliveries redeliveries() {
+    return parts().redeliveries;
+  }
+
+  OutOfTurnMessages outOfTurn() {
+    return parts().outOfTurn;
+  }
+
+  Dispositions dispositions() {
+    return parts().dispositions;
+  }
+
+  CursorRecovery recovery() {
+    return parts().recovery;
+  }
+
   // ---- what has been settled
 
   /**
@@ -344,6 +522,13 @@ public final class Cursor extends CursorShell implements SettlementRecorder.Sour
 
   // ---- statistics
 
+  /** Returns the number of unread messages. */
+  long unread() {
+    Chunk memory = chunk;
+    long left = partition.visible() - position;
+    return Math.max(0, memory == null ? left : partition.count() - memory.countAt(position));
+  }
+
   /** Returns the offset below which everything is settled. */
   long committed() {
     return keepsSettled ? settled().floor() : Math.min(position, taken().firstOffset());
@@ -397,6 +582,11 @@ public final class Cursor extends CursorShell implements SettlementRecorder.Sour
   }
 
   // ---- called by the partition: any thread, without a lock
+
+  @Override
+  protected @Nullable Chunk chunk() {
+    return chunk;
+  }
 
   @Override
   protected void wake() {

@@ -9,7 +9,7 @@
  *                               └──────────────┴─▶ UnackedMessages.move ◀─ DropRules
  *
  *   a subscription   Subscription, Cursors, Consumers, Positions, SubscriptionJournal, GroupFilter
- *   a cursor         Cursor, CursorShell, CursorParts, AwakeCursors, CursorUpkeep
+ *   a cursor         Cursor, CursorParts, AwakeCursors, CursorUpkeep
  *   a consumer       ConsumerState, Poller, AckDeadlines, InFlightRuns; ConnectedConsumer, Pace
  *   unread messages  Backlog, BacklogPosition, BacklogReader, BacklogScheduler, ArrivalMerge
  *   without a group  SubscriberState, Bookmark, Resumption, GapDetector
