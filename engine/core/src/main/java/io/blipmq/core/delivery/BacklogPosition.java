@@ -94,6 +94,23 @@ public abstract class BacklogPosition {
     return cursor.position;
   }
 
+  /** Returns whether an offset is in the chunk or page that is being read. */
+  boolean isAtHand(long offset) {
+    return offset >= walker.chunk.base() && offset < walker.chunk.end();
+  }
+
+  /** Returns a message that is at hand; null where a publish failed. */
+  @Nullable Message message(long offset) {
+    assert isAtHand(offset) : offset;
+    return walker.chunk.message(offset);
+  }
+
+  /** Returns the arrival number of a message that is at hand. */
+  long arrival(long offset) {
+    assert isAtHand(offset) : offset;
+    return walker.chunk.arrival(offset);
+  }
+
   /** Returns whether a message can be read now. */
   boolean hasMore() {
     long visible = partition.visible();

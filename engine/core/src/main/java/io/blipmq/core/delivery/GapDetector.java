@@ -6,7 +6,6 @@ import io.blipmq.core.delivery.Bookmark.Mark;
 import io.blipmq.core.delivery.Bookmark.Replay;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.ArrivalMark;
-import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Missed;
 import java.util.HashMap;
 import java.util.Map;
@@ -47,6 +46,7 @@ final class GapDetector {
 
   /** Sets the place before which nothing counts as missed. */
   void begin(Mark mark, @Nullable Replay started, @Nullable OldPlace amongOld) {
+    assert subscription.lock.isHeld();
     old = amongOld;
     start = mark;
     replay = started;
@@ -76,6 +76,7 @@ final class GapDetector {
   }
 
   void judgeHoles() {
+    assert subscription.lock.isHeld();
     Map<Cursor, Missed> left = holes;
     if (left != null) {
       holes = null;
@@ -99,17 +100,17 @@ final class GapDetector {
       add(Gap.possible(reason));
       return;
     }
-    Chunk chunk = cursor.backlog().walker.chunk;
-    boolean atHand = isAtHand(chunk, from, to);
-    Message message = atHand ? chunk.message(from) : null;
+    Backlog backlog = cursor.backlog();
+    boolean atHand = isOneAtHand(backlog, from, to);
+    Message message = atHand ? backlog.message(from) : null;
     if (message != null) {
       if (cursor.whyUnwanted(from, message) == null
-          && !expiredBeforeStart(cursor, chunk.arrival(from), message)) {
+          && !expiredBeforeStart(cursor, backlog.arrival(from), message)) {
         add(Gap.certain(reason));
       }
-    } else if (!atHand || cursor.backlog().readsLog()) {
+    } else if (!atHand || backlog.readsLog()) {
       Missed missed = missed(cursor, from, to);
-      if (holes == null || !cursor.backlog().readsLog()) {
+      if (holes == null || !backlog.readsLog()) {
         add(missed, reason);
       } else if (missed != Missed.NONE) {
         holes.merge(cursor, missed, Missed::or);
@@ -119,16 +120,17 @@ final class GapDetector {
 
   /** A cursor can pass over such a message without asking whether it is finished. */
   private static boolean isOldAndFinished(OldPlace old, Cursor cursor, long from, long to) {
-    Chunk chunk = cursor.backlog().walker.chunk;
+    Backlog backlog = cursor.backlog();
     return from >= cursor.position()
-        && isAtHand(chunk, from, to)
-        && old.covers(cursor, from, chunk.arrival(from));
+        && isOneAtHand(backlog, from, to)
+        && old.covers(cursor, from, backlog.arrival(from));
   }
 
-  private static boolean isAtHand(Chunk chunk, long from, long to) {
-    return to == from + 1 && from >= chunk.base() && from < chunk.end();
+  private static boolean isOneAtHand(Backlog backlog, long from, long to) {
+    return to == from + 1 && backlog.isAtHand(from);
   }
 
+  /** Returns why messages with an outcome are missed; null if they are no gap. */
   private static @Nullable String reason(Outcome outcome) {
     return switch (outcome) {
       case EXPIRED -> "their time to live ended";
@@ -137,7 +139,10 @@ final class GapDetector {
       case PURGED -> PURGED;
       case MEMORY -> REMOVED;
       case DAMAGE -> "the journal could not read them";
-      default -> null;
+      case ACKNOWLEDGED, REJECTED, RETRIES -> null; // delivered
+      case FILTERED, BEFORE_START, SKIPPED -> null; // not asked for
+      case CANCELED, DISCARDED -> null; // withdrawn by a client
+      case UNRECORDED, FORGOTTEN -> null; // ended earlier
     };
   }
 
@@ -186,6 +191,7 @@ final class GapDetector {
   }
 
   private void add(Gap gap) {
+    assert subscription.lock.isHeld();
     if (untold == null) {
       untold = gap;
       signal.run();
@@ -200,6 +206,7 @@ final class GapDetector {
 
   /** Returns the notice to tell now, if there is one. */
   @Nullable Gap take() {
+    assert subscription.lock.isHeld();
     Gap gap = untold;
     untold = null;
     return gap;

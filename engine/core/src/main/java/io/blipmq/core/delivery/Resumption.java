@@ -4,7 +4,6 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.delivery.Bookmark.Mark;
 import io.blipmq.core.delivery.Bookmark.Replay;
-import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.Missed;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionArrivals.Seek;
@@ -19,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 record Resumption(Bookmark bookmark, GapDetector gaps, @Nullable OldPlace old) {
   /** Moves a cursor back from the latest message. */
   void place(Cursor cursor) {
+    assert cursor.subscription.lock.isHeld();
+    assert !cursor.subscription.named() : "a group continues at its own position";
     var seek = seek(cursor);
     ReadPosition position = seek.position();
     long from = Math.max(seek.from(), firstOffset());
@@ -79,8 +80,7 @@ record Resumption(Bookmark bookmark, GapDetector gaps, @Nullable OldPlace old) {
 
   /** Returns whether the subscriber has got the cursor's current message, or began after it. */
   boolean covers(Cursor cursor, long offset, Message message) {
-    Chunk chunk = cursor.backlog().walker.chunk;
-    long number = chunk.arrival(offset);
+    long number = cursor.backlog().arrival(offset);
     Mark mark = Mark.after(number, cursor, offset);
     Replay replay = bookmark.replay();
     if (old == null ? !mark.isAfter(bookmark.finished()) : old.covers(cursor, offset, number)) {
