@@ -139,6 +139,31 @@ public final class Backlog extends BacklogPosition {
     return message == null ? Outcome.MEMORY : cursor.whyUnwanted(walker.offset, message);
   }
 
+  /**
+   * Returns true only if {@link #passOverExpired}, {@link #applyPolicies} and {@link #leaveMemory}
+   * have nothing to do for a sleeping cursor. Does not wake it.
+   */
+  static boolean isWithinLimits(Cursor cursor, MemoryPressure pressure) {
+    Chunk chunk = cursor.chunk;
+    long position = cursor.position;
+    if (pressure == MemoryPressure.OUT || position < cursor.partition.retentionFloor()) {
+      return false;
+    }
+    if (chunk == null) {
+      return !cursor.isPassive();
+    }
+    return fitsCapacity(cursor, cursor.partition.visible(), 0)
+        && position >= chunk.base()
+        && position < chunk.end()
+        && chunk.deadline(position) == 0
+        && chunk.message(position) != null
+        && !cursor.partition.isBehindMemory(chunk, pressure);
+  }
+
+  private static boolean fitsCapacity(Cursor cursor, long visible, int held) {
+    return visible - cursor.position + held <= cursor.subscription.settings().capacity();
+  }
+
   /** Applies the retention and the overflow policy. */
   void applyPolicies() {
     // The log keeps nothing for a passive cursor.
@@ -156,7 +181,7 @@ public final class Backlog extends BacklogPosition {
     }
     int capacity = settings.capacity();
     long visible = partition.visible();
-    if (visible - position() + cursor.taken().held.size() <= capacity
+    if (fitsCapacity(cursor, visible, cursor.taken().held.size())
         || partition.droppable() - memory.droppableBefore() <= capacity) {
       return;
     }

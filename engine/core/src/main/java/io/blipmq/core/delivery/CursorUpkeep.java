@@ -59,25 +59,14 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
       return false;
     }
     Chunk chunk = cursor.chunk;
-    long position = cursor.position;
-    long unread = partition.visible() - position;
-    if (chunk != null && unread <= 0) {
-      var walker = new ChunkWalker(chunk, position);
+    if (chunk != null && cursor.isAsleepAtEnd()) {
+      var walker = new ChunkWalker(chunk, cursor.position);
       walker.toLast();
       cursor.chunk = walker.chunk;
       return true;
     }
-    if (pressure == MemoryPressure.OUT || position < partition.retentionFloor()) {
-      return false;
-    }
-    if (chunk == null) {
-      return !cursor.isPassive() && kept != null && kept.reader() != null && kept.reader().queued;
-    }
-    return unread <= subscription.settings().capacity()
-        && position >= chunk.base()
-        && position < chunk.end()
-        && chunk.deadline(position) == 0
-        && chunk.message(position) != null
-        && !partition.isBehindMemory(chunk, pressure);
+    boolean needsNoRead =
+        chunk != null || (kept != null && kept.reader() != null && kept.reader().queued);
+    return needsNoRead && Backlog.isWithinLimits(cursor, pressure);
   }
 }
