@@ -3,7 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.core.port.Outcome;
-import io.blipmq.core.port.PackedNumbers;
+import io.blipmq.core.port.SparseNumbers;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
@@ -53,7 +53,7 @@ public abstract class BacklogPosition {
   }
 
   /** Writes what a sleeping cursor must remember; returns the reader of the log, if any. */
-  @Nullable BacklogReader pack(PackedNumbers packed) {
+  @Nullable BacklogReader pack(SparseNumbers packed) {
     commit();
     boolean drops = dropBelow > walker.offset;
     packed.add(drops ? dropFrom : 0);
@@ -63,7 +63,7 @@ public abstract class BacklogPosition {
     return backlog;
   }
 
-  void unpack(PackedNumbers.Reader packed, CursorParts.@Nullable Kept kept) {
+  void unpack(SparseNumbers.Reader packed, CursorParts.@Nullable Kept kept) {
     dropFrom = packed.next();
     dropBelow = packed.next();
     notBeforeMillis = packed.next();

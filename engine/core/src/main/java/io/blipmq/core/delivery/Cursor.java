@@ -11,7 +11,7 @@ import io.blipmq.core.delivery.outcome.SettlementLedger;
 import io.blipmq.core.delivery.outcome.SettlementRecorder;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
-import io.blipmq.core.port.PackedNumbers;
+import io.blipmq.core.port.SparseNumbers;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DropReason;
@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * by the subscription's lock, except for the {@link PartitionReader} methods that publishers call.
  *
  * <p>A pattern has a cursor on every topic that it matches, and most of them are idle. So a cursor
- * can sleep as little more than its position, without its {@link CursorParts}. A method that needs a part wakes the
- * cursor, which is charged and never refused. A loop over all cursors uses {@link #visit}, so that
- * they are not all awake at once.
+ * can sleep as little more than its position, without its {@link CursorParts}. A method that needs
+ * a part wakes the cursor, which is charged and never refused. A loop over all cursors uses {@link
+ * #visit}, so that they are not all awake at once.
  */
 // style: an idle cursor must be a single small object, so its sleep cannot be a class of its own
 public final class Cursor extends PartitionReader implements SettlementRecorder.Source {
@@ -276,7 +276,7 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
 
   private CursorParts unpack() {
     assert subscription.lock.isHeld();
-    var awake = new CursorParts(this, new PackedNumbers.Reader(packed), kept);
+    var awake = new CursorParts(this, new SparseNumbers.Reader(packed), kept);
     charge(-sleepingBytes());
     packed = NOT_PACKED;
     kept = null;
@@ -300,7 +300,7 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
     if (awake == null || !awake.canPack()) {
       return;
     }
-    var numbers = new PackedNumbers();
+    var numbers = new SparseNumbers();
     kept = awake.pack(numbers);
     packed = numbers.toBytes();
     settledAhead = position < awake.recoveredEnd;

@@ -3,7 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.Outcome;
-import io.blipmq.core.port.PackedNumbers;
+import io.blipmq.core.port.SparseNumbers;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.Partition;
@@ -31,7 +31,7 @@ final class CursorCounters {
     this.partition = partition.index();
   }
 
-  void pack(PackedNumbers packed) {
+  void pack(SparseNumbers packed) {
     packed.add(delivered);
     packed.add(acknowledged);
     packed.add(redelivered);
@@ -41,7 +41,7 @@ final class CursorCounters {
     packed.add(deadLettered);
   }
 
-  void unpack(PackedNumbers.Reader packed) {
+  void unpack(SparseNumbers.Reader packed) {
     delivered = packed.next();
     acknowledged = packed.next();
     redelivered = packed.next();

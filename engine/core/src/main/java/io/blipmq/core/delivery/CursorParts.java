@@ -2,7 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.core.delivery.outcome.Outcomes;
 import io.blipmq.core.delivery.outcome.SettlementLedger;
-import io.blipmq.core.port.PackedNumbers;
+import io.blipmq.core.port.SparseNumbers;
 import io.blipmq.core.topic.Chunk;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,7 @@ final class CursorParts {
   }
 
   /** Creates the parts of a sleeping cursor again. */
-  CursorParts(Cursor cursor, PackedNumbers.Reader packed, @Nullable Kept kept) {
+  CursorParts(Cursor cursor, SparseNumbers.Reader packed, @Nullable Kept kept) {
     this(cursor, ledger(cursor, 0));
     recoveredEnd = packed.next();
     counters.unpack(packed);
@@ -94,7 +94,7 @@ final class CursorParts {
   }
 
   /** Writes what the parts must remember, and returns the rest. They must not be used again. */
-  @Nullable Kept pack(PackedNumbers packed) {
+  @Nullable Kept pack(SparseNumbers packed) {
     taken.closeDeferred();
     packed.add(recoveredEnd);
     counters.pack(packed);

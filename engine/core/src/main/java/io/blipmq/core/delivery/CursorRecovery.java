@@ -2,7 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.core.delivery.attempt.Holder;
 import io.blipmq.core.port.LogRecord;
-import io.blipmq.core.port.PackedNumbers;
+import io.blipmq.core.port.SparseNumbers;
 
 /**
  * Places a cursor while the journal is replayed, and knows what predates the broker's start:
@@ -24,13 +24,13 @@ final class CursorRecovery {
     this.cursor = cursor;
   }
 
-  void pack(PackedNumbers packed) {
+  void pack(SparseNumbers packed) {
     packed.add(endAtStart);
     packed.add(recordedFrom);
     packed.add(placed ? 0 : 1);
   }
 
-  void unpack(PackedNumbers.Reader packed) {
+  void unpack(SparseNumbers.Reader packed) {
     endAtStart = packed.next();
     recordedFrom = packed.next();
     placed = packed.next() == 0;

@@ -3,7 +3,7 @@ package io.blipmq.core.delivery.outcome;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.port.OutcomeUpdate;
-import io.blipmq.core.port.PackedNumbers;
+import io.blipmq.core.port.SparseNumbers;
 import io.blipmq.core.topic.MemoryBudget;
 import org.jspecify.annotations.Nullable;
 
@@ -136,7 +136,7 @@ public final class Outcomes {
   }
 
   /** Writes the outcomes and releases their memory; does neither if they are many. */
-  boolean pack(PackedNumbers packed) {
+  boolean pack(SparseNumbers packed) {
     if (isLarge()) {
       return false;
     }
@@ -155,7 +155,7 @@ public final class Outcomes {
   }
 
   /** Restores what {@link #pack} wrote, which must be the last of the numbers. */
-  void unpack(PackedNumbers.Reader packed) {
+  void unpack(SparseNumbers.Reader packed) {
     revision = packed.next();
     for (long length = packed.next(); length > 0; length = packed.next()) {
       long from = packed.next();

@@ -2,7 +2,7 @@ package io.blipmq.core.delivery.outcome;
 
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.Outcome;
-import io.blipmq.core.port.PackedNumbers;
+import io.blipmq.core.port.SparseNumbers;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.Partition;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ public final class SettlementLedger {
    *
    * @return the outcomes, if they are too many to be written
    */
-  public @Nullable Outcomes pack(PackedNumbers packed) {
+  public @Nullable Outcomes pack(SparseNumbers packed) {
     packed.add(offsets.floor());
     packed.add(offsets.rangeCount());
     offsets.ranges().forEach(packed::add);
@@ -54,7 +54,7 @@ public final class SettlementLedger {
   }
 
   /** Restores what {@link #pack} wrote and returned. This ledger must be empty. */
-  public void unpack(PackedNumbers.Reader packed, @Nullable Outcomes kept) {
+  public void unpack(SparseNumbers.Reader packed, @Nullable Outcomes kept) {
     offsets.add(0, packed.next());
     for (long left = packed.next(); left > 0; left--) {
       offsets.add(packed.next(), packed.next());

@@ -10,7 +10,7 @@ import java.util.Arrays;
  * <p>Each eight numbers begin with a byte whose bits tell which of them are not zero. Those follow
  * as {@link Varints}. Zeros at the end take no room.
  */
-public final class PackedNumbers {
+public final class SparseNumbers {
   private ByteBuffer buffer = ByteBuffer.allocate(48);
   private int count;
   private int maskAt;
@@ -19,7 +19,7 @@ public final class PackedNumbers {
   private int end;
 
   /** Creates an empty sequence. */
-  public PackedNumbers() {}
+  public SparseNumbers() {}
 
   public void add(long value) {
     if (buffer.remaining() <= Varints.MAX_BYTES) {

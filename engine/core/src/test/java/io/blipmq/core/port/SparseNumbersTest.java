@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-final class PackedNumbersTest {
+final class SparseNumbersTest {
   @Test
   void numbersOfAnySizeComeBackInOrderAndThenZeros() {
     var random = new Random(1);
@@ -15,11 +15,11 @@ final class PackedNumbersTest {
               .longs(count)
               .map(one -> random.nextBoolean() ? 0 : one >>> random.nextInt(64))
               .toArray();
-      var packed = new PackedNumbers();
+      var packed = new SparseNumbers();
       for (long number : numbers) {
         packed.add(number);
       }
-      var reader = new PackedNumbers.Reader(packed.toBytes());
+      var reader = new SparseNumbers.Reader(packed.toBytes());
       for (int i = 0; i < count + 20; i++) {
         assertThat(reader.next()).isEqualTo(i < count ? numbers[i] : 0);
       }
@@ -28,7 +28,7 @@ final class PackedNumbersTest {
 
   @Test
   void zerosTakeABitEachAndNothingAtTheEnd() {
-    var packed = new PackedNumbers();
+    var packed = new SparseNumbers();
     for (int i = 0; i < 100; i++) {
       packed.add(i == 15 ? 127 : 0);
     }
