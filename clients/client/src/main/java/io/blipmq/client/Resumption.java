@@ -45,7 +45,7 @@ final class Resumption {
   private final UnackedDeliveries unacked;
   private final ClientSession session;
   private final ResumePoint point;
-  private final RetainedTopics retained = new RetainedTopics(System::nanoTime);
+  private final RetainedTopics retained;
 
   /** Whether the broker of the last connection sends bookmarks. */
   private volatile boolean bookmarks;
@@ -72,6 +72,7 @@ final class Resumption {
     this.inbox = inbox;
     this.unacked = unacked;
     this.session = session;
+    this.retained = new RetainedTopics(options, System::nanoTime);
     this.point = new ResumePoint(inbox::removeRetryOf);
   }
 

@@ -196,6 +196,20 @@ final class HttpBookmarksIT {
   }
 
   @Test
+  void aValueThatLeavesTheFilterIsRemovedIfTheStreamAsks() {
+    for (String path : List.of(ALL + "?", "events?topics=t/a&")) {
+      publish("a", "a1", "Blipmq-Header-Blip-Retain", "true", "Blipmq-Key", "mine");
+      try (Events events = new Events(path + "removals=true&filter=key%3D%3D%27mine%27")) {
+        assertThat(events.next(3)).containsExactly("syncing", "a1", "synced");
+        retain("a", "a2");
+        await().until(() -> events.event().isEmpty() && events.lastText.startsWith("data"));
+        assertThat(events.lastText)
+            .contains("\"topic\":\"t/a\"", "\"payload\":\"\"", "\"retained\":true");
+      }
+    }
+  }
+
+  @Test
   void aStreamThatIsCutAmongTheRetainedValuesGetsThemAgain() {
     String target = ALL + "?retained=true&after=";
     retain("a", "a1");

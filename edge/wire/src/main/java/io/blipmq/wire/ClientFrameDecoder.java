@@ -102,17 +102,16 @@ public final class ClientFrameDecoder {
     Tags tags =
         Tags.read(in)
             .knowing(
-                TagNames.PRIORITY, TagNames.PRESET, TagNames.RETAINED, TagNames.PUBLICATION_ORDER);
+                TagNames.PRIORITY,
+                TagNames.PRESET,
+                TagNames.RETAINED,
+                TagNames.REMOVALS,
+                TagNames.PUBLICATION_ORDER);
     Optional<String> bookmark = tags.text(TagNames.BOOKMARK);
     if (bookmark.isPresent() && !group.isEmpty()) {
       throw MalformedFrameException.payload("a group has no bookmarks; leave the tag out");
     }
-    if (tags.bytes(TagNames.RETAINED).isPresent()) {
-      if (bookmark.isEmpty()) {
-        throw MalformedFrameException.payload("retained values need the tag " + TagNames.BOOKMARK);
-      }
-      options = options.withRetained();
-    }
+    options = withRetained(options, tags);
     if (tags.bytes(TagNames.PUBLICATION_ORDER).isPresent()) {
       options = options.withPublicationOrder();
     }
@@ -281,5 +280,16 @@ public final class ClientFrameDecoder {
 
   private static Duration millis(ByteBuf in) {
     return Duration.ofMillis(Integer.toUnsignedLong(Fields.readInt(in)));
+  }
+
+  private static SubscribeOptions withRetained(SubscribeOptions options, Tags tags) {
+    boolean removals = tags.bytes(TagNames.REMOVALS).isPresent();
+    if (!removals && tags.bytes(TagNames.RETAINED).isEmpty()) {
+      return options;
+    }
+    if (tags.bytes(TagNames.BOOKMARK).isEmpty()) {
+      throw MalformedFrameException.payload("retained values need the tag " + TagNames.BOOKMARK);
+    }
+    return removals ? options.withRemovals() : options.withRetained();
   }
 }

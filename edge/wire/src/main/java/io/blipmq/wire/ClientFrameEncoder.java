@@ -138,6 +138,7 @@ public final class ClientFrameEncoder {
     tags = frame.hearsCancels() ? tags.with(TagNames.CANCELS, "") : tags;
     tags = tags.with(TagNames.BOOKMARK, frame.bookmark());
     tags = options.hasRetained() ? tags.with(TagNames.RETAINED, "") : tags;
+    tags = options.hasRemovals() ? tags.with(TagNames.REMOVALS, "") : tags;
     tags = options.hasPublicationOrder() ? tags.with(TagNames.PUBLICATION_ORDER, "") : tags;
     if (frame.running().isPresent()) {
       tags = tags.with(TagNames.RUNNING, running(frame.running().get()));

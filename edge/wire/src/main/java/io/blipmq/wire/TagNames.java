@@ -12,6 +12,7 @@ final class TagNames {
   static final String CANCELS = "cancels";
   static final String BOOKMARK = "bookmark";
   static final String RETAINED = Tags.REQUIRED + "retained";
+  static final String REMOVALS = Tags.REQUIRED + "removals";
   static final String PUBLICATION_ORDER = Tags.REQUIRED + "publication_order";
 
   /** The only value of {@link #PRESET}. */

@@ -49,6 +49,7 @@ public final class SubscribeOptions {
   private List<Integer> partitions = List.of();
   private boolean forJobs;
   private boolean retained;
+  private boolean removals;
   private boolean publicationOrder;
   private @Nullable GapListener gapListener;
 
@@ -291,6 +292,19 @@ public final class SubscribeOptions {
   }
 
   /**
+   * Like {@link #withRetained}, and also delivers an empty value when a topic's value expires, is
+   * cleared or stops matching the filter, so that a copy of the values stays right. The values are
+   * delivered again after every reconnect. Brokers up to 1.2.0 refuse this option.
+   *
+   * @throws BlipException.InvalidRequest if these options have a group
+   */
+  public SubscribeOptions withRemovals() {
+    SubscribeOptions copy = withRetained();
+    copy.removals = true;
+    return copy;
+  }
+
+  /**
    * Makes a group on a pattern deliver its messages in the order of their publication, across all
    * topics. The order holds for first deliveries, not for retries.
    */
@@ -305,7 +319,12 @@ public final class SubscribeOptions {
     return Optional.ofNullable(gapListener);
   }
 
-  /** Returns whether {@link #withRetained} was called. */
+  /** Returns whether {@link #withRemovals} was called. */
+  public boolean hasRemovals() {
+    return removals;
+  }
+
+  /** Returns whether {@link #withRetained} or {@link #withRemovals} was called. */
   public boolean hasRetained() {
     return retained;
   }
@@ -423,6 +442,7 @@ public final class SubscribeOptions {
     copy.limit = limit;
     copy.forJobs = forJobs;
     copy.retained = retained;
+    copy.removals = removals;
     copy.publicationOrder = publicationOrder;
     copy.gapListener = gapListener;
     copy.partitions = partitions;

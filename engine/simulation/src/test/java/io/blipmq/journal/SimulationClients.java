@@ -10,6 +10,7 @@ import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
 import io.blipmq.journal.workload.StreamWorkload;
 import io.blipmq.journal.workload.SubscriberWorkload;
+import io.blipmq.journal.workload.ValueCopyWorkload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +58,7 @@ public final class SimulationClients {
     }
     if (random.nextInt(6) == 0) {
       add(new ExpiringValueWorkload(world, random));
+      add(new ValueCopyWorkload(world, random));
     }
   }
 

@@ -6,9 +6,11 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.subscriber.RetainedTopics;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.delivery.Bookmark;
 import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.RemovalQueue;
 import io.blipmq.core.delivery.SubscriberState;
 import io.blipmq.core.registry.Epochs;
 import io.blipmq.core.registry.Registry;
@@ -31,6 +33,10 @@ import org.jspecify.annotations.Nullable;
  * scan then skips the values that are still to come as changes. So the subscriber is in sync only
  * once it has read those too. A gap starts the phases again, and so does a value that an
  * administrator clears.
+ *
+ * <p>A subscriber with removals also gets an empty value for each entry of its {@link
+ * RemovalQueue}, except during a scan. The queue ends with the connection, so such a subscriber
+ * always begins with all three phases.
  */
 public final class Subscriber {
   /** A connection's poll examines at most this many retained values, whatever the filter. */
@@ -63,6 +69,9 @@ public final class Subscriber {
   private final OptionalLong epoch;
   private final Consumer<Gap> told = this::tell;
 
+  /** Null unless it has asked for removals. */
+  private final @Nullable RemovalQueue removals;
+
   /** The sink of the running poll. */
   private @Nullable SubscriberSink sink;
 
@@ -93,6 +102,14 @@ public final class Subscriber {
             ? OptionalLong.of(registry.topics().epochs().current())
             : OptionalLong.empty();
     this.state = SubscriberState.of(consumer, request.options, request.remote);
+    this.removals =
+        request.options.hasRemovals()
+            ? registry
+                .subscriptions()
+                .removals()
+                .open(
+                    registry.tables().retained(), consumer.subscription(), request.patterns, ready)
+            : null;
   }
 
   /** Returns whether a text is meant as a bookmark; no offset is. */
@@ -123,7 +140,7 @@ public final class Subscriber {
         }
         after.ifPresentOrElse(opened::resume, () -> opened.state.begin(start, since));
         if (opened.state.isScanOwed()) {
-          opened.enter(after.isPresent() ? Phase.BEFORE_SCAN : Phase.SCAN);
+          opened.enter(after.isPresent() || options.hasRemovals() ? Phase.BEFORE_SCAN : Phase.SCAN);
         }
         return opened;
       } catch (RuntimeException e) {
@@ -164,7 +181,8 @@ public final class Subscriber {
             .orElseThrow();
     Bookmark usable = given.limitedTo(worst.mark(), registry.services().arrivals().last());
     boolean cleared =
-        !epoch.equals(OptionalLong.of(given.epoch()))
+        removals != null
+            || !epoch.equals(OptionalLong.of(given.epoch()))
             || registry.subscriptions().clearedRetainedAfter(place.arrival());
     holdsBookmark =
         (worst.missed() == Missed.NONE && !usable.equals(given))
@@ -219,21 +237,55 @@ public final class Subscriber {
           return taken;
         }
       }
-      taken += state.poll(sink, told, max - taken, lingers);
+      // Removals get a turn first, because a busy subscriber's messages use up every poll.
+      taken += sendRemovals(sink, max - taken);
+      taken +=
+          state.poll(removals == null ? sink : removals.watching(sink), told, max - taken, lingers);
+      taken += sendRemovals(sink, max - taken);
       if (state.takeRescan() && phase != Phase.BEFORE_SCAN) {
         enter(Phase.BEFORE_SCAN);
       }
-      if (phase == Phase.LIVE || consumer.ended().isPresent() || !state.hasReached(target)) {
+      // An overflow lets a running scan finish, or steady overflows would keep it from ending.
+      if (removals != null && phase == Phase.LIVE && removals.takeOverflow()) {
+        enter(Phase.BEFORE_SCAN);
+      }
+      if (phase == Phase.LIVE || consumer.ended().isPresent() || !hasReachedTarget()) {
         return taken;
       }
       if (phase == Phase.AFTER_SCAN) {
         phase = Phase.LIVE;
         state.synced();
         sink.synced();
+        pollsAgain |= removals != null;
         return taken;
       }
       enter(Phase.SCAN);
     }
+  }
+
+  /** A value that ended before a scan has no removal, so its message must not follow the scan. */
+  private boolean hasReachedTarget() {
+    return state.hasReached(target)
+        && (removals == null || phase != Phase.BEFORE_SCAN || removals.hasPassed(target));
+  }
+
+  private int sendRemovals(SubscriberSink to, int max) {
+    int taken = 0;
+    while (removals != null && taken < max && consumer.ended().isEmpty()) {
+      RemovalQueue.Entry due = removals.due();
+      if (due == null) {
+        break;
+      }
+      if (!registry.tables().retained().mayHaveValue(due.topic(), removals::accepts)) {
+        Message empty = RetainedTopics.noValue(registry.services().millis());
+        if (!offer(to, new Value(due.topic(), 0, -1, empty))) {
+          break;
+        }
+        taken++;
+      }
+      removals.remove(due);
+    }
+    return taken;
   }
 
   private void tell(Gap gap) {

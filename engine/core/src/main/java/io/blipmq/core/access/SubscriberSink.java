@@ -16,7 +16,7 @@ public interface SubscriberSink extends DeliverySink {
   void syncing();
 
   /**
-   * Offers a retained value, at QoS 0.
+   * Offers a retained value, at QoS 0. An empty one is a removal, and can come outside a scan.
    *
    * @param offset its offset in the partition; -1 if that is unknown
    * @return false if there is no room; the value is then offered again by the next poll

@@ -314,7 +314,7 @@ public final class SubscriberState {
   }
 
   /** See {@link ArrivalMerge#finishedThrough}. */
-  private long finishedThrough(boolean confirmedOnly) {
+  long finishedThrough(boolean confirmedOnly) {
     ArrivalMerge merge = subscription.dispatcher.merge();
     if (merge != null) {
       return merge.finishedThrough(confirmedOnly);

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * Finds the subscriptions that read a topic. Each subscription has a set of filters: its own topic
@@ -74,12 +75,17 @@ final class FilterIndex {
     return shapes.candidates(topic).stream().anyMatch(of(subscription)::contains);
   }
 
+  /** Visits the subscriptions that read a topic, once for each matching filter. Any thread. */
+  void forEachReading(String topic, Consumer<Subscription> visitor) {
+    for (String filter : shapes.candidates(topic)) {
+      readers.getOrDefault(filter, Set.of()).forEach(visitor);
+    }
+  }
+
   /** Returns the subscriptions that read a topic, oldest first. */
   Set<Subscription> reading(String topic) {
     Set<Subscription> found = new TreeSet<>(Comparator.comparingLong(Subscription::serial));
-    for (String filter : shapes.candidates(topic)) {
-      found.addAll(readers.getOrDefault(filter, Set.of()));
-    }
+    forEachReading(topic, found::add);
     return found;
   }
 }

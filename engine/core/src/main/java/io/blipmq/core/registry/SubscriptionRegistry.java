@@ -44,6 +44,7 @@ public final class SubscriptionRegistry {
   private final Subscription.DeadLetterPublisher deadLetters;
   private final Table attempts;
   private final SerialCounter serials;
+  private final RemovalQueues removals;
 
   /** The arrival number that followed the last {@link #retainedCleared}. */
   private long lastClear;
@@ -60,6 +61,7 @@ public final class SubscriptionRegistry {
     this.services = services;
     this.log = log;
     this.filters = new FilterIndex(services.budget());
+    this.removals = new RemovalQueues(services.budget());
     this.deadLetters = deadLetters;
   }
 
@@ -285,6 +287,7 @@ public final class SubscriptionRegistry {
     services.budget().takeState(-bytes(subscription.identity()), subscription.identity().passive());
     services.budget().release(subscription.times == null ? 0 : TIMES_BYTES);
     filters.forget(subscription);
+    removals.forget(subscription);
     if (subscription.named()) {
       named.remove(new Name(subscription.pattern(), subscription.name()));
     }
@@ -329,6 +332,10 @@ public final class SubscriptionRegistry {
   /** Returns the subscriptions that name this topic without a pattern; they are deleted with it. */
   public List<Subscription> of(String topic) {
     return reading(topic).stream().filter(one -> one.pattern().equals(topic)).toList();
+  }
+
+  public RemovalQueues removals() {
+    return removals;
   }
 
   /** Sends the retained values again to a topic's subscribers, because no message cleared it. */

@@ -111,4 +111,14 @@ final class RetainedFirstTest {
     assertThatThrownBy(() -> replay.connect(engine))
         .isInstanceOf(BlipException.InvalidRequest.class);
   }
+
+  @Test
+  void aDuplicateDoesNotBringAnOldValueBack() {
+    Message first = Message.builder("1").retained().dedupId("first").build();
+    engine.publish("f/a", first);
+    set("a", "2");
+    engine.publish("f/a", first);
+    assertThat(page.connect(engine).read()).containsExactly("SYNCING", "f/a=2", "SYNCED");
+    assertThat(page.connect(engine.restart()).read()).endsWith("SYNCING", "f/a=2", "SYNCED");
+  }
 }

@@ -38,13 +38,15 @@ record EventRequest(
 
   private static final String LAST_EVENT_ID = "Last-Event-ID";
   private static final String AFTER = "after";
+  private static final String REMOVALS = "removals";
   private static final List<String> PARAMETERS =
-      List.of("topics", "from", "filter", "retained", AFTER, POLYFILL_ID);
+      List.of("topics", "from", "filter", "retained", REMOVALS, AFTER, POLYFILL_ID);
 
   /** Reads a request for the topic or pattern in its path. */
   static EventRequest forTopic(Request request) {
     boolean asks =
         request.query().text(AFTER).isPresent()
+            || request.query().flag(REMOVALS)
             || Values.flag(BOOKMARKS, request.header(BOOKMARKS).orElse("false"));
     return of(request, List.of(request.path("topic")), asks);
   }
@@ -66,12 +68,12 @@ record EventRequest(
   private static EventRequest of(Request request, List<String> topics, boolean asks) {
     Query query = request.query();
     SubscribeOptions options = FetchParameters.options(query);
-    if (query.flag("retained")) {
+    if (query.flag("retained") || query.flag(REMOVALS)) {
       if (!query.text("from").orElse("latest").equals("latest")) {
         throw new BlipException.InvalidRequest(
             "a stream with retained=true continues with new messages; omit from");
       }
-      options = options.withRetained();
+      options = query.flag(REMOVALS) ? options.withRemovals() : options.withRetained();
     }
     // A browser repeats its first URL when it reconnects, so after is the oldest id.
     Optional<String> lastId =

@@ -19,7 +19,7 @@ final class FetchParameters {
   static final long MAX_ACK_DEADLINE_MILLIS = 24L * 3_600_000;
 
   private static final List<String> FOLLOWING =
-      List.of("from", "filter", "retained", "after", EventRequest.POLYFILL_ID);
+      List.of("from", "filter", "retained", "removals", "after", EventRequest.POLYFILL_ID);
   private static final List<String> READING = List.of("from", "filter", "max", "wait");
   private static final List<String> RECEIVING =
       List.of(

@@ -3,6 +3,7 @@ package io.blipmq.api.internal.subscriber;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.BrokerTables;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,8 +18,8 @@ import java.util.function.LongSupplier;
  * is merely absent from the next scan, so only the subscriber's side can notice it. One thread at a
  * time.
  *
- * <p>No message reports that a value has expired, and topics come and go. So only the {@value
- * #KEPT_EXPIRED} values that expired last are sure to be remembered.
+ * <p>Without removals, no message reports that a value has expired, and topics come and go. So then
+ * only the {@value #KEPT_EXPIRED} values that expired last are sure to be remembered.
  */
 public final class RetainedTopics {
   static final int KEPT_EXPIRED = 1_024;
@@ -26,6 +27,7 @@ public final class RetainedTopics {
 
   private final LongSupplier nanos;
   private final long startNanos;
+  private final boolean getsRemovals;
 
   /** When each value has expired at the latest, in milliseconds after the start. */
   private final Map<String, Long> current = new HashMap<>();
@@ -35,8 +37,14 @@ public final class RetainedTopics {
 
   private int sweepAtSize = 2 * KEPT_EXPIRED;
 
-  /** Creates an instance that reads the given monotonic clock. */
+  /** Creates an instance for a subscriber without removals. */
   public RetainedTopics(LongSupplier nanos) {
+    this(SubscribeOptions.unnamed(), nanos);
+  }
+
+  /** Creates an instance that reads the given monotonic clock. */
+  public RetainedTopics(SubscribeOptions options, LongSupplier nanos) {
+    this.getsRemovals = options.hasRemovals();
     this.nanos = nanos;
     this.startNanos = nanos.getAsLong();
   }
@@ -53,7 +61,7 @@ public final class RetainedTopics {
       doubtful.remove(topic);
       if (message.size() == 0) {
         current.remove(topic);
-      } else if (message.ttlMillis() == 0) {
+      } else if (message.ttlMillis() == 0 || getsRemovals) {
         current.put(topic, NEVER);
       } else {
         long now = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - startNanos);
@@ -85,8 +93,15 @@ public final class RetainedTopics {
 
   /** Returns a delivery that clears a topic's value, and needs no acknowledgement. */
   public static Delivery cleared(String topic) {
-    Message empty =
-        Message.builder("").qos(QoS.AT_MOST_ONCE).header(BrokerTables.WAS_RETAINED, "1").build();
-    return new Delivery(topic, 0, -1, 0, empty);
+    return new Delivery(topic, 0, -1, 0, noValue(System.currentTimeMillis()));
+  }
+
+  /** Returns the message which says that a topic has no value. */
+  public static Message noValue(long createdMillis) {
+    return Message.builder("")
+        .qos(QoS.AT_MOST_ONCE)
+        .header(BrokerTables.WAS_RETAINED, "1")
+        .createdMillis(createdMillis)
+        .build();
   }
 }

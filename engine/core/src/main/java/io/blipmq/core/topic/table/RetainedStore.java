@@ -18,6 +18,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,19 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   private final List<BiConsumer<String, Message>> expiryWatchers = new CopyOnWriteArrayList<>();
 
+  private volatile EndListener ends = (topic, value, successor) -> {};
+
+  /** Learns that a message is no longer its topic's value, and will not become it. */
+  @FunctionalInterface
+  public interface EndListener {
+    /**
+     * Runs under the store's lock, and possibly under others, so it must not call the engine.
+     *
+     * @param successor the published message that has replaced or cleared it, if there is one
+     */
+    void ended(String topic, Message value, @Nullable Message successor);
+  }
+
   private record Place(int partition, long offset) {
     static final Place UNKNOWN = new Place(0, -1);
   }
@@ -73,6 +87,19 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   RetainedStore(Table table) {
     this.table = table;
+  }
+
+  /** Sets the only listener for the ends of values. */
+  public void onEnd(EndListener listener) {
+    ends = listener;
+  }
+
+  private void ended(String topic, List<Message> values, @Nullable Message successor) {
+    for (Message value : values) {
+      if (value.size() > 0) {
+        ends.ended(topic, value, successor);
+      }
+    }
   }
 
   /** Retains or clears a message, as in [MQTT-3.3.1-5], [MQTT-3.3.1-6] and [MQTT-3.3.1-7]. */
@@ -98,6 +125,7 @@ public final class RetainedStore implements TopicRules.Retainer {
     List<Message> candidates = unconfirmed.get(topic);
     int index = candidates == null ? -1 : candidates.indexOf(message);
     if (candidates != null && index > 0) {
+      ended(topic, candidates.subList(0, index), message);
       candidates.subList(0, index).clear();
       forgetIfSettled(topic, candidates);
       places.compute(topic, (key, before) -> message.size() == 0 ? null : place);
@@ -124,6 +152,16 @@ public final class RetainedStore implements TopicRules.Retainer {
         candidates != null);
   }
 
+  /** Returns whether a topic has an accepted value, either confirmed or still being published. */
+  public synchronized boolean mayHaveValue(String topic, Predicate<Message> accepted) {
+    return candidates(topic).stream().anyMatch(one -> one.size() > 0 && accepted.test(one));
+  }
+
+  private List<Message> candidates(String topic) {
+    Message value = table.get(topic);
+    return unconfirmed.getOrDefault(topic, value == null ? List.of() : List.of(value));
+  }
+
   /** Runs a task once the topic's value may differ from {@code seen}; the task must not block. */
   public synchronized void afterNextAnswer(String topic, Value seen, Runnable then) {
     if (value(topic).equals(seen)) {
@@ -133,18 +171,21 @@ public final class RetainedStore implements TopicRules.Retainer {
     }
   }
 
-  private synchronized void refused(String topic, Message message, Refusal refusal) {
+  /** Undoes {@link #retain} for a message that its topic has not stored. */
+  private synchronized void withdraw(
+      String topic, Message message, MessageLog.AppendListener restored) {
     List<Message> candidates = unconfirmed.get(topic);
     boolean current = candidates != null && candidates.getLast() == message;
     if (candidates != null && candidates.remove(message)) {
+      ended(topic, List.of(message), null);
       forgetIfSettled(topic, candidates);
     }
     if (candidates == null || !current) {
-      refusal.tell();
+      restored.appended(Durability.MEMORY);
     } else if (candidates.getLast().size() == 0) {
-      table.remove(topic, refusal);
+      table.remove(topic, restored);
     } else {
-      table.putBack(topic, candidates.getLast(), refusal);
+      table.putBack(topic, candidates.getLast(), restored);
       noteTtl(candidates.getLast());
     }
     answered(topic);
@@ -170,6 +211,7 @@ public final class RetainedStore implements TopicRules.Retainer {
 
     @Override
     public void duplicated() {
+      withdraw(topic, message, Table.NOBODY);
       listener.duplicated();
     }
 
@@ -181,7 +223,7 @@ public final class RetainedStore implements TopicRules.Retainer {
 
     @Override
     public void refused(ErrorCode code, String text) {
-      RetainedStore.this.refused(topic, message, new Refusal(listener, code, text));
+      withdraw(topic, message, new Refusal(listener, code, text));
     }
   }
 
@@ -290,6 +332,7 @@ public final class RetainedStore implements TopicRules.Retainer {
     if (table.get(topic) != message) {
       return false;
     }
+    ended(topic, candidates(topic), null);
     // If its publish is refused later, the previous message is not restored.
     unconfirmed.remove(topic);
     places.remove(topic);

@@ -1,0 +1,62 @@
+package io.blipmq.core.registry;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.delivery.RemovalQueue;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.table.RetainedStore;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the end of a retained value to the subscribers that have asked for removals. They have an
+ * index of their own, so that other readers cost a publisher nothing. Changes require the registry
+ * lock.
+ */
+public final class RemovalQueues implements RetainedStore.EndListener {
+  /** All queues together may take this fraction of the memory limit. */
+  private static final int SHARE_DIVISOR = 32;
+
+  private final FilterIndex index;
+  private final Map<Subscription, RemovalQueue> queues = new ConcurrentHashMap<>();
+  private final AtomicLong freeBytes;
+
+  RemovalQueues(MemoryBudget budget) {
+    this.index = new FilterIndex(budget);
+    this.freeBytes = new AtomicLong(budget.limitBytes() / SHARE_DIVISOR);
+  }
+
+  /** Opens a queue that ends with its subscription. {@code ready} runs on the timer thread. */
+  public RemovalQueue open(
+      RetainedStore values, Subscription subscription, List<String> patterns, Runnable ready) {
+    // Publishers look for no queue until there has been one.
+    values.onEnd(this);
+    var queue = new RemovalQueue(subscription, freeBytes, ready);
+    queues.put(subscription, queue);
+    patterns.forEach(pattern -> index.add(subscription, pattern));
+    return queue;
+  }
+
+  void forget(Subscription subscription) {
+    RemovalQueue queue = queues.remove(subscription);
+    if (queue != null) {
+      index.forget(subscription);
+      queue.close();
+    }
+  }
+
+  @Override
+  public void ended(String topic, Message value, @Nullable Message successor) {
+    index.forEachReading(
+        topic,
+        subscription -> {
+          RemovalQueue queue = queues.get(subscription);
+          if (queue != null) {
+            queue.ended(topic, value, successor);
+          }
+        });
+  }
+}
