@@ -239,6 +239,11 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   }
 
   @Override
+  public CompletableFuture<Void> retainedTaken() {
+    return inbox.retainedTaken();
+  }
+
+  @Override
   public CancelSignals cancelSignals() {
     return attachment.cancelSignals();
   }

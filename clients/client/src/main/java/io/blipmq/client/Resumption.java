@@ -195,7 +195,9 @@ final class Resumption {
     List<Delivery> cleared = retained.synced().stream().map(RetainedTopics::cleared).toList();
     // They took no credit, so taking them must free none.
     unacked.taken(-cleared.size());
-    inbox.add(cleared);
+    inbox.buffer(cleared);
+    inbox.bufferSynced();
+    inbox.signal();
   }
 
   /** Handles the marker of a seek. */

@@ -516,6 +516,22 @@ final class ResumeIT {
   }
 
   @Test
+  void aValueThatLeavesTheFilterDuringACutIsRemovedWithoutAGap() throws Exception {
+    for (String topic : List.of("flags/stays", "flags/leaves")) {
+      direct.topic(topic).publish(Message.builder("on").key("eu").retained().build());
+    }
+    Map<String, String> copy = new ConcurrentHashMap<>();
+    client
+        .subscribe("flags/+", told.withRemovals().withFilter("key == 'eu'"))
+        .listen(one -> copy.compute(one.topic(), (_, _) -> one.size() == 0 ? null : one.text()))
+        .awaitRetained(LONG);
+    assertThat(copy).hasSize(2);
+    outage(() -> retain("flags/leaves", "for others"));
+    await().atMost(LONG).untilAsserted(() -> assertThat(copy).containsOnlyKeys("flags/stays"));
+    assertThat(seen).isEmpty();
+  }
+
+  @Test
   void aRequesterGetsTheReplyThatCameDuringAnOutage() throws Exception {
     try (Consumer service = direct.subscribe("questions");
         Requester requester = client.requester()) {

@@ -207,6 +207,20 @@ abstract class TypedTopicContract {
   }
 
   @Test
+  void aRemovalIsNoBadPayload() throws Exception {
+    blip.topic("orders").publish(Message.builder("no order").retained().build());
+    try (TypedConsumer<Order> copy =
+        orders
+            .subscribe(SubscribeOptions.unnamed().withRemovals())
+            .onBadPayload(BadPayloadPolicy.skip())) {
+      assertThat(copy.receiveRetained(LONG)).isEmpty();
+      blip.topic("orders").publish(Message.builder("").retained().build());
+      assertThat(copy.receive(LONG).orElseThrow().delivery().size()).isZero();
+      assertThat(copy.badPayloads()).isOne();
+    }
+  }
+
+  @Test
   void badBytesCanBeSkipped() throws Exception {
     for (int i = 0; i < 3; i++) {
       blip.topic("orders").publish("no order");

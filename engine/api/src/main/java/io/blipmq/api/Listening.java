@@ -87,9 +87,7 @@ public final class Listening implements AutoCloseable {
           inTurn && NEW_THREADS.equals(executor) ? new ThreadPerCallIntake() : new Intake();
     }
     this.retained =
-        consumer.options().hasRetained()
-            ? new RetainedRetries(consumer.options(), intake::pull)
-            : null;
+        consumer.options().hasRetained() ? new RetainedRetries(consumer, intake::pull) : null;
   }
 
   static Listening start(
@@ -130,6 +128,22 @@ public final class Listening implements AutoCloseable {
   public CompletableFuture<Void> ended() {
     watched = true;
     return ended.copy();
+  }
+
+  /**
+   * Waits until the listener has handled the current value of every topic, so that a copy of the
+   * {@linkplain SubscribeOptions#withRetained retained values} is complete. A call that throws does
+   * not count. Once this method has returned, it always returns at once.
+   *
+   * @throws BlipException.TimedOut if the timeout elapses first; the listener keeps running
+   * @throws BlipException.InvalidRequest if the consumer has not asked for retained values
+   * @throws BlipException if the listener ends first
+   */
+  public void awaitRetained(Duration timeout) throws InterruptedException {
+    if (retained == null) {
+      throw FirstValues.notAskedFor();
+    }
+    retained.first.await(ended, timeout);
   }
 
   /**

@@ -23,14 +23,16 @@ final class RetainedRetries {
 
   private final SubscribeOptions options;
   private final Runnable wake;
+  final FirstValues first;
   private final Queue<Delivery> due = new ConcurrentLinkedQueue<>();
 
   /** The newest value of each topic, until the handler has applied it. */
   @GuardedBy("this")
   private final Map<String, Attempts> unapplied = new HashMap<>();
 
-  RetainedRetries(SubscribeOptions options, Runnable wake) {
-    this.options = options;
+  RetainedRetries(Consumer consumer, Runnable wake) {
+    this.options = consumer.options();
+    this.first = FirstValues.of(consumer);
     this.wake = wake;
   }
 
@@ -40,10 +42,12 @@ final class RetainedRetries {
         delivery.isRetained() || delivery.headers().getOrNull(BrokerTables.WAS_RETAINED) != null;
     if (isValue && newest(delivery) == null) {
       unapplied.put(delivery.topic(), new Attempts(delivery, 0));
+      first.admitted(delivery);
     }
   }
 
   synchronized void applied(Delivery delivery) {
+    first.applied(delivery, newest(delivery) != null);
     unapplied.remove(delivery.topic(), newest(delivery));
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.api.internal;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,12 @@ public interface WorkTracker<D> {
 
   /** Returns the signals that the broker raises for canceled deliveries. */
   CancelSignals cancelSignals();
+
+  /**
+   * Returns a future that completes when a receiver asks for the delivery after the first complete
+   * set of retained values. Its actions run under the consumer's lock.
+   */
+  CompletableFuture<Void> retainedTaken();
 
   /**
    * Declares how many deliveries a listener handles at a time, or that it ends if negative. It

@@ -110,7 +110,8 @@ final class EmbeddedConsumer extends ReceiveQueue
     super(pattern, options);
     this.broker = broker;
     this.options = options;
-    this.retained = options.hasRetained() ? new RetainedTopics(broker.clock()::nanos) : null;
+    this.retained =
+        options.hasRetained() ? new RetainedTopics(options, broker.clock()::nanos) : null;
     this.subscriber =
         options.group().isEmpty()
             ? broker.access(LocalCaller.BROKER).followLocally(pattern, options, this::ready)
@@ -435,6 +436,7 @@ final class EmbeddedConsumer extends ReceiveQueue
     for (String topic : Objects.requireNonNull(retained).synced()) {
       buffer.add(RetainedTopics.cleared(topic));
     }
+    bufferSynced();
   }
 
   @Override

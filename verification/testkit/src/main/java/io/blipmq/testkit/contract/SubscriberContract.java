@@ -7,14 +7,19 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
+import io.blipmq.api.RetryLaterException;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** Gaps, retained values and publication order, which embedded and remote brokers both offer. */
@@ -95,6 +100,114 @@ public abstract class SubscriberContract extends BrokerContract {
     assertThatThrownBy(() -> blip.subscribe("flags/+", RETAINED.from(new StartPosition.Earliest())))
         .isInstanceOf(BlipException.InvalidRequest.class)
         .hasMessageContaining("start position");
+  }
+
+  @Test
+  void receiveRetainedEndsAfterTheCurrentValues() throws InterruptedException {
+    for (int count = 0; count < 6; retain("flags/" + count++, "on")) {
+      try (Consumer flags = blip.subscribe("flags/+", RETAINED.withPrefetch(2))) {
+        for (int i = 0; i < count; i++) {
+          assertThat(flags.receiveRetained(LONG).orElseThrow().topic()).isEqualTo("flags/" + i);
+        }
+        assertThat(flags.receiveRetained(LONG)).isEmpty();
+        blip.publish("flags/later", "change");
+        assertThat(flags.receiveRetained(LONG)).isEmpty();
+        assertThat(next(flags).text()).isEqualTo("change");
+      }
+    }
+  }
+
+  @Test
+  void awaitRetainedReturnsOnceEveryValueIsHandled() throws InterruptedException {
+    for (int i = 0; i < 50; i++) {
+      retain("flags/" + i, "on");
+    }
+    var fails = new AtomicBoolean(true);
+    try (Consumer flags = blip.subscribe("flags/+", RETAINED.withRemovals().withPrefetch(4));
+        Listening listening =
+            flags.onMessage(flag -> {
+              if (fails.getAndSet(false)) {
+                throw new RetryLaterException(Duration.ofMillis(50));
+              }
+              seen.add(flag.topic());
+            })) {
+      listening.awaitRetained(LONG);
+      assertThat(seen).hasSize(50);
+    }
+  }
+
+  @Test
+  void awaitRetainedTimesOutWhileOneCallIsRunning() throws InterruptedException {
+    retain("flags/a", "slow");
+    retain("flags/b", "on");
+    var release = new CompletableFuture<Void>();
+    try (Consumer flags = blip.subscribe("flags/+", RETAINED)) {
+      Listening listening =
+          flags.listen(
+              Thread::startVirtualThread,
+              ListenOptions.concurrent(4),
+              flag -> {
+                seen.add(flag.text());
+                release.join();
+              });
+      await().atMost(LONG).until(() -> seen.size() == 2);
+      assertThatThrownBy(() -> listening.awaitRetained(Duration.ofMillis(20)))
+          .isInstanceOf(BlipException.TimedOut.class)
+          .hasMessageContaining("flags/");
+      release.complete(null);
+      listening.awaitRetained(LONG);
+    }
+  }
+
+  @Test
+  void nobodyWaitsForValuesThatCannotCome() throws InterruptedException {
+    try (Consumer plain = blip.subscribe("flags/+", SubscribeOptions.unnamed())) {
+      assertThatThrownBy(() -> plain.receiveRetained(LONG)).hasMessageContaining("withRetained");
+    }
+    retain("flags/a", "on");
+    Consumer flags = blip.subscribe("flags/+", RETAINED.withPrefetch(0));
+    assertThatThrownBy(() -> flags.receiveRetained(Duration.ZERO))
+        .isInstanceOf(BlipException.TimedOut.class);
+    Listening listening = flags.onMessage(flag -> {});
+    flags.close();
+    assertThatThrownBy(() -> listening.awaitRetained(LONG))
+        .isInstanceOf(BlipException.Closed.class);
+    assertThatThrownBy(() -> flags.receiveRetained(LONG)).isInstanceOf(BlipException.Closed.class);
+  }
+
+  @Test
+  void valuesThatLeaveTheFilterAreRemoved() throws InterruptedException {
+    for (int i = 0; i < 5; i++) {
+      blip.topic("flags/" + i).publish(Message.builder("on").key("eu").retained().build());
+    }
+    var options = RETAINED.withRemovals().withFilter("key == 'eu'").withPrefetch(2);
+    try (Consumer flags = blip.subscribe("flags/+", options)) {
+      while (flags.receiveRetained(LONG).isPresent()) {
+        seen.add("value");
+      }
+      assertThat(seen).hasSize(5);
+      for (int i = 0; i < 5; i++) {
+        retain("flags/" + i, i % 2 == 0 ? "" : "for others");
+      }
+      for (int i = 0; i < 5; i++) {
+        assertThat(describe(next(flags))).isEqualTo("flags/" + i + "= retained");
+      }
+    }
+  }
+
+  @Test
+  void aValueThatIsRetriedAfterItsRemovalIsRemovedAgain() throws InterruptedException {
+    try (Consumer flags =
+        blip.subscribe("flag", RETAINED.withRemovals().withFilter("key == 'eu'"))) {
+      assertThat(flags.receiveRetained(LONG)).isEmpty();
+      blip.topic("flag").publish(Message.builder("on").key("eu").retained().build());
+      Delivery value = next(flags);
+      retain("flag", "for others");
+      assertThat(next(flags).text()).isEmpty();
+      flags.settle(Settlement.Retry.now(List.of(value))).join();
+      // The consumer skips the retry, because it has seen the value before.
+      assertThat(describe(next(flags))).isEqualTo("flag= retained");
+    }
   }
 
   /** Returns a subscriber that has taken one message, and whose next one has been purged. */

@@ -46,6 +46,9 @@ public abstract class ReceiveQueue {
   /** Stands for the next of {@link #gaps} in the buffer. No topic has its name. */
   private static final Delivery GAP = new Delivery("", 0, -1, 0, Message.of(""));
 
+  /** Keeps the place of the first scan's end among the deliveries, as a gap does. */
+  private static final Gap SYNCED = Gap.possible("the retained values are complete");
+
   /** How many more deliveries a receiver with a predicate fetches in one step. */
   private static final int MATCH_BATCH = 64;
 
@@ -70,6 +73,7 @@ public abstract class ReceiveQueue {
   private final @Nullable RetainedOrder order;
   private final GapReporter reporter;
   private final long limit;
+  private final CompletableFuture<Void> retainedTaken = new CompletableFuture<>();
   private volatile boolean marked;
 
   @GuardedBy("lock")
@@ -154,13 +158,31 @@ public abstract class ReceiveQueue {
   /** Adds a gap after the buffered deliveries. Gaps in a row are one, so they cannot pile up. */
   @GuardedBy("lock")
   protected final void bufferGap(Gap gap) {
-    if (isGap(buffer.peekLast())) {
+    if (isGap(buffer.peekLast()) && !SYNCED.equals(gaps.peekLast())) {
       Gap earlier = gaps.removeLast();
       gaps.add(earlier.isCertain() ? earlier : gap);
     } else if (ended == null) {
       gaps.add(gap);
       buffer.add(GAP);
     }
+  }
+
+  /** Notes that the retained values are complete with the buffered deliveries. Does not signal. */
+  public final void bufferSynced() {
+    lock.lock();
+    try {
+      if (ended == null && !retainedTaken.isDone() && !gaps.contains(SYNCED)) {
+        gaps.add(SYNCED);
+        buffer.add(GAP);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns a future that completes, under the lock, when a receiver reaches that place. */
+  public final CompletableFuture<Void> retainedTaken() {
+    return retainedTaken;
   }
 
   /** Fails all current and future receivers. Only the first reason counts. */
@@ -371,7 +393,9 @@ public abstract class ReceiveQueue {
 
   @GuardedBy("lock")
   private void report(Gap gap, boolean here) {
-    if (!reporter.mayBlock()) {
+    if (SYNCED.equals(gap)) {
+      retainedTaken.complete(null);
+    } else if (!reporter.mayBlock()) {
       reporter.report(gap);
     } else if (here) {
       reporting = Thread.currentThread();

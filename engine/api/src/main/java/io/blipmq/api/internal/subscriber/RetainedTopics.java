@@ -37,11 +37,6 @@ public final class RetainedTopics {
 
   private int sweepAtSize = 2 * KEPT_EXPIRED;
 
-  /** Creates an instance for a subscriber without removals. */
-  public RetainedTopics(LongSupplier nanos) {
-    this(SubscribeOptions.unnamed(), nanos);
-  }
-
   /** Creates an instance that reads the given monotonic clock. */
   public RetainedTopics(SubscribeOptions options, LongSupplier nanos) {
     this.getsRemovals = options.hasRemovals();
