@@ -87,6 +87,20 @@ public @interface BlipListener {
   boolean retained() default false;
 
   /**
+   * Like {@link #retained}, and the method also gets an empty payload when a value {@linkplain
+   * io.blipmq.api.SubscribeOptions#withRemovals expires or leaves the filter}. Its parameter must
+   * be a {@code Delivery}, a {@code Message}, a {@code String} or a {@code byte[]}.
+   */
+  boolean removals() default false;
+
+  /**
+   * How long the application's start waits for the method to handle all current values, such as
+   * {@code 30s}; after that, the start fails. Requires {@link #retained} or {@link #removals}. If
+   * empty, or if the bean is created after the start, nothing waits.
+   */
+  String awaitRetained() default "";
+
+  /**
    * The name of a method of the same bean to call when the listener has missed messages, or may
    * have. It takes a {@link io.blipmq.api.Gap} or nothing. Only without a {@link #group}. If empty,
    * a gap is logged as a warning.

@@ -162,7 +162,9 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
       }
     }
     for (RunningListener listener : listeners) {
-      if (inBackground || beans.getBean(BrokerConnection.class).outage().isPresent()) {
+      if (beans.getBean(BrokerConnection.class).outage().isPresent()) {
+        listener.startLate();
+      } else if (inBackground) {
         listener.startInBackground();
       } else {
         listener.start();
@@ -203,6 +205,11 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
       all = List.copyOf(known.values());
     }
     all.forEach(bean -> start(bean, false));
+    allRunning().forEach(RunningListener::awaitRetained);
+  }
+
+  private synchronized List<RunningListener> allRunning() {
+    return running.values().stream().flatMap(List::stream).toList();
   }
 
   @Override
@@ -225,7 +232,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
 
   private synchronized List<RunningListener> takeRunning() {
     started = false;
-    List<RunningListener> all = running.values().stream().flatMap(List::stream).toList();
+    List<RunningListener> all = allRunning();
     running.clear();
     all.forEach(RunningListener::startNoMoreJobs);
     return all;

@@ -4,10 +4,12 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.CancelSignal;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.GapListener;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.ListenOptions;
+import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Units;
@@ -38,6 +40,7 @@ final class ListenerMethod {
   private final SubscribeOptions subscription;
   private final ListenOptions options;
   private final boolean replies;
+  private final Optional<Duration> retainedTimeout;
   private final boolean takesSignal;
   private final GroupSettings limits;
   private final List<String> resolvedSettings;
@@ -74,10 +77,28 @@ final class ListenerMethod {
       options = ListenOptions.concurrent(settings.concurrency());
       limits = limits(settings, placeholders);
       gapMethod = gapMethod(placeholders.apply(settings.onGap()));
+      retainedTimeout = duration(placeholders.apply(settings.awaitRetained()));
+      checkRetained();
     } catch (BlipException | IllegalArgumentException e) {
       throw new IllegalStateException("@BlipListener " + name() + ": " + e.getMessage(), e);
     }
     resolvedSettings = List.copyOf(resolved);
+  }
+
+  private void checkRetained() {
+    if (retainedTimeout.isPresent() && !subscription.hasRetained()) {
+      throw new IllegalArgumentException(
+          "awaitRetained needs retained values; add removals = true");
+    }
+    if (subscription.hasRemovals()
+        && !List.<Type>of(Delivery.class, Message.class, String.class, byte[].class)
+            .contains(payloadType())) {
+      throw new IllegalArgumentException("a removal has no payload to decode; take a Delivery");
+    }
+  }
+
+  private static Optional<Duration> duration(String text) {
+    return text.isEmpty() ? Optional.empty() : Optional.of(Units.duration(text));
   }
 
   private @Nullable Method gapMethod(String name) {
@@ -113,6 +134,10 @@ final class ListenerMethod {
     return options;
   }
 
+  Optional<Duration> retainedTimeout() {
+    return retainedTimeout;
+  }
+
   boolean replies() {
     return replies;
   }
@@ -136,10 +161,11 @@ final class ListenerMethod {
       }
       options = options.forJobs();
     }
-    if (settings.retained() && !group.isEmpty()) {
+    if ((settings.retained() || settings.removals()) && !group.isEmpty()) {
       throw new IllegalArgumentException("retained is for listeners without a group; remove one");
     }
     options = settings.retained() ? options.withRetained() : options;
+    options = settings.removals() ? options.withRemovals() : options;
     options = settings.publicationOrder() ? options.withPublicationOrder() : options;
     if (settings.maxRetries() >= 0) {
       options = options.withMaxRetries(settings.maxRetries());
@@ -150,9 +176,7 @@ final class ListenerMethod {
     if (settings.prefetch() > 0) {
       options = options.withPrefetch(settings.prefetch());
     }
-    Function<String, Optional<Duration>> duration =
-        text ->
-            Optional.of(placeholders.apply(text)).filter(t -> !t.isEmpty()).map(Units::duration);
+    Function<String, Optional<Duration>> duration = text -> duration(placeholders.apply(text));
     options =
         duration.apply(settings.retryBackoff()).map(options::withRetryBackoff).orElse(options);
     options = duration.apply(settings.ackDeadline()).map(options::withAckDeadline).orElse(options);

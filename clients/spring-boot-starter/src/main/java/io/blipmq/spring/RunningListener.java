@@ -3,10 +3,15 @@ package io.blipmq.spring;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Gap;
 import io.blipmq.api.Listening;
+import io.blipmq.api.Units;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +24,11 @@ final class RunningListener implements AutoCloseable {
   private final ListenerMethod method;
   private final BlipMQ broker;
   private final ListenerHandler handler;
+  private final CompletableFuture<Listening> started = new CompletableFuture<>();
+
+  /** Whether the application has gone on without this listener, because the broker was down. */
+  private volatile boolean late;
+
   private volatile Optional<String> failure = Optional.empty();
 
   /** This field and those below are guarded by this object's monitor. */
@@ -44,10 +54,43 @@ final class RunningListener implements AutoCloseable {
   void start() {
     try {
       if (!subscribe()) {
-        startInBackground();
+        startLate();
       }
     } catch (BlipException e) {
       throw new IllegalStateException(refusal(e), e);
+    }
+  }
+
+  /** Like {@link #startInBackground}, and tells a listener without a group of a possible gap. */
+  void startLate() {
+    late = true;
+    startInBackground();
+  }
+
+  /**
+   * Waits until the method has handled the current values, if its annotation asks for that.
+   *
+   * @throws IllegalStateException if they are not complete in time
+   */
+  void awaitRetained() {
+    Duration timeout = method.retainedTimeout().orElse(null);
+    if (timeout == null) {
+      return;
+    }
+    String problem = "@BlipListener " + method.name() + " lacks its current values: ";
+    long beganNanos = System.nanoTime();
+    try {
+      started
+          .get(timeout.toMillis(), TimeUnit.MILLISECONDS)
+          .awaitRetained(timeout.minusNanos(System.nanoTime() - beganNanos));
+    } catch (TimeoutException e) {
+      throw new IllegalStateException(
+          problem + "no broker answered within " + Units.text(timeout) + "; check blipmq.url", e);
+    } catch (ExecutionException | BlipException e) {
+      throw new IllegalStateException(problem + e.getMessage(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(problem + "the start was interrupted", e);
     }
   }
 
@@ -66,13 +109,13 @@ final class RunningListener implements AutoCloseable {
   private void keepTrying() {
     try {
       if (!subscribe()) {
-        CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS)
-            .execute(this::startInBackground);
+        CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS).execute(this::startLate);
       }
     } catch (RuntimeException e) {
       if (!isClosed()) {
         LOG.error("event=listener_not_subscribed method=" + method.name(), e);
         failure = Optional.of(refusal(e));
+        started.completeExceptionally(e);
       }
     }
   }
@@ -94,6 +137,10 @@ final class RunningListener implements AutoCloseable {
     }
     boolean listens = false;
     try {
+      if (late && consumer.options().group().isEmpty() && !isClosed()) {
+        Gap gap = Gap.possible("the broker could not be reached when the listener started");
+        consumer.options().gapListener().orElse(this::warn).onGap(gap);
+      }
       listens = listenUnlessClosed(consumer);
     } finally {
       if (!listens) {
@@ -101,6 +148,12 @@ final class RunningListener implements AutoCloseable {
       }
     }
     return true;
+  }
+
+  private void warn(Gap gap) {
+    LOG.warn(
+        "event=subscriber_gap topic=%s certain=false reason=\"%s\" handle gaps with onGap"
+            .formatted(method.topic(), gap));
   }
 
   private synchronized boolean listenUnlessClosed(Consumer consumer) {
@@ -111,6 +164,7 @@ final class RunningListener implements AutoCloseable {
     Listening listening = handler.listen(consumer);
     var ignored = listening.ended().whenComplete((end, reason) -> ended(reason));
     subscribed = new Subscribed(consumer, listening);
+    started.complete(listening);
     return true;
   }
 

@@ -7,6 +7,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
+import io.blipmq.testkit.daemon.Ports;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +64,70 @@ final class SubscriberListenersIT {
           await().atMost(LONG).until(() -> seen.contains("gap"));
           assertThat(seen).doesNotContain("purged");
         });
+  }
+
+  @Test
+  void aListenerThatStartsWithoutTheBrokerIsToldOfAPossibleGap() {
+    int port = Ports.reserve();
+    QuickRetryBroker.applicationFor(port)
+        .withBean(Flags.class, Flags::new)
+        .run(_ -> {
+          try (QuickRetryBroker _ = new QuickRetryBroker(port)) {
+            awaitSeen("possible gap");
+          }
+        });
+  }
+
+  class Copy {
+    @BlipListener(
+        topic = "flags/+",
+        filter = "key == 'eu'",
+        removals = true,
+        awaitRetained = "${wait:30s}")
+    void update(Delivery flag) {
+      seen.add(flag.topic() + "=" + flag.text());
+    }
+  }
+
+  @Test
+  void theStartWaitsForTheValuesAndRemovalsFollow() throws InterruptedException {
+    for (int i = 0; i < 200; i++) {
+      client.topic("flags/" + i).publish(Message.builder("on").key("eu").retained().build());
+    }
+    broker
+        .application()
+        .withBean(Copy.class, Copy::new)
+        .run(_ -> {
+          assertThat(seen).hasSize(200);
+          seen.clear();
+          client.topic("flags/7").publish(Message.builder("on").key("us").retained().build());
+          awaitSeen("flags/7=");
+        });
+  }
+
+  @Test
+  void theStartFailsIfTheValuesDoNotCome() {
+    QuickRetryBroker.applicationFor(Ports.reserve())
+        .withPropertyValues("wait=10ms")
+        .withBean(Copy.class, Copy::new)
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("Copy.update lacks its current values"));
+  }
+
+  static class Decoding {
+    @BlipListener(topic = "flags/+", removals = true)
+    void update(List<String> flag) {}
+  }
+
+  @Test
+  void aMethodThatCannotTakeARemovalFailsTheStart() {
+    broker
+        .application()
+        .withBean(Decoding.class)
+        .run(
+            context -> assertThat(context).getFailure().hasStackTraceContaining("take a Delivery"));
   }
 
   class Orders {
