@@ -26,6 +26,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackupDownload;
+import io.blipmq.api.internal.BridgeHost;
 import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.TopicPatch;
@@ -68,7 +69,7 @@ import org.jspecify.annotations.Nullable;
  * class. Immutable; for threads that may wait, unless it is {@linkplain #deferring deferring}.
  */
 public final class Administration
-    implements Admin, RetainedSource<Message>, MessageAges, TopicPatch.Target {
+    implements Admin, RetainedSource<Message>, MessageAges, BridgeHost<Message>, TopicPatch.Target {
   /** The most entries on one page of a list. */
   private static final int MAX_PAGE = 2_000;
 
@@ -293,6 +294,26 @@ public final class Administration
   @Override
   public long ageMillis(long createdMillis) {
     return registry.services().clock().ageMillis(createdMillis);
+  }
+
+  @Override
+  public void reportLoss(String pattern) {
+    caller.checkManage();
+    registry.topics().epochs().reportLoss(pattern);
+  }
+
+  @Override
+  public void removeRetained(String topic) {
+    clients().removeRetained(topic);
+  }
+
+  @Override
+  public long ttlMillis(String topic, Message message) {
+    return registry
+        .topics()
+        .awake(topic)
+        .map(one -> one.ttlMillis(message))
+        .orElse(message.ttlMillis());
   }
 
   // ---- groups

@@ -91,6 +91,14 @@ public final class ClientAdministration {
     return new Cleared(count, bytes);
   }
 
+  /** Clears the retained message of a topic, with no audit event and no wait for the log. */
+  void removeRetained(String topic) {
+    caller.checkManage();
+    retained
+        .matching(topic, "")
+        .forEach(one -> remove(topic, one.getValue(), new RecordedFuture()));
+  }
+
   private boolean remove(String topic, Message message, RecordedFuture recorded) {
     return retained.remove(topic, message, recorded)
         && registry.locked(() -> {

@@ -3,6 +3,10 @@ package io.blipmq.core.registry;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
+import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.UpstreamLoss;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.ArrivalClock;
@@ -23,6 +27,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Tells the runs of a broker and the leaders of a cluster apart, and says what a subscriber with a
@@ -144,6 +149,28 @@ public final class Epochs {
   }
 
   // ---- removals
+
+  /** Gives a gap to the subscribers of a topic or pattern, including those that resume later. */
+  public void reportLoss(String pattern) {
+    var ignored =
+        registry.locked(() -> {
+          readers(pattern).forEach(UpstreamLoss::tell);
+          // The number comes last: a bookmark cannot pass it while the gap is untold.
+          synchronized (this) {
+            removed.addLoss(pattern, clock.next());
+          }
+          return true;
+        });
+  }
+
+  private Stream<Subscription> readers(String pattern) {
+    SubscriptionRegistry all = registry.subscriptions();
+    return TopicName.isPattern(pattern)
+        ? all.all().stream()
+            .filter(
+                one -> all.filters(one).stream().anyMatch(own -> Patterns.overlap(own, pattern)))
+        : all.reading(pattern).stream();
+  }
 
   /** Notes that a topic is being deleted. */
   void deleted(TopicEntry entry) {

@@ -3,6 +3,8 @@ package io.blipmq.core.registry;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
+import io.blipmq.core.delivery.UpstreamLoss;
 import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.ArrivalMark;
 import io.blipmq.core.topic.MemoryBudget;
@@ -10,11 +12,17 @@ import io.blipmq.core.topic.Missed;
 import io.blipmq.core.topic.Removal;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * The last {@value #MAX_ENTRIES} removals that no partition remembers: deleted and expired topics,
  * and QoS 0 messages that a restart or a dormant topic has dropped. Of earlier ones, only the
  * highest arrival number is known. Guarded by {@link Epochs}.
+ *
+ * <p>It keeps the latest {@link UpstreamLoss} of each topic or pattern in the same way. Of those,
+ * only the highest number is stored, because a mirror reports a loss at each start anyway.
  */
 final class RemovedTopics {
   static final int MAX_ENTRIES = 1_024;
@@ -25,6 +33,10 @@ final class RemovedTopics {
 
   private final MemoryBudget budget;
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+
+  /** The arrival numbers of the losses by pattern, oldest first. */
+  private final SequencedMap<String, Long> losses = new LinkedHashMap<>();
+
   private long forgotten;
 
   /**
@@ -52,12 +64,26 @@ final class RemovedTopics {
     var entry = new Entry(topic, removal, whole);
     entries.add(entry);
     budget.takeState(entry.bytes());
-    // With little memory, the topics that exist matter more.
-    long most = Math.min(MAX_ENTRIES, budget.stateLimitBytes() / (64 * ENTRY_BYTES));
-    while (entries.size() > most) {
+    while (entries.size() > maxEntries()) {
       Entry oldest = entries.remove();
       budget.takeState(-oldest.bytes());
       forgotten = Math.max(forgotten, oldest.removal().arrival());
+    }
+  }
+
+  /** With little memory, the topics that exist matter more. */
+  private long maxEntries() {
+    return Math.min(MAX_ENTRIES, budget.stateLimitBytes() / (64 * ENTRY_BYTES));
+  }
+
+  void addLoss(String pattern, long arrival) {
+    if (losses.putLast(pattern, arrival) == null) {
+      budget.takeState(ENTRY_BYTES + MemoryBudget.textBytes(pattern));
+    }
+    while (losses.size() > maxEntries()) {
+      Map.Entry<String, Long> oldest = losses.pollFirstEntry();
+      budget.takeState(-ENTRY_BYTES - MemoryBudget.textBytes(oldest.getKey()));
+      forgotten = Math.max(forgotten, oldest.getValue());
     }
   }
 
@@ -67,6 +93,12 @@ final class RemovedTopics {
         forgotten > 0 && !subscriber.covers(forgotten, Long.MAX_VALUE - 1)
             ? new Finding(Missed.POSSIBLE, "more topics were removed than the broker remembers")
             : new Finding(Missed.NONE, "");
+    for (Map.Entry<String, Long> loss : losses.entrySet()) {
+      if (loss.getValue() > Math.max(subscriber.arrival(), subscriber.since())
+          && Patterns.overlap(pattern, loss.getKey())) {
+        found = new Finding(Missed.POSSIBLE, UpstreamLoss.REASON);
+      }
+    }
     for (Entry entry : entries) {
       if (entry.removal().concerns(subscriber, clock)
           && TopicName.matches(pattern, entry.topic())) {
@@ -88,7 +120,7 @@ final class RemovedTopics {
   }
 
   void encode(ByteBuffer out) {
-    out.putLong(forgotten);
+    out.putLong(losses.values().stream().reduce(forgotten, Math::max));
     for (Entry entry : entries) {
       byte[] name = entry.topic().getBytes(UTF_8);
       out.putLong(entry.removal().arrival()).putLong(entry.removal().offset());

@@ -1,6 +1,7 @@
 package io.blipmq.gateway.connection.auth;
 
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Patterns;
 import java.util.List;
 
 /**
@@ -97,28 +98,7 @@ public final class Permissions {
   }
 
   private boolean touchesDenied(String pattern) {
-    return denied.stream().anyMatch(each -> overlap(each, pattern));
-  }
-
-  /** Whether some name matches both patterns. */
-  static boolean overlap(String one, String other) {
-    if (one.startsWith("$") != other.startsWith("$")) {
-      return false;
-    }
-    String[] a = one.split("/", -1);
-    String[] b = other.split("/", -1);
-    for (int i = 0; i < Math.max(a.length, b.length); i++) {
-      if ((i < a.length && a[i].equals("#")) || (i < b.length && b[i].equals("#"))) {
-        return true;
-      }
-      if (i == a.length || i == b.length) {
-        return false;
-      }
-      if (!a[i].equals("+") && !b[i].equals("+") && !a[i].equals(b[i])) {
-        return false;
-      }
-    }
-    return true;
+    return denied.stream().anyMatch(each -> Patterns.overlap(each, pattern));
   }
 
   /**

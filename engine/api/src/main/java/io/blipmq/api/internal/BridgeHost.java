@@ -1,0 +1,20 @@
+package io.blipmq.api.internal;
+
+/**
+ * Implemented by the administration of a broker in this process, for its bridges. Thread-safe.
+ *
+ * @param <M> the API's message, which this package must not import
+ */
+public interface BridgeHost<M> {
+  /**
+   * Reports that messages for a topic or pattern may have been lost on their way to this broker.
+   * Each subscriber that could have read them gets a gap, now or when it resumes.
+   */
+  void reportLoss(String pattern);
+
+  /** Removes a retained value, without a message and without waiting for the journal. */
+  void removeRetained(String topic);
+
+  /** Returns the message's own TTL, or else the topic's; 0 for none. */
+  long ttlMillis(String topic, M message);
+}
