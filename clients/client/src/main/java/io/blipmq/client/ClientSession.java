@@ -272,9 +272,8 @@ final class ClientSession implements ConnectionListener {
     upSinceNanos = timing.nanoTime();
     failures.clear();
     relayFallback.reset();
-    consumers.connected(fresh);
     publisher.limits(ServerLimits.of(welcome));
-    publisher.window().connected(fresh);
+    consumers.connected(fresh, () -> publisher.window().connected(fresh));
     requests.connected(fresh);
     opened.complete(null);
     report.connected(dialer.host(), welcome.server());

@@ -11,8 +11,11 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,12 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
   private final Map<Integer, Attachment> byNumber = new HashMap<>();
   private final Queue<Runnable> afterRead = new ArrayDeque<>();
   private @Nullable Connection connection;
+  private @Nullable Preparation preparation;
+
+  /** The consumers that wait for the preparation before they subscribe on this connection. */
+  private final Set<Attachment> deferred = new LinkedHashSet<>();
+
+  private record Preparation(Runnable task, Executor loop) {}
 
   // The DELIVER frame that is being read.
   private @Nullable Attachment receiver;
@@ -40,16 +49,48 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
     }
   }
 
-  /** Subscribes all consumers on a new connection. The caller flushes. */
-  void connected(Connection to) {
+  /** Subscribes all consumers on a new connection, and then runs a task. The caller flushes. */
+  void connected(Connection to, Runnable then) {
     connection = to;
-    wanted.forEach(attachment -> attachment.attach(to));
+    Preparation first = preparation;
+    if (first == null) {
+      wanted.forEach(attachment -> attachment.attach(to));
+      then.run();
+      return;
+    }
+    deferred.addAll(wanted);
+    var ignored =
+        CompletableFuture.runAsync(first.task(), Thread::startVirtualThread)
+            .whenCompleteAsync((done, failure) -> prepared(to, failure, then), first.loop());
+  }
+
+  /** See {@link io.blipmq.api.internal.BridgeClient#beforeResubscribing}. */
+  void prepareWith(Runnable task, Executor loop) {
+    preparation = new Preparation(task, loop);
+  }
+
+  private void prepared(Connection to, @Nullable Throwable failure, Runnable then) {
+    if (!to.equals(connection)) {
+      return;
+    }
+    if (failure != null) {
+      to.close(
+          String.valueOf(Objects.requireNonNullElse(failure.getCause(), failure).getMessage()));
+      return;
+    }
+    List<Attachment> due = List.copyOf(deferred);
+    deferred.clear();
+    due.forEach(attachment -> attachment.attach(to));
+    then.run();
+    to.flush();
   }
 
   void lost(BlipException reason) {
     connection = null;
     byNumber.clear();
-    List.copyOf(wanted).forEach(attachment -> attachment.lost(reason));
+    List.copyOf(wanted).stream()
+        .filter(attachment -> !deferred.contains(attachment))
+        .forEach(attachment -> attachment.lost(reason));
     readComplete();
   }
 
@@ -70,6 +111,7 @@ final class ConsumerRegistry implements DeliverDecoder.Visitor {
 
   void removed(int number, Attachment attachment) {
     wanted.remove(attachment);
+    deferred.remove(attachment);
     byNumber.remove(number, attachment);
   }
 

@@ -12,10 +12,12 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
+import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
+import io.blipmq.wire.Tags;
 import io.blipmq.wire.TokenCall;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -39,14 +41,15 @@ import org.jspecify.annotations.Nullable;
  * A remote broker, reached over one socket. Thread-safe. It owns the client's event loop thread,
  * which starts with {@link #connect} and ends with {@link #close}.
  */
-final class RemoteBroker implements BlipMQ, ConnectionClaims {
+final class RemoteBroker
+    implements BlipMQ, ConnectionClaims, BridgeClient<SubscribeOptions, Consumer> {
   /** How much longer than the session's own limit {@code close()} waits for the event loop. */
   private static final long CLOSING_SLACK_MILLIS = 2_000;
 
   private final EventLoop loop;
   private final ClientSession clientSession;
   private final ClientConfig config;
-  private final Admin admin;
+  private final RemoteAdmin admin;
   private volatile @Nullable Thread thread;
 
   /**
@@ -117,6 +120,33 @@ final class RemoteBroker implements BlipMQ, ConnectionClaims {
   @Override
   public Consumer subscribe(String topicOrPattern, SubscribeOptions options) {
     return RemoteConsumer.open(TopicName.checkPattern(topicOrPattern), options, clientSession);
+  }
+
+  @Override
+  public Consumer follow(List<String> patterns, SubscribeOptions options) {
+    return RemoteConsumer.open(String.join(SEPARATOR, patterns), options, clientSession);
+  }
+
+  @Override
+  public void beforeResubscribing(Runnable task) {
+    clientSession.execute(
+        () -> clientSession.subscriptions().prepareWith(task, clientSession::execute));
+  }
+
+  @Override
+  public Optional<Boolean> announce(String name, String instance, boolean again) {
+    // The oldest brokers end the connection at a CALL.
+    if (!admin.resolvesNonces()) {
+      return Optional.empty();
+    }
+    Tags tags = Tags.NONE.with("name", name).with("instance", instance);
+    try {
+      Tags answer =
+          clientSession.call(ANNOUNCE, again ? tags.with("again", "true") : tags).getFirst();
+      return answer.text("shared").map(Boolean::valueOf);
+    } catch (BlipException.InvalidRequest e) {
+      return Optional.empty();
+    }
   }
 
   @Override

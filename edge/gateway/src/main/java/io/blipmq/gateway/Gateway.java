@@ -187,7 +187,8 @@ public final class Gateway implements AutoCloseable {
         List.of(
             new ConnectionCheck(services.buffers(), READING_PATIENCE),
             new LoginCheck(services.stats()),
-            new IncidentCheck(services.stats()));
+            new IncidentCheck(services.stats()),
+            services.connections().bridgeNames());
     checks.forEach(explainer::add);
     atEnd = () -> checks.forEach(explainer::remove);
     return this;

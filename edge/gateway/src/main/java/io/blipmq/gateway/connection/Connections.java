@@ -21,6 +21,7 @@ public final class Connections {
   private final SequencedSet<Channel> withToken = new LinkedHashSet<>();
   private final Pacing pacing = new Pacing();
   private final Claims claims = new Claims();
+  private final BridgeNames bridgeNames = new BridgeNames(System::nanoTime);
   private final int most;
   private final boolean evictsOldest;
   private final GatewayStats stats;
@@ -38,6 +39,10 @@ public final class Connections {
 
   public Claims claims() {
     return claims;
+  }
+
+  public BridgeNames bridgeNames() {
+    return bridgeNames;
   }
 
   Pacing pacing() {

@@ -8,12 +8,14 @@ import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
+import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.Lookups;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.search.Lookup;
 import io.blipmq.core.search.Watch;
+import io.blipmq.gateway.connection.BridgeNames;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.RemoteCaller;
@@ -115,6 +117,11 @@ final class AdminRequests {
       ServerFrameEncoder.encode(outbound.buffer(), correlationId, result);
       return;
     }
+    if (call.operation().equals(BridgeClient.ANNOUNCE)) {
+      ServerFrameEncoder.encode(
+          outbound.buffer(), correlationId, announce(call.arguments().knowing()));
+      return;
+    }
     if (call.operation().equals(ConnectionClaims.OPERATION)) {
       String token = call.arguments().knowing().require(ConnectionClaims.TOKEN);
       boolean unlessBlocked = call.arguments().text(ConnectionClaims.UNLESS_BLOCKED).isPresent();
@@ -132,6 +139,16 @@ final class AdminRequests {
                     () -> admin.backups().forClient(connection.client()::isClosed),
                     call.operation(),
                     call.arguments())));
+  }
+
+  private ServerFrame announce(Tags in) {
+    BridgeNames names = connection.services().connections().bridgeNames();
+    boolean again = in.text("again").isPresent();
+    boolean shared =
+        names.announce(
+            in.require("name"), in.require("instance"), again, connection.client().address());
+    return new ServerFrame.Result(
+        true, List.of(Tags.NONE.with("shared", Boolean.toString(shared))));
   }
 
   private static List<ServerFrame> results(List<Tags> rows) {

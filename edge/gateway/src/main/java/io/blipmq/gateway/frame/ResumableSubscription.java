@@ -3,6 +3,7 @@ package io.blipmq.gateway.frame;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
 import io.blipmq.core.delivery.ConsumerState;
@@ -35,14 +36,20 @@ final class ResumableSubscription extends PushSubscription implements Subscriber
   @Override
   ConsumerState open(StreamConnection connection, ClientFrame.Subscribe frame) {
     Optional<String> after = frame.bookmark().filter(text -> !text.isEmpty());
+    List<String> patterns = List.of(frame.pattern().split(BridgeClient.SEPARATOR, -1));
+    if (patterns.size() > 1
+        && (frame.options().capacity() != 0 || frame.options().overflow().isPresent())) {
+      throw new BlipException.InvalidRequest(
+          "a subscription of several patterns has the broker's capacity and overflow policy; omit"
+              + " them");
+    }
     ConsumerState consumer =
         connection.subscribe(
-            frame.pattern(),
+            patterns.getFirst(),
             frame.options(),
             this,
             broker -> {
-              subscriber =
-                  broker.follow(List.of(frame.pattern()), frame.options(), after, this::ready);
+              subscriber = broker.follow(patterns, frame.options(), after, this::ready);
               return subscriber.consumer();
             });
     if (frame.resumes() && after.isEmpty()) {

@@ -7,6 +7,7 @@
  *   TLS        PemFiles ──▶ KeyEncodings, Renewing
  *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
  *   brokers    Providers, BrokerFeatures, BrokerTables, RetainedSource
+ *   bridges    BridgeHost, BridgeClient, Patterns
  *   jobs       IdMarks
  *   consumers  WorkTracker ──▶ CancelSignals
  *   threads    LibraryThreads, GuardedBy, NonBlocking, WaitCheck

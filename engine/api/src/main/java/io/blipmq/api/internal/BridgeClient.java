@@ -1,0 +1,38 @@
+package io.blipmq.api.internal;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Implemented by the client of a remote broker, for bridges. Thread-safe.
+ *
+ * @param <O> the API's options for subscribing, which this package must not import
+ * @param <C> the API's consumer
+ */
+public interface BridgeClient<O, C> {
+  /** Separates several patterns in one SUBSCRIBE. No pattern contains it. */
+  String SEPARATOR = "\0";
+
+  /** The operation of the native protocol behind {@link #announce}. */
+  String ANNOUNCE = "bridge.announce";
+
+  /**
+   * Opens one subscriber without a group for all patterns, so that their messages stay in order.
+   */
+  C follow(List<String> patterns, O options);
+
+  /**
+   * Runs a task on its own thread after each reconnect, and renews the subscriptions and resends
+   * messages only once it has returned. If the task throws, the client connects again.
+   */
+  void beforeResubscribing(Runnable task);
+
+  /**
+   * Tells the broker that a bridge is running.
+   *
+   * @param instance a random text that lasts as long as the bridge runs
+   * @param again whether this instance has been announced before
+   * @return whether another bridge has the same name; empty if the broker is too old to say
+   */
+  Optional<Boolean> announce(String name, String instance, boolean again);
+}
