@@ -127,6 +127,14 @@ final class BridgesIT {
   }
 
   @Test
+  void aMirrorNeedsABlipSourceAndSeparateTopics() {
+    assertThatThrownBy(() -> withBridge("mqtt://a.example;mirror=true"))
+        .hasMessageContaining("a mirror needs a URL with blip://");
+    assertThatThrownBy(() -> withBridge("blip://a.example;mirror=true;in=a/+/c;out=+/b/#"))
+        .hasMessageContaining("\"in\" has a/+/c and \"out\" has +/b/#");
+  }
+
+  @Test
   void wrongOptionsAreNamed() {
     assertThatThrownBy(() -> withBridge("mqtt://a.example;mqtt_version=4"))
         .hasMessageContaining("mqtt_version");

@@ -69,7 +69,11 @@ final class Connectors implements AutoCloseable, Check {
       }
       for (BridgeEntry entry : config.bridges()) {
         label = "bridge " + entry.options().name();
-        connectors.bridges.put(entry, Bridge.start(own, entry.options(), entry.mqtt()));
+        connectors.bridges.put(
+            entry,
+            entry.mirror()
+                ? Bridge.mirror(own, entry.options())
+                : Bridge.start(own, entry.options(), entry.mqtt()));
       }
     } catch (BlipException e) {
       connectors.close();
@@ -101,6 +105,15 @@ final class Connectors implements AutoCloseable, Check {
         notes.remove(key, Table.NOBODY);
       }
     }
+  }
+
+  /** Returns why a mirror makes the broker unfit for new subscribers, if one does. */
+  Optional<String> whyNotReady() {
+    return bridges.entrySet().stream()
+        .filter(each -> !each.getValue().isReady())
+        .map(each ->
+            "the mirror " + each.getKey().options().name() + " is not in sync with its source")
+        .findFirst();
   }
 
   /** Returns the status of each connector, ordered by kind and name. */
@@ -227,8 +240,9 @@ final class Connectors implements AutoCloseable, Check {
         "%s is unreachable: %s. Messages since the broker started: %d sent, %d received."
             .formatted(
                 entry.target(), stats.failure().orElse(CONNECTING), stats.sent(), stats.received()),
-        "Messages wait until the connection is restored. Check the address, the"
-            + " credentials and the network.");
+        (entry.mirror() ? "The mirrored topics are out of date" : "Messages wait")
+            + " until the connection is restored. Check the address, the credentials and the"
+            + " network.");
   }
 
   /** Closes the connectors, and waits for their requests in flight. */

@@ -121,7 +121,7 @@ final class RunningBroker implements BlipServer.Serving {
       keys.whenRevoked(gateway::disconnect);
       process.users().whenChanged(gateway::disconnect);
       requests.listening(gateway.addresses());
-      process.pages().running(broker, journal, gateway, connectors::stats);
+      process.pages().running(broker, journal, gateway, connectors::stats, connectors::whyNotReady);
       broker.explainer().segments(new SegmentExplainer(broker, journal));
       checks(process, keys, gateway).forEach(broker.explainer()::add);
       if (config.console().enabled()) {

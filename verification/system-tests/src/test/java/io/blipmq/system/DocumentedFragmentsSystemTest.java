@@ -55,6 +55,27 @@ final class DocumentedFragmentsSystemTest {
   }
 
   @Test
+  void theOfflineProgramSendsItsSaleBeforeItEnds() throws Exception {
+    int port = Ports.reserve();
+    try (BlipMQ cloud = listening(port);
+        Consumer sales = cloud.topic("sales/till-3").subscribe("books")) {
+      run(
+          "offline.md",
+          0,
+          Map.of(
+              "cloud.example:7878",
+              "127.0.0.1:" + port,
+              "\"till\"",
+              literal("till"),
+              "ofSeconds(5)",
+              "ofSeconds(50)"),
+          "");
+
+      assertThat(sales.receive(LONG).orElseThrow().text()).isEqualTo("two hats");
+    }
+  }
+
+  @Test
   void theWebhookPostsAnOrder() throws Exception {
     List<String> bodies = new CopyOnWriteArrayList<>();
     var any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -19,6 +20,9 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.RetainedSource;
+import io.blipmq.connectors.bridge.Bridge;
+import io.blipmq.connectors.bridge.BridgeOptions;
+import io.blipmq.connectors.bridge.Remote;
 import io.blipmq.system.ConnectorRig.Route;
 import io.blipmq.testkit.daemon.Ports;
 import java.nio.file.Path;
@@ -65,6 +69,7 @@ final class PoorLinkSystemTest {
               "swept", PoorLinkSystemTest::clearsAValueThatWasRemovedOnExpiry, MQTT_OUT, BLIP_OUT),
           new Row("reboot", PoorLinkSystemTest::replacesItsDeadConnection, MQTT_IN, BLIP_IN),
           new Row("offline", PoorLinkSystemTest::firstStartsOffline, MQTT_IN, BLIP_IN),
+          new Row("mirror", PoorLinkSystemTest::aMirrorIsNotReadyInALongOutage, BLIP_IN),
           new Row("dialing", PoorLinkSystemTest::firstConnectsSlowly, BLIP_IN),
           new Row("narrowed", PoorLinkSystemTest::namesAnUnusedGroup, MQTT_OUT, BLIP_OUT, BLIP_IN));
 
@@ -104,6 +109,21 @@ final class PoorLinkSystemTest {
       }
     }
     return tests.stream().onClose(far::close);
+  }
+
+  private static void aMirrorIsNotReadyInALongOutage(ConnectorRig rig) {
+    var source = new Remote.Blip(ConnectOptions.to("127.0.0.1:" + rig.link.port()));
+    var options = new BridgeOptions(rig.name, source, List.of(), List.of(rig.topic("#")));
+    try (Bridge mirror = Bridge.mirror(rig.destination(), options)) {
+      await().until(mirror::isReady);
+      long cutNanos = System.nanoTime();
+      rig.link.goDown();
+      await().until(() -> !mirror.isReady());
+      assertThat(Duration.ofNanos(System.nanoTime() - cutNanos))
+          .isGreaterThanOrEqualTo(Duration.ofSeconds(10));
+      rig.link.heal();
+      await().until(mirror::isReady);
+    }
   }
 
   private static ConditionFactory await() {

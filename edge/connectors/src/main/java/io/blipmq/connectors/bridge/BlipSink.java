@@ -32,9 +32,11 @@ import java.util.stream.Collectors;
  * another. Any thread.
  */
 final class BlipSink implements Sink {
-  /** A client keeps a batch through any outage and resends it, and the broker stores it once. */
-  private static final PublishOptions REMOTE =
-      PublishOptions.defaults().withDeadline(Duration.ofDays(20));
+  /**
+   * A client keeps a batch through any outage and resends it, and the broker stores it once. The
+   * client returns it after this time, or when one of its messages expires.
+   */
+  private static final long MAX_DEADLINE_NANOS = Duration.ofDays(20).toNanos();
 
   /** In this process, the deadline limits only the wait for room. */
   private static final PublishOptions EMBEDDED =
@@ -187,12 +189,10 @@ final class BlipSink implements Sink {
   }
 
   /** Halves a refused batch until it fits, or until the unacceptable message is found. */
-  private void publish(Lane lane, List<Incoming> batch, boolean retain) {
-    if (ended.isDone()) {
-      return;
-    }
+  private void publish(Lane lane, List<Incoming> messages, boolean retain) {
+    List<Incoming> batch = new ArrayList<>(messages);
     try {
-      confirm(batch, retain);
+      confirmUnexpired(batch, retain);
     } catch (BlipException e) {
       if (!(e instanceof BlipException.QueueFull) && !isPermanent(e)) {
         throw e;
@@ -215,7 +215,7 @@ final class BlipSink implements Sink {
       for (long pause = FIRST_PAUSE_NANOS; !ended.isDone(); ) {
         long before = System.nanoTime();
         try {
-          confirm(List.of(one), retain);
+          confirmUnexpired(new ArrayList<>(List.of(one)), retain);
           return;
         } catch (BlipException.QueueFull e) {
           long nanos =
@@ -238,8 +238,33 @@ final class BlipSink implements Sink {
     }
   }
 
+  /** Publishes a batch. Refuses the messages that expire first, and removes them from the list. */
+  private void confirmUnexpired(List<Incoming> batch, boolean retain) {
+    while (!ended.isDone()) {
+      long leftNanos = MAX_DEADLINE_NANOS;
+      for (int i = batch.size() - 1; i >= 0; i--) {
+        long nanos = batch.get(i).leftNanos();
+        if (nanos > 0) {
+          leftNanos = Math.min(leftNanos, nanos);
+        } else {
+          batch.remove(i).refused().accept(Incoming.EXPIRED);
+        }
+      }
+      try {
+        if (!batch.isEmpty()) {
+          confirm(batch, retain, Duration.ofNanos(leftNanos));
+        }
+        return;
+      } catch (BlipException.TimedOut e) {
+        if (batch.stream().allMatch(one -> one.leftNanos() > 0)) {
+          throw e;
+        }
+      }
+    }
+  }
+
   /** Publishes a batch, waits for the broker's answer, and settles its messages. */
-  private void confirm(List<Incoming> batch, boolean retain) {
+  private void confirm(List<Incoming> batch, boolean retain, Duration deadline) {
     List<Message> messages =
         batch.stream()
             .map(Incoming::message)
@@ -247,7 +272,7 @@ final class BlipSink implements Sink {
             .toList();
     long before = System.nanoTime();
     try {
-      offer(batch.getFirst().topic(), messages).join();
+      offer(batch.getFirst().topic(), messages, deadline).join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof BlipException refusal ? refusal : e;
     }
@@ -260,8 +285,13 @@ final class BlipSink implements Sink {
   }
 
   @SuppressWarnings("unchecked") // a topic takes messages
-  private CompletableFuture<?> offer(String name, List<Message> messages) {
-    Topic topic = broker.topic(name, broker instanceof BrokerTables<?> ? EMBEDDED : REMOTE);
+  private CompletableFuture<?> offer(String name, List<Message> messages, Duration deadline) {
+    Topic topic =
+        broker.topic(
+            name,
+            broker instanceof BrokerTables<?>
+                ? EMBEDDED
+                : PublishOptions.defaults().withDeadline(deadline));
     if (topic instanceof BatchOffers<?> remote) {
       return ((BatchOffers<Message>) remote).offer(messages);
     }

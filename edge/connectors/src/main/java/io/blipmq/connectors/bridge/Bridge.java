@@ -2,18 +2,15 @@ package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ConnectionEvent;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.Printable;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
 import java.io.IOException;
@@ -24,6 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -37,15 +37,11 @@ import java.util.stream.Stream;
  * BlipMQ's options, and resends everything that was not confirmed.
  */
 public final class Bridge implements AutoCloseable {
-  private static final Logger LOG = Logger.of(Bridge.class);
-  private static final long FIRST_WAIT_MILLIS = 250;
-  private static final long MAX_WAIT_MILLIS = 30_000;
+  private static final Duration MAX_RECONNECT_WAIT = Duration.ofSeconds(30);
+  private static final Duration STORE_INTERVAL = Duration.ofSeconds(10);
 
   /** The notes of the copies of retained messages; the rest of a name is a pattern. */
   private static final String SENT_NOTE = "retained ";
-
-  /** After a connection that lasted this long, the reconnect backoff starts again. */
-  private static final Duration STABLE_CONNECTION = Duration.ofSeconds(5);
 
   /** Applies only to an older broker, which does not extend the deadline while the bridge waits. */
   private static final Duration ACK_DEADLINE = Duration.ofHours(1);
@@ -59,27 +55,29 @@ public final class Bridge implements AutoCloseable {
   private final Forwarder.Counters sent = new Forwarder.Counters();
   private final Forwarder.Counters received = new Forwarder.Counters();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
-  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final BridgeState state;
   private final Warnings warnings;
   private final Drops drops;
   private final RetainedRepair repair;
   private final RemoteGroups remoteGroups;
   private final Optional<MqttSession> session;
+  private final NameWatch nameWatch;
+  private final Flusher flusher;
+  private final Optional<Mirror> mirror;
 
-  /** Completing this with a reason ends the current connection. */
-  private volatile CompletableFuture<String> current = new CompletableFuture<>();
+  /** The {@code in} patterns that have a group on a remote BlipMQ. A mirror has none. */
+  private final List<String> fetched;
 
-  private volatile boolean connected;
-  private volatile Optional<String> failure = Optional.empty();
+  /** The connection for the groups, which a mirror needs only for {@code out}. */
+  private final ConnectionLoop loop;
 
-  /**
-   * Why the remote BlipMQ's client is reconnecting; it does so without ending the bridge's
-   * connection.
-   */
-  private volatile Optional<String> outage = Optional.empty();
+  /** The connections that this bridge runs. */
+  private final List<ConnectionLoop> loops = new ArrayList<>();
 
-  private Bridge(BlipMQ local, BridgeOptions options, MqttOptions mqtt) {
+  /** The outgoing stages of the latest connection; see {@link Flusher#flush}. */
+  private volatile List<Supplier<BooleanSupplier>> stages = List.of();
+
+  private Bridge(BlipMQ local, BridgeOptions options, MqttOptions mqtt, boolean mirrors) {
     this.local = local;
     this.options = options;
     this.inbound = InboundPatterns.of(options);
@@ -96,7 +94,23 @@ public final class Bridge implements AutoCloseable {
             .from(new StartPosition.Latest())
             .withAckDeadline(ACK_DEADLINE)
             .withMaxRetries(MANY_RETRIES);
-    this.remoteGroups = new RemoteGroups(options.name(), inbound.subscribed(), group, state);
+    this.fetched = mirrors || session.isPresent() ? List.of() : inbound.subscribed();
+    this.remoteGroups = new RemoteGroups(options.name(), fetched, group, state, warnings);
+    this.nameWatch = new NameWatch(options.name(), warnings);
+    this.flusher = new Flusher(local, options, group, sent, closed);
+    this.loop = new ConnectionLoop(options.name(), MAX_RECONNECT_WAIT);
+    if (mirrors && options.remote() instanceof Remote.Blip(var source)) {
+      var writer = new MirrorWriter(options.name(), local, state, drops, received);
+      this.mirror =
+          Optional.of(new Mirror(options.name(), source, inbound.subscribed(), writer, warnings));
+    } else {
+      this.mirror = Optional.empty();
+    }
+    mirror.ifPresent(one -> loops.add(one.loop));
+    // A bridge that has become a mirror still reports the groups that it has left at the source.
+    if (!mirrors || !options.out().isEmpty() || !state.names(RemoteGroups.FETCHED_NOTE).isEmpty()) {
+      loops.add(loop);
+    }
   }
 
   /**
@@ -111,20 +125,39 @@ public final class Bridge implements AutoCloseable {
 
   /** Like {@link #start(BlipMQ, BridgeOptions)}, with options that apply to an MQTT broker. */
   public static Bridge start(BlipMQ local, BridgeOptions options, MqttOptions mqtt) {
-    Bridge bridge = new Bridge(local, options, mqtt);
+    return new Bridge(local, options, mqtt, false).begin();
+  }
+
+  /**
+   * Starts a bridge that mirrors its {@code in} topics, without waiting for the remote broker.
+   * Their messages arrive in the order of publication, their retained values follow the remote
+   * broker's, and each loss on the way is a {@linkplain io.blipmq.api.Gap gap} for the local
+   * subscribers. The remote broker keeps no backlog for a mirror that is not running, and any
+   * number of mirrors can have the same options. The {@code out} topics cross as with any bridge.
+   *
+   * @throws BlipException.InvalidRequest if the local broker is in another process, or as {@link
+   *     BridgeOptions#checkMirror} does
+   */
+  public static Bridge mirror(BlipMQ local, BridgeOptions options) {
+    options.checkMirror();
+    return new Bridge(local, options, MqttOptions.defaults(), true).begin();
+  }
+
+  private Bridge begin() {
     for (String pattern : options.out()) {
       // Creates the group, so that messages wait for it while the remote broker is unreachable.
-      local.subscribe(pattern, bridge.group.withPrefetch(0)).close();
+      local.subscribe(pattern, group.withPrefetch(0)).close();
     }
-    bridge.reportUnusablePatterns();
-    if (options.remote() instanceof Remote.Blip) {
-      bridge.remoteGroups.started();
+    reportUnusablePatterns();
+    remoteGroups.started();
+    repair.start(closed);
+    new UnusedGroups(local, options.group(), false, warnings)
+        .watch(former(options.out(), RetainedRepair.PATTERN_NOTE, SENT_NOTE), closed);
+    mirror.ifPresent(Mirror::start);
+    if (loops.contains(loop)) {
+      loop.start(this::connection, this::failed);
     }
-    bridge.repair.start(bridge.closed);
-    new UnusedGroups(local, options.group(), false, bridge.warnings)
-        .watch(bridge.former(options.out(), RetainedRepair.PATTERN_NOTE, SENT_NOTE), bridge.closed);
-    Thread.ofVirtual().name("blipmq-bridge-" + options.name()).start(bridge::run);
-    return bridge;
+    return this;
   }
 
   private void reportUnusablePatterns() {
@@ -144,9 +177,9 @@ public final class Bridge implements AutoCloseable {
 
   /** Returns the current state and counters of this bridge. */
   public BridgeStats stats() {
-    Optional<String> reason = failure.or(() -> outage);
+    Optional<String> reason = loops.stream().flatMap(one -> one.failure().stream()).findFirst();
     return new BridgeStats(
-        connected && reason.isEmpty(),
+        reason.isEmpty() && loops.stream().allMatch(ConnectionLoop::isUp),
         sent.forwarded().sum(),
         received.forwarded().sum(),
         sent.refused().sum() + received.refused().sum(),
@@ -176,33 +209,43 @@ public final class Bridge implements AutoCloseable {
     return session.map(mqtt -> mqtt.lost.get()).orElse(0L);
   }
 
-  private void run() {
-    long waitMillis = FIRST_WAIT_MILLIS;
-    try {
-      while (!closed.isDone()) {
-        long before = System.nanoTime();
-        String reason = Printable.of(connection());
-        if (closed.isDone()) {
-          return;
-        }
-        if (failure.isEmpty()) {
-          logInterrupted(reason);
-        }
-        remoteGroups.unreachable();
-        session.ifPresent(MqttSession::failed);
-        failure = Optional.of(reason);
-        connected = false;
-        if (System.nanoTime() - before > STABLE_CONNECTION.toNanos()
-            || session.filter(mqtt -> mqtt.reconnectsSoon).isPresent()) {
-          waitMillis = FIRST_WAIT_MILLIS;
-        }
-        Waits.atMost(Duration.ofMillis(waitMillis), closed);
-        waitMillis = Math.min(2 * waitMillis, MAX_WAIT_MILLIS);
-      }
-    } finally {
-      connected = false;
-      stopped.complete(null);
-    }
+  /**
+   * Returns whether the local broker should get new subscribers. For a {@linkplain #mirror mirror},
+   * that is false until it has copied the retained values, and once it has been disconnected for
+   * ten seconds. For any other bridge, it is always true.
+   */
+  public boolean isReady() {
+    return mirror.map(Mirror::isReady).orElse(true);
+  }
+
+  /**
+   * Waits until the remote broker has every {@code out} message that the local broker has confirmed
+   * so far, at either QoS. It does not wait for delayed messages that are not due.
+   *
+   * @return true if they have all crossed. False if the time ran out or the bridge was closed
+   *     first; the rest then stays in the local broker. Also false, once, after a message was
+   *     refused, was dropped or has expired.
+   * @throws BlipException if the local broker is closed or unreachable
+   */
+  public boolean flush(Duration timeout) throws InterruptedException {
+    loop.hurry();
+    Supplier<BooleanSupplier> firstCopy = () -> this::hasSentRetained;
+    return flusher.flush(
+        timeout, () -> Stream.concat(stages.stream(), Stream.of(firstCopy)).toList());
+  }
+
+  private boolean hasSentRetained() {
+    return options.out().stream()
+        .allMatch(pattern ->
+            state.get(SENT_NOTE + pattern).equals(RetainedCopy.ALL_SENT)
+                || state.retained(pattern, "", 1).isEmpty());
+  }
+
+  /** Notes a failed connection, and returns whether the next one should follow soon. */
+  private boolean failed() {
+    remoteGroups.unreachable();
+    session.ifPresent(MqttSession::failed);
+    return session.filter(mqtt -> mqtt.reconnectsSoon).isPresent();
   }
 
   /** Returns the patterns that have one of the given notes, but are not configured any more. */
@@ -216,14 +259,24 @@ public final class Bridge implements AutoCloseable {
 
   /** The parts of one connection, which end with it. */
   private final class Link {
-    final CompletableFuture<String> ended = new CompletableFuture<>();
+    final CompletableFuture<String> ended;
     final List<Consumer> consumers = new ArrayList<>();
     final List<Forwarder> forwarders = new ArrayList<>();
-    final Sink localSink = new BlipSink(local, warnings, ended);
+    final Sink localSink;
+
+    Link(CompletableFuture<String> ended) {
+      this.ended = ended;
+      this.localSink = new BlipSink(local, warnings, ended);
+    }
 
     Forwarder forwarder(Sink sink, Forwarder.Counters counters) {
       forwarders.add(new Forwarder(options.name(), sink, counters));
       return forwarders.getLast();
+    }
+
+    Consumer join(BlipMQ broker, String pattern, SubscribeOptions how) {
+      consumers.add(ConnectorGroups.join(broker, pattern, how, GroupSettings.unchanged()));
+      return consumers.getLast();
     }
 
     Forwarder inward() {
@@ -242,17 +295,12 @@ public final class Bridge implements AutoCloseable {
     }
   }
 
-  /** Forwards until the connection fails or the bridge is closed, and returns the reason. */
-  private String connection() {
-    Link link = new Link();
-    CompletableFuture<String> ended = link.ended;
-    current = ended;
-    if (closed.isDone()) {
-      return "";
-    }
+  /** Forwards until the connection fails or the bridge is closed. */
+  private void connection(CompletableFuture<String> ended) {
+    Link link = new Link(ended);
     try {
       if (options.remote() instanceof Remote.Blip(var how)) {
-        try (BlipMQ remote = BlipMQ.connect(watched(how))) {
+        try (BlipMQ remote = loop.connect(how, this::changed)) {
           exchange(remote, link);
         }
       } else {
@@ -264,35 +312,47 @@ public final class Bridge implements AutoCloseable {
           ended.join();
         }
       }
-    } catch (IOException | BlipException e) {
-      ended.complete(String.valueOf(e.getMessage()));
-    } catch (RuntimeException e) {
-      // An unexpected error is reported like any other, and the bridge reconnects.
-      ended.complete(e.toString());
+    } catch (IOException | RuntimeException e) {
+      ended.complete(ConnectionLoop.reason(e));
     } finally {
       link.close();
     }
-    return ended.join();
+  }
+
+  private void changed(ConnectionEvent event) {
+    switch (event) {
+      case ConnectionEvent.Connected ignored -> nameWatch.wake();
+      case ConnectionEvent.Disconnected ignored -> remoteGroups.unreachable();
+    }
   }
 
   /** Forwards in both directions between BlipMQ brokers, until the link has ended. */
   private void exchange(BlipMQ remote, Link link) {
     Sink sink = new BlipSink(remote, warnings, link.ended);
     remoteGroups.claim(remote);
+    if (mirror.isEmpty()) {
+      nameWatch.start(
+          ConnectionLoop.client(remote), link.ended, () -> remoteGroups.claimWithNewToken(remote));
+    }
     remoteGroups.create(remote);
+    remoteGroups.recover(remote);
+    if (!fetched.isEmpty()) {
+      ConnectionLoop.client(remote).beforeResubscribing(() -> remoteGroups.recover(remote));
+    }
     sendRetained(sink, link);
     remoteGroups.fetchRetained(
         remote,
         new RetainedCopy(state, drops, link.inward()::forward, link.ended),
         repair::isAhead,
-        this::established);
-    for (String pattern : inbound.subscribed()) {
-      consume(remote, pattern, link.inward(), UnaryOperator.identity(), link);
-    }
+        loop::established);
+    fetched.forEach(pattern -> receive(remote, pattern, link));
     forward(sink, link);
     new UnusedGroups(remote, options.group(), true, warnings)
-        .watch(former(inbound.subscribed(), RemoteGroups.FETCHED_NOTE), link.ended);
-    link.ended.join();
+        .watch(former(fetched, RemoteGroups.FETCHED_NOTE), link.ended);
+    do {
+      Waits.atMost(STORE_INTERVAL, link.ended);
+      remoteGroups.store();
+    } while (!link.ended.isDone());
   }
 
   /**
@@ -308,107 +368,75 @@ public final class Bridge implements AutoCloseable {
           SENT_NOTE + pattern,
           after -> state.retained(pattern, after, RetainedCopy.PAGE),
           (topic, value) -> repair.copies(topic, value, inbound.matches(topic)),
-          this::established);
+          loop::established);
     }
-  }
-
-  /**
-   * Returns the options of a client that outlasts any outage. It keeps the messages in flight, and
-   * resends them in a way that lets the broker discard duplicates.
-   */
-  private ConnectOptions watched(ConnectOptions how) {
-    return how.withReconnectLimit(ConnectorGroups.FOREVER)
-        .withListener(event -> {
-          if (event instanceof ConnectionEvent.Disconnected) {
-            remoteGroups.unreachable();
-          }
-          outage =
-              switch (event) {
-                case ConnectionEvent.Connected ignored -> Optional.empty();
-                case ConnectionEvent.Disconnected lost -> Optional.of(lost.why());
-              };
-          if (connected) {
-            outage.ifPresentOrElse(this::logInterrupted, this::logConnected);
-          }
-          how.listener().ifPresent(listener -> listener.accept(event));
-        });
-  }
-
-  private void logInterrupted(String reason) {
-    LOG.warn("event=bridge_interrupted bridge={} reason=\"{}\"", options.name(), reason);
-  }
-
-  private void logConnected() {
-    LOG.info("event=bridge_connected bridge={}", options.name());
   }
 
   /** Starts the outgoing direction. */
   private void forward(Sink remote, Link link) {
     if (!link.ended.isDone()) {
-      for (String pattern : options.out()) {
-        consume(local, pattern, link.forwarder(remote, sent), this::outgoing, link);
-      }
+      stages = new CopyOnWriteArrayList<>();
+      options.out().forEach(pattern -> send(remote, pattern, link));
       RetainedCopy copy = link.outwardCopy(remote, repair::track);
       repair.connected((topic, value) -> {
         var ignored = copy.one(topic, value);
       });
-      established();
+      loop.established();
     }
   }
 
-  private Incoming outgoing(Incoming one) {
-    Message message = state.withTrueAge(one.message());
-    return repair.track(new Incoming(one.topic(), message, one.id(), one.settled(), one.refused()));
-  }
-
-  private void established() {
-    if (failure.isPresent()) {
-      logConnected();
-    }
-    failure = Optional.empty();
-    connected = true;
-  }
-
-  private void consume(
-      BlipMQ from, String pattern, Forwarder to, UnaryOperator<Incoming> prepare, Link link) {
+  private void send(Sink remote, String pattern, Link link) {
     // A broker in this process delivers on demand, so the forwarder can decide how much to hold.
-    SubscribeOptions how =
-        from instanceof BrokerTables<?> ? group.withPrefetch(Forwarder.MAX_PREFETCH) : group;
-    Consumer consumer = ConnectorGroups.join(from, pattern, how, GroupSettings.unchanged());
-    link.consumers.add(consumer);
-    Thread.ofVirtual()
-        .name("blipmq-bridge-" + options.name())
-        .start(() -> {
-          try {
-            for (Delivery delivery : consumer) {
-              to.forward(prepare.apply(incoming(consumer, delivery)));
-              to.awaitRoom();
-            }
-            link.ended.complete("the subscription to " + pattern + " has ended");
-          } catch (BlipException e) {
-            link.ended.complete(String.valueOf(e.getMessage()));
-          }
+    boolean embedded = local instanceof BrokerTables<?>;
+    SubscribeOptions how = embedded ? group.withPrefetch(Forwarder.MAX_PREFETCH) : group;
+    Forwarder to = link.forwarder(remote, sent);
+    // A remote consumer gets messages as soon as it has joined, so its barrier must exist before.
+    GroupReader reader = new GroupReader(embedded, link.ended);
+    stages.addAll(List.of(reader::barrier, to::barrier));
+    Consumer consumer = link.join(local, pattern, how);
+    reader.start(
+        consumer,
+        delivery -> {
+          Message message = state.withTrueAge(delivery.message());
+          long ttlMillis = state.ttlMillis(delivery.topic(), message);
+          to.forward(repair.track(incoming(consumer, delivery, message, ttlMillis)));
+          to.awaitRoom();
         });
   }
 
-  private Incoming incoming(Consumer consumer, Delivery delivery) {
+  private void receive(BlipMQ remote, String pattern, Link link) {
+    Forwarder to = link.inward();
+    Consumer consumer = link.join(remote, pattern, group);
+    new GroupReader(false, link.ended)
+        .start(
+            consumer,
+            delivery -> {
+              if (remoteGroups.admit(pattern, delivery)) {
+                to.forward(
+                    incoming(
+                        consumer, delivery, delivery.message(), delivery.message().ttlMillis()));
+                to.awaitRoom();
+              } else {
+                consumer.ack(delivery);
+              }
+            });
+  }
+
+  private Incoming incoming(Consumer consumer, Delivery delivery, Message message, long ttlMillis) {
     return new Incoming(
         delivery.topic(),
-        delivery.message(),
+        message,
         List.of(delivery.topic(), delivery.partition(), delivery.offset()),
         () -> consumer.ack(delivery),
-        delivery.message().qos() == QoS.AT_MOST_ONCE
-            ? reason -> drops.add(delivery.topic(), reason)
-            : reason -> consumer.reject(delivery, reason));
+        reason -> drops.refuse(consumer, delivery, reason),
+        Incoming.deadlineNanos(message, ttlMillis));
   }
 
   /** Forwards a message from an MQTT broker, or refuses and reports it. */
   private void take(Incoming incoming, Forwarder in) {
     Incoming reported =
-        new Incoming(
-            incoming.topic(),
+        incoming.with(
             incoming.message(),
-            incoming.id(),
             incoming.settled(),
             reason -> {
               drops.add(incoming.topic(), reason);
@@ -436,10 +464,7 @@ public final class Bridge implements AutoCloseable {
   @Override
   public void close() {
     boolean first = closed.complete(null);
-    current.complete("");
-    if (connected) {
-      stopped.join();
-    }
+    loops.forEach(ConnectionLoop::close);
     if (first) {
       repair.close();
     }

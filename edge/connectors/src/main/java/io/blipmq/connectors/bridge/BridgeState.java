@@ -3,6 +3,7 @@ package io.blipmq.connectors.bridge;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.BridgeHost;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
@@ -10,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ final class BridgeState {
   private final @Nullable BrokerTables<Message> tables;
   private final @Nullable MessageAges ages;
   private final @Nullable RetainedSource<Message> source;
+  private final @Nullable BridgeHost<Message> host;
   private final String group;
   private final String prefix;
   private final Map<String, String> notes = new ConcurrentHashMap<>();
@@ -39,6 +42,10 @@ final class BridgeState {
         tables != null && local.admin() instanceof RetainedSource<?> own
             ? (RetainedSource<Message>) own
             : null;
+    this.host =
+        tables != null && local.admin() instanceof BridgeHost<?> own
+            ? (BridgeHost<Message>) own
+            : null;
     this.group = options.group();
     this.prefix = options.name() + " " + options.remote() + " ";
   }
@@ -46,6 +53,16 @@ final class BridgeState {
   /** Returns whether notes are kept in the local broker, and so outlast the bridge. */
   boolean isKept() {
     return tables != null;
+  }
+
+  /** Returns the local broker, if it is in this process. */
+  Optional<BridgeHost<Message>> host() {
+    return Optional.ofNullable(host);
+  }
+
+  /** Returns the TTL of a local message, which may be its topic's default; 0 for none. */
+  long ttlMillis(String topic, Message message) {
+    return host == null ? message.ttlMillis() : host.ttlMillis(topic, message);
   }
 
   /** Returns a note; empty if there is none. */

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -11,6 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +46,7 @@ final class Forwarder {
   private final AtomicLong heldBytes = new AtomicLong();
   private final AtomicInteger heldAtLeastOnce = new AtomicInteger();
   private final Set<Held> heldAtMostOnce = ConcurrentHashMap.newKeySet();
+  private final Set<Held> uncounted = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Thread waiter;
   private volatile boolean closed;
 
@@ -62,12 +65,12 @@ final class Forwarder {
 
   void forward(Incoming incoming) {
     Message message = incoming.message();
-    String passed = message.headers().getOrNull(PASSED);
     if (hasCrossed(message, bridge)) {
       incoming.settled().run();
       return;
     }
     Held held = new Held(incoming);
+    uncounted.add(held);
     long bytes = heldBytes.addAndGet(message.memoryBytes());
     if (message.qos() == QoS.AT_LEAST_ONCE) {
       heldAtLeastOnce.incrementAndGet();
@@ -76,17 +79,32 @@ final class Forwarder {
     }
     Message marked;
     try {
-      // The delay has already passed at the source.
-      marked =
-          message.toBuilder()
-              .delayMillis(0)
-              .header(PASSED, passed == null ? bridge : passed + " " + bridge)
-              .build();
+      marked = marked(message, bridge).build();
     } catch (BlipException e) {
       held.refuse(String.valueOf(e.getMessage()));
       return;
     }
-    sink.send(new Incoming(incoming.topic(), marked, incoming.id(), held::settle, held::refuse));
+    sink.send(incoming.with(marked, held::settle, held::refuse));
+  }
+
+  /** Returns a message as it leaves a bridge. Its delay has already passed at the source. */
+  static Message.Builder marked(Message message, String bridge) {
+    String passed = message.headers().getOrNull(PASSED);
+    return message.toBuilder()
+        .delayMillis(0)
+        .header(PASSED, passed == null ? bridge : passed + " " + bridge);
+  }
+
+  /** Returns a test for whether the messages that are in flight now have all been counted. */
+  BooleanSupplier barrier() {
+    Set<Held> awaited = new HashSet<>(uncounted);
+    return () -> {
+      // After a close, the source redelivers QoS 1 messages to the next forwarder.
+      awaited.removeIf(held ->
+          !uncounted.contains(held)
+              || (closed && held.incoming.message().qos() == QoS.AT_LEAST_ONCE));
+      return awaited.isEmpty();
+    };
   }
 
   static boolean hasCrossed(Message message, String bridge) {
@@ -143,6 +161,7 @@ final class Forwarder {
       if (release()) {
         incoming.settled().run();
         counters.forwarded().increment();
+        uncounted.remove(this);
       }
     }
 
@@ -150,6 +169,7 @@ final class Forwarder {
       if (release()) {
         incoming.refused().accept(reason);
         counters.refused().increment();
+        uncounted.remove(this);
       }
     }
 

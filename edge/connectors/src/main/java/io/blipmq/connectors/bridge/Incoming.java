@@ -2,6 +2,8 @@ package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.BrokerTables;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -10,9 +12,50 @@ import java.util.function.Consumer;
  * @param id identifies the message across redeliveries to an MQTT broker
  * @param settled tells the source that the destination has the message
  * @param refused tells the source why the destination cannot accept it
+ * @param deadlineNanos when its time to live ends, by {@link System#nanoTime}
  */
 record Incoming(
-    String topic, Message message, Object id, Runnable settled, Consumer<String> refused) {
+    String topic,
+    Message message,
+    Object id,
+    Runnable settled,
+    Consumer<String> refused,
+    long deadlineNanos) {
+  /** The reason with which a sink refuses a message after its deadline. */
+  static final String EXPIRED = "its time to live ended before it could cross";
+
+  private static final long NEVER_MILLIS = Duration.ofDays(36_500).toMillis();
+
+  /** The creation time is by another clock, so it must leave a message time to cross. */
+  private static final long MIN_LEFT_MILLIS = 1_000;
+
+  Incoming(String topic, Message message, Object id, Runnable settled, Consumer<String> refused) {
+    this(topic, message, id, settled, refused, deadlineNanos(message, message.ttlMillis()));
+  }
+
+  /**
+   * Returns the deadline of a message that its source has just delivered. It has not expired there,
+   * so a creation time that says otherwise is ignored.
+   */
+  static long deadlineNanos(Message message, long ttlMillis) {
+    long left = ttlMillis == 0 ? NEVER_MILLIS : Math.min(ttlMillis, NEVER_MILLIS);
+    long age = ttlMillis == 0 ? 0 : System.currentTimeMillis() - message.createdMillis();
+    if (age > 0 && age < left) {
+      left = Math.max(left - age, Math.min(left, MIN_LEFT_MILLIS));
+    }
+    return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left);
+  }
+
+  /** Returns a copy for the next stage of the bridge. */
+  Incoming with(Message changed, Runnable onSettled, Consumer<String> onRefused) {
+    return new Incoming(topic, changed, id, onSettled, onRefused, deadlineNanos);
+  }
+
+  /** Returns the rest of its time to live, which is not positive once it has expired. */
+  long leftNanos() {
+    return deadlineNanos - System.nanoTime();
+  }
+
   boolean isRetained() {
     return message.headers().getOrNull(BrokerTables.WAS_RETAINED) != null;
   }

@@ -34,6 +34,7 @@ final class MqttConnection implements AutoCloseable {
   private static final int SUBSCRIBE = 0x82;
   private static final int PUBACK = 0x40;
   private static final byte[] DISCONNECT = {(byte) 0xE0, 0};
+  private static final int SESSION_TAKEN_OVER = 0x8E;
   private static final int RECEIVE_MAXIMUM = 1_000;
   private static final int RESUBSCRIBE_TIMEOUTS = 3;
 
@@ -295,6 +296,13 @@ final class MqttConnection implements AutoCloseable {
       case 13 -> publisher.ponged();
       case 14 -> {
         int reason = body.hasRemaining() ? body.get() & 0xFF : 0;
+        if (reason == SESSION_TAKEN_OVER) {
+          session.warnings.raise(
+              "name-shared",
+              "Another client has taken over the bridge's session. Give each bridge its own name"
+                  + " and client_id.",
+              Duration.ofMinutes(3));
+        }
         end(reason, "the MQTT broker ended the connection" + rest(body).describe(reason));
         return false;
       }

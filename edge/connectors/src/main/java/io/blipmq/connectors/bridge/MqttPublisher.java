@@ -238,6 +238,10 @@ final class MqttPublisher implements Sink {
 
   /** Sends a message, and returns the callback to run after the lock is released. */
   private Runnable publish(Incoming next) {
+    if (next.leftNanos() <= 0) {
+      waiting.finished(next);
+      return () -> next.refused().accept(Incoming.EXPIRED);
+    }
     boolean once = next.message().qos() == QoS.AT_MOST_ONCE;
     int id = once ? 0 : freeId();
     boolean retain = mayRetain && next.isRetained() && !session.superseded.contains(next.id());

@@ -1,7 +1,7 @@
 package io.blipmq.connectors.bridge;
 
-import io.blipmq.api.TopicName;
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.Patterns;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -166,21 +166,7 @@ final class MqttSession {
   /** Returns whether a topic can match a pattern of each direction. */
   private boolean mayEcho() {
     return bridge.out().stream()
-        .anyMatch(out -> filters.stream().anyMatch(in -> overlap(out, InboundPatterns.topics(in))));
-  }
-
-  private static boolean overlap(String one, String other) {
-    String[] a = one.split("/", -1);
-    String[] b = other.split("/", -1);
-    for (int i = 0; i < Math.min(a.length, b.length); i++) {
-      if (a[i].equals("#") || b[i].equals("#")) {
-        return true;
-      }
-      if (!a[i].equals(b[i]) && !TopicName.isPattern(a[i]) && !TopicName.isPattern(b[i])) {
-        return false;
-      }
-    }
-    String[] longer = a.length > b.length ? a : b;
-    return a.length == b.length || longer[Math.min(a.length, b.length)].equals("#");
+        .anyMatch(out ->
+            filters.stream().anyMatch(in -> Patterns.overlap(out, InboundPatterns.topics(in))));
   }
 }

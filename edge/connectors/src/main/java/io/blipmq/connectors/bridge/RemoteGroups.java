@@ -2,6 +2,7 @@ package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
@@ -12,8 +13,10 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
 
@@ -43,19 +46,30 @@ final class RemoteGroups {
   private final List<String> patterns;
   private final SubscribeOptions group;
   private final BridgeState state;
+  private final Map<String, GroupRecovery> recoveries = new HashMap<>();
   private volatile boolean late;
   private volatile long startedNanos;
 
-  RemoteGroups(String bridge, List<String> patterns, SubscribeOptions group, BridgeState state) {
+  RemoteGroups(
+      String bridge,
+      List<String> patterns,
+      SubscribeOptions group,
+      BridgeState state,
+      Warnings warnings) {
     this.bridge = bridge;
     this.patterns = patterns;
     this.group = group.withPrefetch(0);
     this.state = state;
+    patterns.forEach(one -> recoveries.put(one, new GroupRecovery(one, group, state, warnings)));
   }
 
   /** Records the time for each pattern that is new. */
   void started() {
     startedNanos = System.nanoTime();
+    state.names(GroupRecovery.RECEIVED_NOTE).stream()
+        .filter(former -> !patterns.contains(former))
+        .forEach(former -> state.remove(GroupRecovery.RECEIVED_NOTE + former));
+    store();
     for (String pattern : patterns) {
       if (!state.get(SINCE_NOTE + pattern).isEmpty()) {
         late = true;
@@ -80,6 +94,27 @@ final class RemoteGroups {
       }
       claims.claim(state.get(TOKEN_NOTE));
     }
+  }
+
+  /** Stops a bridge with a copy of this one's journal from ending this one's connections. */
+  void claimWithNewToken(BlipMQ remote) {
+    state.remove(TOKEN_NOTE);
+    claim(remote);
+  }
+
+  /** See {@link GroupRecovery#admit}. */
+  boolean admit(String pattern, Delivery delivery) {
+    return Objects.requireNonNull(recoveries.get(pattern)).admit(delivery);
+  }
+
+  /** Stores how far the groups have been received. */
+  void store() {
+    recoveries.values().forEach(GroupRecovery::store);
+  }
+
+  /** Creates the groups that the remote broker has lost. */
+  void recover(BlipMQ remote) {
+    recoveries.values().forEach(recovery -> recovery.check(remote));
   }
 
   /**

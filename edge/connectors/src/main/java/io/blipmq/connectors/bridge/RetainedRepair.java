@@ -216,17 +216,15 @@ final class RetainedRepair {
     if (!one.isRetained() || !begins(one)) {
       return one;
     }
-    return new Incoming(
-        one.topic(),
+    return one.with(
         one.message(),
-        one.id(),
         () -> {
           ended(one, true);
           one.settled().run();
         },
         reason -> {
           // The remote broker has refused a QoS 1 message for good.
-          ended(one, one.message().qos() == QoS.AT_LEAST_ONCE);
+          ended(one, one.message().qos() == QoS.AT_LEAST_ONCE && !reason.equals(Incoming.EXPIRED));
           one.refused().accept(reason);
         });
   }

@@ -4,6 +4,8 @@
  * <pre>
  *   Bridge ─┬─ out: a local group ─▶ Forwarder ─▶ BlipSink, or MqttPublisher
  *           ├─ in: a remote group, or the MqttConnection ─▶ Forwarder ─▶ BlipSink
+ *           ├─ in, mirrored: Mirror ─▶ MirrorWriter
+ *           ├─ ConnectionLoop, GroupReader, NameWatch, RemoteGroups ── GroupRecovery
  *           ├─ RetainedCopy, RetainedRepair ── RetainedDigests
  *           ├─ MqttSession ─▶ MqttConnection ─┬─ MqttPublisher ── MqttQueue, Throttle, Suspects
  *           │                                 └─ MqttSocket ── MqttWriter, Transit, WebSocketStream
@@ -12,7 +14,7 @@
  *
  * <p>A message stays in the journal of its source broker until the destination has confirmed it.
  * The bridge itself stores no messages, and resumes where it left off after it or either broker
- * restarts.
+ * restarts. A mirror is the exception: it has no group, and turns each loss into a gap.
  */
 @NullMarked
 package io.blipmq.connectors.bridge;

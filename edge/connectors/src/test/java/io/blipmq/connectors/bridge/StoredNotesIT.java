@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -116,10 +117,32 @@ final class StoredNotesIT {
   }
 
   @Test
+  void aLostGroupContinuesAfterTheStoredTime() throws Exception {
+    loadSample(3);
+    var group = SubscribeOptions.group("bridge-b");
+    var recovery = new GroupRecovery("down/#", group, state, new Warnings("b"));
+    try (BlipMQ far = BlipMQ.open()) {
+      for (int i = -1; i <= 1; i++) {
+        far.topic("down/a")
+            .publish(Message.builder("" + i).createdMillis(1767225600000L + i).build());
+      }
+      recovery.check(far);
+      try (Consumer consumer = far.subscribe("down/#", group)) {
+        assertThat(consumer.receiveBatch(3, LONG))
+            .filteredOn(recovery::admit)
+            .extracting(Delivery::text)
+            .containsExactly("1");
+      }
+    }
+    recovery.store();
+    assertThat(state.get("received-1 down/#")).isEqualTo("1767225600001");
+  }
+
+  @Test
   void theRemoteGroupStartsAtTheStoredTimeAndTheTokenStays() throws Exception {
     loadSample(1);
     var group = SubscribeOptions.group("bridge-b").from(new StartPosition.Latest());
-    RemoteGroups groups = new RemoteGroups("b", List.of("down/#"), group, state);
+    RemoteGroups groups = new RemoteGroups("b", List.of("down/#"), group, state, new Warnings("b"));
     groups.started();
     try (BlipMQ far = BlipMQ.open()) {
       far.topic("down/a").publish(Message.builder("before").createdMillis(1).build());

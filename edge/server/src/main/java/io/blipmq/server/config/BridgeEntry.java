@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A bridge of the configuration. */
-public record BridgeEntry(BridgeOptions options, MqttOptions mqtt) {
+public record BridgeEntry(BridgeOptions options, MqttOptions mqtt, boolean mirror) {
   static final String EXPECTED =
       "[[connectors.bridge]] tables with name, url, out, in and more, or a list of strings like"
           + " \"name=shop;url=blip://cloud.example:7878;out=sales/#;in=prices/#\"";
@@ -42,8 +42,12 @@ public record BridgeEntry(BridgeOptions options, MqttOptions mqtt) {
     } else {
       remote = blip(url, fields);
     }
-    return new BridgeEntry(
-        new BridgeOptions(name, remote, fields.patterns("out"), fields.patterns("in")), mqtt);
+    var options = new BridgeOptions(name, remote, fields.patterns("out"), fields.patterns("in"));
+    boolean mirror = fields.truth("mirror");
+    if (mirror) {
+      options.checkMirror();
+    }
+    return new BridgeEntry(options, mqtt, mirror);
   }
 
   private static Remote blip(String url, EntryFields fields) {

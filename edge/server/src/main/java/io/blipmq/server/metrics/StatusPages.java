@@ -57,7 +57,8 @@ public final class StatusPages implements AutoCloseable {
       Broker broker,
       Optional<Journal> journal,
       Gateway gateway,
-      Supplier<List<ConnectorStats>> connectors) {
+      Supplier<List<ConnectorStats>> connectors,
+      Supplier<Optional<String>> staleMirror) {
     Figures figures() {
       return new Figures(
           broker.stats(),
@@ -137,8 +138,9 @@ public final class StatusPages implements AutoCloseable {
       Broker broker,
       Optional<Journal> journal,
       Gateway gateway,
-      Supplier<List<ConnectorStats>> connectors) {
-    running = new Running(broker, journal, gateway, connectors);
+      Supplier<List<ConnectorStats>> connectors,
+      Supplier<Optional<String>> staleMirror) {
+    running = new Running(broker, journal, gateway, connectors, staleMirror);
     broker.explainer().add(new StallCheck(watchdog));
     Optional.ofNullable(cluster).map(ClusterCheck::new).ifPresent(broker.explainer()::add);
   }
@@ -242,7 +244,11 @@ public final class StatusPages implements AutoCloseable {
   }
 
   private Response readiness() {
-    return readiness(state(), journalHealth(), view());
+    ServerState state = state();
+    return Optional.ofNullable(state == ServerState.RUNNING ? running : null)
+        .flatMap(now -> now.staleMirror().get())
+        .map(StatusPages::notReady)
+        .orElseGet(() -> readiness(state, journalHealth(), view()));
   }
 
   private Response leadership() {

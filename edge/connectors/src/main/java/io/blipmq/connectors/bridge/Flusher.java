@@ -1,0 +1,128 @@
+package io.blipmq.connectors.bridge;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Position;
+import io.blipmq.api.SubscribeOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Watches the local groups of the {@code out} patterns, for {@link Bridge#flush}. Any thread. */
+final class Flusher {
+  private static final long MAX_PAUSE_MILLIS = 50;
+
+  private final BlipMQ local;
+  private final BridgeOptions options;
+  private final SubscribeOptions observer;
+  private final Forwarder.Counters sent;
+  private final Future<?> closed;
+
+  /** The losses that the last complete flush has reported. */
+  private volatile Losses reported = new Losses(0, Map.of());
+
+  /** How many messages the bridge has given up, and how many its groups have skipped by topic. */
+  private record Losses(long refused, Map<String, Long> skipped) {
+    boolean hasNoneSince(Losses earlier) {
+      return refused == earlier.refused
+          && earlier.skipped.entrySet().containsAll(skipped.entrySet());
+    }
+  }
+
+  private record Partition(String topic, int number) {
+    Partition(Position at) {
+      this(at.topic(), at.partition());
+    }
+  }
+
+  Flusher(
+      BlipMQ local,
+      BridgeOptions options,
+      SubscribeOptions group,
+      Forwarder.Counters sent,
+      Future<?> closed) {
+    this.local = local;
+    this.options = options;
+    this.observer = group.withPrefetch(0);
+    this.sent = sent;
+    this.closed = closed;
+  }
+
+  /**
+   * Waits until the groups have passed their present ends, and then for the messages that are still
+   * inside the bridge: a group passes a QoS 0 message when it delivers it.
+   *
+   * @param stages creates a barrier for each stage of the bridge, in the order of a message's way
+   * @return false after a timeout, or after a loss that no flush has reported
+   */
+  boolean flush(Duration timeout, Supplier<List<Supplier<BooleanSupplier>>> stages)
+      throws InterruptedException {
+    long deadlineNanos =
+        System.nanoTime()
+            + Math.clamp(TimeUnit.NANOSECONDS.convert(timeout), 0, Long.MAX_VALUE / 2);
+    Losses before = reported;
+    Map<Partition, Long> ends = new HashMap<>();
+    List<Consumer> groups = new ArrayList<>();
+    try {
+      options.out().forEach(pattern -> groups.add(local.subscribe(pattern, observer)));
+      positions(groups).forEach(at -> ends.put(new Partition(at), at.end()));
+      Predicate<Position> passed =
+          at -> at.committed() >= Math.min(at.end(), ends.getOrDefault(new Partition(at), 0L));
+      if (!await(() -> positions(groups).allMatch(passed), deadlineNanos)) {
+        return false;
+      }
+    } finally {
+      groups.forEach(Consumer::close);
+    }
+    for (Supplier<BooleanSupplier> stage : stages.get()) {
+      if (!await(stage.get(), deadlineNanos)) {
+        return false;
+      }
+    }
+    Map<String, Long> skipped = new HashMap<>();
+    ends.keySet().stream()
+        .map(Partition::topic)
+        .distinct()
+        .forEach(topic -> skipped.put(topic, skipped(topic)));
+    skipped.values().removeIf(count -> count == 0);
+    Losses now = new Losses(sent.refused().sum(), skipped);
+    reported = now;
+    return now.hasNoneSince(before);
+  }
+
+  private static Stream<Position> positions(List<Consumer> groups) {
+    return groups.stream().flatMap(group -> group.positions().stream());
+  }
+
+  private long skipped(String topic) {
+    try {
+      return local.topics().describe(topic).subscriptions().stream()
+          .filter(group ->
+              group.name().equals(options.group()) && options.out().contains(group.pattern()))
+          .mapToLong(group -> group.dropped() + group.expired())
+          .sum();
+    } catch (BlipException.TopicNotFound e) {
+      return 0;
+    }
+  }
+
+  private boolean await(BooleanSupplier condition, long deadlineNanos) throws InterruptedException {
+    for (long pause = 1; !condition.getAsBoolean(); pause = Math.min(pause + 1, MAX_PAUSE_MILLIS)) {
+      long leftNanos = deadlineNanos - System.nanoTime();
+      if (leftNanos <= 0 || closed.isDone()) {
+        return false;
+      }
+      TimeUnit.NANOSECONDS.sleep(Math.min(leftNanos, TimeUnit.MILLISECONDS.toNanos(pause)));
+    }
+    return true;
+  }
+}

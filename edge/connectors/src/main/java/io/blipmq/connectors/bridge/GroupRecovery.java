@@ -1,0 +1,119 @@
+package io.blipmq.connectors.bridge;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.GroupSettings;
+import io.blipmq.api.Position;
+import io.blipmq.api.Settlement;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.connectors.group.ConnectorGroups;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Creates the group of an {@code in} pattern again if the remote BlipMQ has lost it. Any thread.
+ *
+ * <p>That broker may be a new one, or may still have messages that have crossed. Its offsets cannot
+ * tell them apart, so the bridge remembers the latest creation time that it has received, and skips
+ * the stored messages up to that time. A group that started at the time would also skip new
+ * messages, from a publisher whose clock is behind.
+ */
+final class GroupRecovery {
+  /** Holds the latest creation time in milliseconds; the rest of a name is a pattern. Version 1. */
+  static final String RECEIVED_NOTE = "received-1 ";
+
+  private final String pattern;
+  private final SubscribeOptions group;
+  private final BridgeState state;
+  private final Warnings warnings;
+  private final AtomicLong latestMillis = new AtomicLong();
+  private volatile History history = new History(0, Map.of());
+
+  /** The ends of the partitions when the group was created again, and the latest time before. */
+  private record History(long crossedMillis, Map<List<?>, Long> ends) {}
+
+  GroupRecovery(String pattern, SubscribeOptions group, BridgeState state, Warnings warnings) {
+    this.pattern = pattern;
+    this.group = group.withPrefetch(0);
+    this.state = state;
+    this.warnings = warnings;
+    String note = state.get(RECEIVED_NOTE + pattern);
+    latestMillis.set(note.isEmpty() ? System.currentTimeMillis() : Long.parseLong(note));
+  }
+
+  /** Notes a delivery, and returns false if it may have crossed before the group was lost. */
+  boolean admit(Delivery delivery) {
+    long created = delivery.message().createdMillis();
+    latestMillis.accumulateAndGet(created, Math::max);
+    History old = history;
+    return created > old.crossedMillis()
+        || delivery.offset()
+            >= old.ends().getOrDefault(List.of(delivery.topic(), delivery.partition()), 0L);
+  }
+
+  /** Stores the latest time, if it has changed. */
+  synchronized void store() {
+    String text = Long.toString(latestMillis.get());
+    try {
+      if (!text.equals(state.get(RECEIVED_NOTE + pattern))) {
+        state.put(RECEIVED_NOTE + pattern, text);
+      }
+    } catch (BlipException e) {
+      // The local broker is closed, and keeps an earlier time.
+    }
+  }
+
+  /** Call this before a consumer joins, which would create the group at the latest message. */
+  void check(BlipMQ remote) {
+    try {
+      var ignored = remote.topics().groupSettings(pattern, group.group().orElseThrow());
+    } catch (BlipException.SubscriptionNotFound | BlipException.TopicNotFound e) {
+      recover(remote);
+    } catch (BlipException.InvalidRequest | BlipException.NotPermitted e) {
+      // The broker is too old to say, or will refuse the consumer too.
+    }
+  }
+
+  private void recover(BlipMQ remote) {
+    long crossed = latestMillis.get();
+    warnings.raise(
+        "group-lost",
+        "The other broker no longer had the bridge's group of "
+            + pattern
+            + ", so it was replaced, or the group was deleted. The bridge fetches the stored"
+            + " messages that were created after "
+            + Instant.ofEpochMilli(crossed)
+            + "; others are lost, and retained values may differ. Publish the current values"
+            + " again.",
+        Duration.ofDays(1));
+    SubscribeOptions probe =
+        SubscribeOptions.unnamed()
+            .withPrefetch(0)
+            .from(StartPosition.at(Instant.ofEpochMilli(crossed)));
+    List<Position> starts;
+    try (Consumer reader = remote.subscribe(pattern, probe)) {
+      starts = reader.positions();
+    }
+    Map<List<?>, Long> ends = new HashMap<>();
+    starts.forEach(at -> ends.put(List.of(at.topic(), at.partition()), at.end()));
+    history = new History(crossed, ends);
+    try (Consumer member =
+        ConnectorGroups.join(
+            remote, pattern, group.from(StartPosition.earliest()), GroupSettings.unchanged())) {
+      // This saves downloading most of the messages that would be skipped.
+      starts.stream()
+          .filter(at -> at.next() > 0)
+          .map(at -> member.settle(new Settlement.Commit(at.topic(), at.partition(), at.next())))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+  }
+}
