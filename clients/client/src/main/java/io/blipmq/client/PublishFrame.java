@@ -219,6 +219,10 @@ final class PublishFrame {
     return lane;
   }
 
+  boolean isOffer() {
+    return kind.isOffer();
+  }
+
   /** Returns whether the broker answers the frame. */
   boolean isAnswered() {
     return kind.qos() == QoS.AT_LEAST_ONCE || kind.isOffer();

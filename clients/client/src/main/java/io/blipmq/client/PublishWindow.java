@@ -48,6 +48,9 @@ final class PublishWindow {
     connection = fresh;
     List<PublishFrame> again = new ArrayList<>(unconfirmed.values());
     for (PublishFrame frame : again) {
+      if (frame.isOffer() && frame.deadlineNanos() - timing.nanoTime() <= 0) {
+        frame.expire();
+      }
       if (frame.isExpired()) {
         unconfirmed.remove(frame.id());
         release(frame);
@@ -204,6 +207,9 @@ final class PublishWindow {
     long never = now + Long.MAX_VALUE / 2;
     long next = never;
     for (PublishFrame frame : List.copyOf(unconfirmed.values())) {
+      if (frame.isOffer()) {
+        continue; // its deadline only decides whether the next connection resends it
+      }
       if (!frame.isExpired() && frame.deadlineNanos() - now <= 0) {
         frame.expire();
       } else if (!frame.isExpired() && frame.deadlineNanos() - next < 0) {

@@ -12,6 +12,7 @@ public interface BatchOffers<M> {
   /**
    * Publishes an atomic batch that the broker answers at either QoS. A full topic refuses it at
    * once, because a batch that waited there would hold back the confirmations of all other topics.
+   * The batch is not sent or resent after its deadline, but waits for the answer once it is sent.
    */
   CompletableFuture<?> offer(List<M> messages);
 }
