@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  *       sent while another one waited behind an unconfirmed message may follow a cut again.
  *   <li>It is told of a gap only if it has missed a message. After a crash or a removal, a
  *       <i>possible</i> gap is allowed too.
+ *   <li>It is told of a mirror's loss before it gets a later message.
  *   <li>Its copy of the retained values equals the broker's.
  * </ul>
  */
@@ -68,6 +69,9 @@ final class ModelSubscriber {
 
   private boolean mayDoubt;
   private boolean cameBack;
+
+  /** The id of the first message after a mirror's loss of which it has not been told. */
+  private int lostBefore = Integer.MAX_VALUE;
 
   ModelSubscriber(
       String name,
@@ -123,6 +127,11 @@ final class ModelSubscriber {
     mayDoubt = true;
   }
 
+  void lostUpstream() {
+    lostBefore = Math.min(lostBefore, published.size());
+    allowDoubt();
+  }
+
   // ---- what arrives
 
   /**
@@ -134,6 +143,7 @@ final class ModelSubscriber {
     ModelMessage one = published.get(ModelMessage.idOf(message));
     SimulationTrace.say("%s gets %s", name, one);
 
+    world.check(one.id < lostBefore, "%s gets %s after an untold loss", name, one);
     if (unmarked && !one.isJournaled() && !options.hasPublicationOrder()) {
       uncovered.add(one.id);
     }
@@ -193,6 +203,7 @@ final class ModelSubscriber {
   void gap(Gap told) {
     SimulationTrace.say("%s is told: %s", name, told);
     toldBelow = published.size();
+    lostBefore = Integer.MAX_VALUE;
     gap = gap != null && gap.isCertain() ? gap : told;
   }
 
@@ -228,6 +239,7 @@ final class ModelSubscriber {
    */
   void caughtUp(Set<Integer> stored, Map<String, Integer> retained, boolean released) {
     SimulationTrace.say("%s has caught up", name);
+    world.check(lostBefore == Integer.MAX_VALUE, "%s is never told of a loss", name);
     for (ModelMessage missed : owed.values()) {
       world.check(
           !stored.contains(missed.id) || missed.doubtful || !missed.isJournaled(),

@@ -8,6 +8,7 @@ import io.blipmq.api.Retention;
 import io.blipmq.api.Routing;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
@@ -26,6 +27,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
   private static final String FAST = "s/e/fast";
   static final String MIXED = "s/e/mixed";
   private static final String SHORT = "s/e/short";
+  private static final String UNSEEN = "s/e/a";
   private static final String PARTS = "s/parts";
   private static final List<String> FLAGS = List.of("s/flags/a", "s/flags/b", "s/flags/c");
   private static final String FILLER = "filler";
@@ -52,6 +55,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
   private final List<ModelMessage> published = new ArrayList<>();
   private final List<SubscriberConnection> connections = new ArrayList<>();
   private int joined;
+  private boolean hasLostUpstream;
 
   /** Whether this broker has synced its start, for which only a real one waits by itself. */
   private boolean started;
@@ -77,6 +81,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
     actions.add(2, this::fill);
     actions.add(1, () -> purge(any(topics)));
     actions.add(1, () -> delete(any(topics)));
+    actions.add(1, this::loseUpstream);
     actions.always(2, this::join);
     actions.always(10, withAny(this::read));
     actions.always(4, withAny(SubscriberConnection::cut));
@@ -197,6 +202,24 @@ public final class SubscriberWorkload implements SimulationWorkload {
     start();
     removing(topic);
     world.deleteTopic(topic);
+  }
+
+  /** Reports a loss as a mirror does, for a pattern or for a topic that need not exist. */
+  private void loseUpstream() {
+    start();
+    String pattern = any(List.of(any(topics), UNSEEN, "s/e/#", "s/+/a", "elsewhere/#"));
+    SimulationTrace.say("a mirror loses messages of %s", pattern);
+    world.broker().admin().reportLoss(pattern);
+    List<String> lost =
+        Stream.concat(topics.stream(), Stream.of(UNSEEN, FLAGS.getFirst()))
+            .filter(topic -> TopicName.matches(pattern, topic))
+            .toList();
+    for (SubscriberConnection connection : connections) {
+      if (lost.stream().anyMatch(connection.model::reads)) {
+        connection.model.lostUpstream();
+      }
+    }
+    hasLostUpstream = true;
   }
 
   private void removing(String topic) {
@@ -338,8 +361,10 @@ public final class SubscriberWorkload implements SimulationWorkload {
     }
     for (SubscriberConnection connection : connections) {
       connection.brokerEnded();
-      // A restart forgets whether a removal came before a replay began.
-      if (!world.followsCleanStop() || connection.model.options.start().isPresent()) {
+      // A restart forgets whether a removal came before a replay began, and the patterns of losses.
+      if (!world.followsCleanStop()
+          || hasLostUpstream
+          || connection.model.options.start().isPresent()) {
         connection.model.allowDoubt();
       }
     }
