@@ -27,7 +27,7 @@ final class Drops {
             + (reason.equals(Incoming.EXPIRED)
                 ? ". Use a longer TTL for messages that must outlast an outage."
                 : ". Correct a refused message at its source, and use QoS 1 for messages that must"
-                      + " arrive."),
+                    + " arrive."),
         Duration.ofHours(1));
   }
 
