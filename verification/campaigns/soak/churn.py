@@ -55,6 +55,15 @@ def prepare(broker: Daemon) -> None:
         client.xgroup_create("events", "g", mkstream=True)
 
 
+def return_leases(broker: Daemon) -> None:
+    """Fills the broker's list of the last 10,000 returned deliveries, which a restart empties."""
+    for _ in range(20):
+        publish(broker, "returned", [{}] * 500)
+        take(broker, "returned", "workers", "worker")
+        broker.call("DELETE", "/topics/returned/groups/workers")
+        broker.call("DELETE", "/topics/returned")
+
+
 def device(broker: Daemon, name: str) -> None:
     tls = ssl.create_default_context(cafile=broker.folder / "cert.pem") if random.random() < 0.2 else None
     with Mqtt(broker.port, tls) as client:

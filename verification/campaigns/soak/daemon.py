@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import http.client
 import json
 import os
+import re
 import socket
 import struct
 import subprocess
@@ -30,7 +32,10 @@ def free_port() -> int:
 
 
 class Daemon:
-    """History, sessions and deduplication ids end within 30 seconds, so that minutes stand for weeks."""
+    """History, sessions and deduplication ids end within 30 seconds, so that minutes stand for weeks.
+
+    The history in memory is short too, because the $SYS topics would take three hours to fill theirs.
+    """
 
     def __init__(self, folder: Path, config: str = "") -> None:
         self.folder, self.port, self.open_port = folder, free_port(), free_port()
@@ -38,6 +43,7 @@ class Daemon:
         folder.mkdir(exist_ok=True)
         (folder / "blipmq.toml").write_text(f"""
             wal = {{ segment_size_bytes = "1MiB", max_bytes = "32MiB", history_age_ms = "30s" }}
+            queues.topic_capacity = 8
             mqtt.max_session_expiry_ms = "30s"
             delivery.dedup_window_ms = "20s"
             auth.allowed_api_keys = ["{KEY}"]
@@ -129,6 +135,14 @@ def live_heap_bytes(process: subprocess.Popen, histogram: Path) -> int:
     text = subprocess.check_output(command, text=True, timeout=PATIENCE)
     histogram.write_text(text)
     return int(text.split()[-1])
+
+
+def instances(histogram: Path) -> collections.Counter[str]:
+    """Returns the number of objects of each class."""
+    counts: collections.Counter[str] = collections.Counter()
+    for count, name in re.findall(r"^ *\d+: +(\d+) +\d+ +(\S+)", histogram.read_text(), re.MULTILINE):
+        counts[name] += int(count)
+    return counts
 
 
 def descriptors(process: subprocess.Popen) -> int:

@@ -2,8 +2,9 @@
 """Checks that nothing piles up in a broker, in the hub behind its bridges, or in a Java client.
 
 Each has 96 MB of heap, and the broker's journal runs out of topic and subscription numbers in the first minutes.
-The first third of the run warms up. The exit code is 0 if live heap, descriptors and checkpoints are no larger in
-the last third than in the second, within a small allowance. Runs under 15 minutes may still be warming up.
+The first third of the run fills the tables that keep their latest entries, and warms up. The exit code is 0 if live
+heap, descriptors and checkpoints are no larger in the last third than in the second, within a small allowance, and
+no class keeps gaining objects. Runs under 30 minutes may still be warming up.
 Requires Linux, openssl and redis-py.
 """
 
@@ -15,10 +16,10 @@ import collections
 import contextlib
 import functools
 import http.server
+import itertools
 import os
 import random
 import signal
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -28,9 +29,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 import churn
-from daemon import HOST, KEY, ROOT, Daemon, descriptors, jdk_tool, live_heap_bytes
+from daemon import HOST, KEY, ROOT, Daemon, descriptors, instances, jdk_tool, live_heap_bytes
 
-ALLOWED_GROWTH = {"heap KiB": 1024, "descriptors": 8, "checkpoint KiB": 96}
+ALLOWED_GROWTH = {"heap KiB": 256, "descriptors": 4, "checkpoint KiB": 32}
+ALLOWED_OBJECTS_A_ROUND = 0.15
+# A broker remembers 16,384 deleted topics and 10,000 producers, and a client has a producer for each topic.
+AGING_TOPICS = 16_500
+AGING_TOPICS_A_SECOND = 100
 MAX_FAILED_SHARE = 0.01
 MIN_DONE_SHARE = 0.1
 SAMPLE_SECONDS = 45
@@ -52,6 +57,7 @@ class Load:
 
     def __init__(self, period: float) -> None:
         self.period = period
+        self.start = time.monotonic()
         self.ended = threading.Event()
         self.done: collections.Counter[str] = collections.Counter()
         self.failed: collections.Counter[str] = collections.Counter()
@@ -126,11 +132,39 @@ def java_client(client: subprocess.Popen, name: str) -> None:
     assert answer == "ok\n", answer
 
 
-def watch(seconds: float, folder: Path, daemons: dict[str, Daemon], client: subprocess.Popen) -> list[str]:
+def age_tables(client: subprocess.Popen) -> None:
+    """Sends one-time topics from the client over the native bridge to the hub, as hours of this load would."""
+    for _ in range(AGING_TOPICS // AGING_TOPICS_A_SECOND):
+        due = time.monotonic() + 1
+        java_client(client, " ".join("up/" + os.urandom(6).hex() for _ in range(AGING_TOPICS_A_SECOND)))
+        time.sleep(max(0, due - time.monotonic()))
+
+
+def level(samples: list[int]) -> int:
+    """Returns the lower quartile, because work in progress only ever adds to a sample."""
+    return sorted(samples)[len(samples) // 4]
+
+
+def growing_classes(histograms: list[Path], rounds: float) -> list[str]:
+    """Returns the classes that gain objects from each quarter of the samples to the next.
+
+    This finds a leak that is smaller than the noise of the whole heap.
+    """
+    counts = [instances(one) for one in histograms]
+    quarters = [counts[len(counts) * n // 4 : len(counts) * (n + 1) // 4] for n in range(4)]
+    growing = []
+    for name in counts[-1]:
+        levels = [level([one[name] for one in quarter]) for quarter in quarters]
+        if all(after - before > ALLOWED_OBJECTS_A_ROUND * rounds / 4 for before, after in itertools.pairwise(levels)):
+            growing.append(f"{name} {levels}")
+    return growing
+
+
+def watch(load: Load, seconds: float, folder: Path, daemons: dict[str, Daemon], client: subprocess.Popen) -> list[str]:
     """Takes the samples, and returns the figures that keep growing."""
     series = collections.defaultdict(list)
     processes = {**{name: one.process for name, one in daemons.items()}, "client": client}
-    third, start = max(1, round(seconds / SAMPLE_SECONDS / 3)), time.monotonic()
+    third, start = max(2, round(seconds / SAMPLE_SECONDS / 3)), load.start
     for sample in range(1, 3 * third + 1):
         time.sleep(max(0, start + seconds * sample / (3 * third) - time.monotonic()))
         for name, process in processes.items():
@@ -143,10 +177,14 @@ def watch(seconds: float, folder: Path, daemons: dict[str, Daemon], client: subp
         print(f"{(time.monotonic() - start) / 60:5.1f}", *(f"{one[-1]:7}" for one in series.values()), flush=True)
     growing = []
     for (name, figure), samples in series.items():
-        before, after = statistics.median(samples[third:-third]), statistics.median(samples[-third:])
-        print(f"{name} {figure}: {before:.0f}, then {after:.0f}")
+        before, after = level(samples[third:-third]), level(samples[-third:])
+        print(f"{name} {figure}: {before}, then {after}")
         if not after or after - before > ALLOWED_GROWTH[figure]:
             growing.append(f"{name} {figure} did not level off")
+    for name in processes:
+        histograms = [folder / f"{name}-{sample + 1:02}.txt" for sample in range(third, 3 * third)]
+        classes = growing_classes(histograms, seconds * 2 / 3 / load.period)
+        growing += [f"{name} keeps gaining objects of {one}" for one in classes]
     return growing
 
 
@@ -157,7 +195,8 @@ def check_work(load: Load, rounds: float, broker: Daemon, hub: Daemon) -> list[s
     kinds = [action.__name__ for action in (*churn.BRIEF, churn.downlink, java_client)]
     problems += [f"{kind} fell behind" for kind in kinds if load.done[kind] < MIN_DONE_SHARE * rounds]
     for connector in broker.call("GET", "/connectors")["connectors"]:
-        if connector["sent"] < load.done["traffic"] / 2:
+        aging = AGING_TOPICS if connector["name"] == "native" else 0
+        if connector["sent"] - aging < load.done["traffic"] / 2:
             problems.append(f"a connector fell behind: {connector}")
     if broker.call("POST", "/topics/last/messages", "x")["offset"] < REUSED_OFFSET:
         problems.append("the topic numbers did not run out")
@@ -191,8 +230,10 @@ def main() -> int:
         for action in *churn.BRIEF, *churn.LASTING:
             load.add(action, broker)
         load.add(churn.downlink, hub)
+        churn.return_leases(broker)
+        age_tables(client)
         load.add(java_client, client)
-        problems = watch(options.minutes * 60, folder, {"broker": broker, "hub": hub}, client)
+        problems = watch(load, options.minutes * 60, folder, {"broker": broker, "hub": hub}, client)
         problems += check_work(load, options.minutes * 60 / options.period, broker, hub)
     print(f"processor time: {sum(os.times()[:4]):.0f} s")
     print("\n".join("FAILED: " + one for one in problems) or "everything leveled off")
