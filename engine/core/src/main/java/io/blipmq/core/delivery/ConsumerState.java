@@ -372,6 +372,9 @@ public final class ConsumerState implements AutoCloseable {
         if (isReplaced(delivery)) {
           continue;
         }
+        if (reused != null && how.equals(Disposition.ACCEPT)) {
+          reused.settled(delivery);
+        }
         boolean same = cursor != null && cursor.reads(delivery.topic(), delivery.partition());
         if (!same || delivery.offset() != from + count) {
           done += dispose(cursor, from, from + count - 1, how);
