@@ -52,7 +52,7 @@ def measure(broker: Broker, options: argparse.Namespace) -> bool:
     quiet = range(options.devices, options.devices + QUIET_DEVICES)
     with ExitStack() as stack:
         send_quiet_readings(stack, broker.port, quiet)
-        fleet = Fleet(stack, broker.port, options.devices, options.connections or options.devices)
+        fleet = Fleet(stack, broker.port, options.devices, options.connections or options.devices, options.traced)
         broker_seconds, own_seconds = broker.cpu_seconds(), time.process_time()
         fleet.run(options.seconds, sample)
         broker_seconds, own_seconds = broker.cpu_seconds() - broker_seconds, time.process_time() - own_seconds
@@ -87,6 +87,7 @@ def main() -> None:
     parser.add_argument("--devices", type=int, default=1000)
     parser.add_argument("--connections", type=int, help="the devices share this many; by default, each has its own")
     parser.add_argument("--no-history", action="store_true", help="set queues.history_in_memory = false")
+    parser.add_argument("--traced", action="store_true", help="give each reading a trace header of its own")
     options = parser.parse_args()
     if options.seconds <= WARM_UP_SECONDS:
         parser.error(f"--seconds must exceed the warm-up of {WARM_UP_SECONDS}")

@@ -56,21 +56,32 @@ def header(payload: bytes) -> bytes:
     return bytes([0x30, length & 0x7F | 0x80, length >> 7])
 
 
-HEADERS = [header(payload) for payload in READINGS]
-PAYLOAD_START = len(HEADERS[0]) + len(text(topic(0)))
+def traceparent() -> str:
+    return f"00-{random.getrandbits(128):032x}-{random.getrandbits(64):016x}-01"
+
+
+def with_trace(payload: bytes) -> bytes:
+    """Puts the properties of MQTT 5 before a payload, with a new trace header."""
+    properties = b"\x26" + text("traceparent") + text(traceparent())
+    return bytes([len(properties)]) + properties + payload
+
+
+PAYLOAD_START = len(header(b"")) + len(text(topic(0)))
 
 
 class Fleet:
     """The devices share the given number of connections, and so do their subscribers."""
 
-    def __init__(self, stack: ExitStack, port: int, devices: int, connections: int) -> None:
+    def __init__(self, stack: ExitStack, port: int, devices: int, connections: int, traced: bool) -> None:
+        self.bodies = [with_trace(payload) for payload in READINGS] if traced else READINGS
+        self.headers = [header(body) for body in self.bodies]
         limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
         self.devices, self.share = devices, -(-devices // connections)
         self.names = [text(topic(device)) for device in range(devices)]
         # Before the sockets, because select() accepts only small descriptors.
         self.poll = stack.enter_context(select.epoll())
-        self.publishers = [connect(stack, port, f"publisher {n}") for n in range(connections)]
+        self.publishers = [connect(stack, port, f"publisher {n}", mqtt5=traced) for n in range(connections)]
         subscribers = [connect(stack, port, f"subscriber {n}") for n in range(connections)]
         for device in range(devices):
             subscribe(subscribers[device // self.share], topic(device))
@@ -115,7 +126,7 @@ class Fleet:
             parts: list[bytes] = []
             for device in range(first, last):
                 place = (7 * device + number) % len(READINGS)
-                parts += HEADERS[place], self.names[device], READINGS[place]
+                parts += self.headers[place], self.names[device], self.bodies[place]
             self.publishers[connection].sendall(b"".join(parts))
             self.sent += last - first
 

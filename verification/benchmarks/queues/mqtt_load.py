@@ -20,12 +20,13 @@ def text(value: str) -> bytes:
     return len(value).to_bytes(2, "big") + value.encode()
 
 
-def connect(stack: ExitStack, port: int, name: str) -> socket.socket:
+def connect(stack: ExitStack, port: int, name: str, mqtt5: bool = False) -> socket.socket:
     client = stack.enter_context(socket.create_connection(("127.0.0.1", port)))
     client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    body = text("MQTT") + b"\x04\x02\x00\x00" + text(name)
+    body = text("MQTT") + (b"\x05\x02\x00\x00\x00" if mqtt5 else b"\x04\x02\x00\x00") + text(name)
     client.sendall(bytes([0x10, len(body)]) + body)
-    check(client.recv(4, socket.MSG_WAITALL) == b"\x20\x02\x00\x00", "the connection was refused")
+    kind, length = client.recv(2, socket.MSG_WAITALL)
+    check(kind == 0x20 and client.recv(length, socket.MSG_WAITALL)[:2] == b"\x00\x00", "the connection was refused")
     return client
 
 

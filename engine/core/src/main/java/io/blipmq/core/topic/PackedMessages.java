@@ -10,7 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run of consecutive small messages that differ only in payload and creation time, stored in one
+ * A run of consecutive small messages with the same QoS and TTL, stored in one
  * array. The garbage collector then copies two objects for the run, instead of two or more for each
  * message. Immutable, and all fields but a cache are final, so a reader that finds it without a
  * lock sees it complete.
@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   for each message: end of its payload (2 bytes), time after the earliest (0 to 8) │ the payloads
  * </pre>
+ *
+ * <p>A <i>uniform</i> run has one key and one set of headers. In a <i>mixed</i> run, each payload
+ * begins with its message's {@link PackedMetadata}, and each entry ends with the memory that the
+ * message counts (2 bytes).
  *
  * <p>The payloads may be deflated. Sizes and times never are, so that retention, statistics and
  * seeking inflate nothing. A run is too short to deflate well alone, so neighboring runs share a
@@ -33,7 +37,14 @@ final class PackedMessages {
   /** Beside a larger payload, the overhead of a message is not worth a copy. */
   private static final int MAX_PAYLOAD_BYTES = 1_024;
 
+  /** Bounds the memory of a message in a mixed run, with its key and headers. */
+  private static final int MAX_MIXED_BYTES = 4 << 10;
+
+  /** A uniform run is cheaper to read, but a shorter one is not worth its own objects. */
+  private static final int MIN_UNIFORM_MESSAGES = 16;
+
   private static final int END_BYTES = 2;
+  private static final int MEMORY_BYTES = 2;
 
   // Narrow types, because a broker can have a hundred thousand runs.
   private final short firstSlot;
@@ -47,45 +58,54 @@ final class PackedMessages {
   private final byte @Nullable [] dictionary;
 
   private final @Nullable String key;
-  private final Headers headers;
+
+  /** Null in a mixed run. */
+  private final @Nullable Headers headers;
+
   private final QoS qos;
   private final long ttlMillis;
 
-  /** What each message counts beside its payload. */
+  /** What each message of a uniform run counts beside its payload. */
   private final int overheadBytes;
 
   /** Keeps the inflated payloads until the next collection, for the reader's next message. */
   private volatile @Nullable WeakReference<byte[]> inflated;
 
-  private PackedMessages(@Nullable Object[] slots, int from, int to, int payloadBytes) {
+  private PackedMessages(@Nullable Object[] slots, int from, int to, boolean mixed) {
     Message first = at(slots, from);
     firstSlot = (short) from;
     count = (short) (to - from);
     dictionary = null;
-    key = first.keyOrNull();
-    headers = first.headers();
+    key = mixed ? null : first.keyOrNull();
+    headers = mixed ? null : first.headers();
     qos = first.qos();
     ttlMillis = first.ttlMillis();
     overheadBytes = first.memoryBytes() - first.size();
     long earliest = Long.MAX_VALUE;
     long latest = 0;
+    int maxBytes = 0;
     for (int slot = from; slot < to; slot++) {
+      maxBytes += maxBytes(at(slots, slot), mixed);
       earliest = Math.min(earliest, at(slots, slot).createdMillis());
       latest = Math.max(latest, at(slots, slot).createdMillis());
     }
     earliestMillis = earliest;
     timeBytes = (byte) PackedNumbers.width(latest - earliest);
     int start = entry(count);
-    bytes = new byte[start + payloadBytes];
-    ByteBuffer out = ByteBuffer.wrap(bytes).position(start);
+    byte[] all = new byte[start + maxBytes];
+    ByteBuffer out = ByteBuffer.wrap(all).position(start);
     Message.PayloadReader append = out::put;
     for (int i = 0; i < count; i++) {
       Message message = at(slots, from + i);
+      if (mixed) {
+        PackedMetadata.write(message, out);
+        PackedNumbers.write(all, entry(i + 1) - MEMORY_BYTES, MEMORY_BYTES, message.memoryBytes());
+      }
       message.readPayload(append);
-      PackedNumbers.write(bytes, entry(i), END_BYTES, out.position() - start);
-      PackedNumbers.write(
-          bytes, entry(i) + END_BYTES, timeBytes, message.createdMillis() - earliest);
+      PackedNumbers.write(all, entry(i), END_BYTES, out.position() - start);
+      PackedNumbers.write(all, entry(i) + END_BYTES, timeBytes, message.createdMillis() - earliest);
     }
+    bytes = out.hasRemaining() ? Arrays.copyOf(all, out.position()) : all;
   }
 
   private PackedMessages(PackedMessages plain, byte[] deflated, byte[] dictionary) {
@@ -115,24 +135,37 @@ final class PackedMessages {
     int packedBytes = 0;
     int start = from;
     while (start < to) {
-      int end = start + 1;
-      if (slots[start] instanceof Message first && isPackable(first)) {
-        int payloadBytes = first.size();
-        while (end < to
-            && slots[end] instanceof Message next
-            && continues(first, next)
-            && payloadBytes + next.size() <= MAX_RUN_BYTES) {
-          payloadBytes += next.size();
-          end++;
-        }
-        if (end - start > 1) {
-          Arrays.fill(slots, start, end, new PackedMessages(slots, start, end, payloadBytes));
-          packedBytes += payloadBytes;
-        }
+      int uniformEnd = runEnd(slots, start, to, false);
+      int end =
+          uniformEnd == to || uniformEnd - start >= MIN_UNIFORM_MESSAGES
+              ? uniformEnd
+              : Math.max(uniformEnd, runEnd(slots, start, to, true));
+      if (end - start > 1) {
+        var run = new PackedMessages(slots, start, end, end > uniformEnd);
+        Arrays.fill(slots, start, end, run);
+        packedBytes += run.start(run.count);
       }
-      start = end;
+      start = Math.max(end, start + 1);
     }
     return packedBytes;
+  }
+
+  /** Returns the end of the longest run of a kind that begins at a slot. */
+  private static int runEnd(@Nullable Object[] slots, int from, int to, boolean mixed) {
+    int end = from;
+    int room = MAX_RUN_BYTES;
+    while (end < to
+        && slots[end] instanceof Message next
+        && continues(at(slots, from), next, mixed)
+        && maxBytes(next, mixed) <= room) {
+      room -= maxBytes(next, mixed);
+      end++;
+    }
+    return end;
+  }
+
+  private static int maxBytes(Message message, boolean mixed) {
+    return mixed ? message.memoryBytes() : message.size();
   }
 
   private static boolean isPackable(Message message) {
@@ -141,11 +174,15 @@ final class PackedMessages {
         && message.referenceOrNull() == null;
   }
 
-  private static boolean continues(Message first, Message next) {
+  private static boolean continues(Message first, Message next, boolean mixed) {
     return isPackable(next)
         && first.qos() == next.qos()
         && first.ttlMillis() == next.ttlMillis()
-        && Objects.equals(first.keyOrNull(), next.keyOrNull())
+        && (mixed ? next.memoryBytes() <= MAX_MIXED_BYTES : haveEqualMetadata(first, next));
+  }
+
+  private static boolean haveEqualMetadata(Message first, Message next) {
+    return Objects.equals(first.keyOrNull(), next.keyOrNull())
         && areEqualInOrder(first.headers(), next.headers());
   }
 
@@ -191,10 +228,13 @@ final class PackedMessages {
     int index = index(slot);
     byte[] source = dictionary == null ? bytes : inflated(dictionary);
     int first = dictionary == null ? entry(count) : 0;
-    return Message.builder(
-            Arrays.copyOfRange(source, first + start(index), first + start(index + 1)))
-        .key(key)
-        .headers(headers)
+    int from = first + start(index);
+    int to = first + start(index + 1);
+    Message.Builder message =
+        headers == null
+            ? PackedMetadata.read(ByteBuffer.wrap(source, from, to - from))
+            : Message.builder(Arrays.copyOfRange(source, from, to)).key(key).headers(headers);
+    return message
         .qos(qos)
         .ttlMillis(ttlMillis)
         .createdMillis(createdMillis(slot))
@@ -218,7 +258,9 @@ final class PackedMessages {
   /** Returns {@link Message#memoryBytes} of the message that was in a slot. */
   int memoryBytes(int slot) {
     int index = index(slot);
-    return overheadBytes + start(index + 1) - start(index);
+    return headers == null
+ ? (int) PackedNumbers.read(bytes, entry(index + 1) - MEMORY_BYTES, MEMORY_BYTES)
+ : overheadBytes + start(index + 1) - start(index);
   }
 
   QoS qos() {
@@ -231,7 +273,7 @@ final class PackedMessages {
 
   /** Returns where a message's entry begins; for {@code count}, where the payloads begin. */
   private int entry(int index) {
-    return index * (END_BYTES + timeBytes);
+    return index * (END_BYTES + timeBytes + (headers == null ? MEMORY_BYTES : 0));
   }
 
   /** Returns where a payload begins among the plain payloads; for {@code count}, their length. */

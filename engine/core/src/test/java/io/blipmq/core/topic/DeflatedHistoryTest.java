@@ -211,6 +211,34 @@ final class DeflatedHistoryTest {
     assertThat((byte[]) field(field(chunk, "arrivals"), "distances")).hasSize(256 * seed);
   }
 
+  @Test
+  void keysAndHeadersThatDifferAreDeflatedAndComeBackWhole() {
+    List<String> texts = List.of("", "caf\u00e9", "\u6e29\u5ea6", "\ud800", "\0", "x".repeat(900));
+    Random random = new Random(1);
+    Chunk chunk = new Chunk(0, 256, 0, 0, 0);
+    for (int at = 0; at < 256; at++) {
+      Message.Builder message = Message.builder(at % 9 == 0 ? "" : reading("t", at));
+      message.key(random.nextBoolean() ? null : texts.get(random.nextInt(texts.size())));
+      for (int i = at == 100 ? 70 : random.nextInt(3); i > 0; i--) {
+        message.header("h" + i, texts.get(random.nextInt(texts.size())));
+      }
+      chunk.put(at, message.createdMillis(1 + at).build(), 0);
+    }
+    List<Object> before = answers(chunk);
+
+    chunk.pack(0, 256);
+    assertThat(answers(chunk)).isEqualTo(before);
+    PayloadDeflater deflater = new PayloadDeflater();
+    chunk.deflate(0, 256, deflater);
+    deflater.rest();
+
+    assertThat(answers(chunk)).isEqualTo(before);
+    assertThat((Object[]) field(chunk, "messages"))
+        .filteredOn(run -> run instanceof Message || field(run, "dictionary") == null)
+        .as("only the message with very large headers stays plain")
+        .containsExactly(chunk.message(100));
+  }
+
   private static List<Object> answers(Chunk chunk) {
     List<Object> all = new ArrayList<>();
     for (long at = chunk.base; at < chunk.end; at++) {
@@ -219,6 +247,7 @@ final class DeflatedHistoryTest {
       Message message = chunk.message(at);
       if (message != null) {
         all.addAll(List.of(message.buffer(), message.key(), message.qos()));
+        message.headers().forEach(all::add);
         all.addAll(List.of(message.createdMillis(), message.memoryBytes()));
       }
     }
