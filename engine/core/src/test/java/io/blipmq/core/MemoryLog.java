@@ -34,6 +34,7 @@ public final class MemoryLog implements MessageLog {
   private volatile BiConsumer<LogRecord, Runnable> aroundAppend = (_, append) -> append.run();
   private volatile boolean delaysRefused;
   private volatile boolean checkpointDue;
+  private volatile long damagedOffset = -1;
   private int reads;
   private int messagesRead;
   private volatile boolean olderMember;
@@ -143,9 +144,12 @@ public final class MemoryLog implements MessageLog {
     List<Long> offsets = new ArrayList<>();
     List<Message> messages = new ArrayList<>();
     List<Long> arrivals = new ArrayList<>();
+    List<Long> lost = List.of();
     long bytes = 0;
     for (LogRecord record : records()) {
-      if (bytes < request.maxBytes()) {
+      if (record instanceof LogRecord.Publish publish && publish.firstOffset() == damagedOffset) {
+        lost = List.of(damagedOffset, damagedOffset + publish.messages().size());
+      } else if (bytes < request.maxBytes()) {
         int before = messages.size();
         collect(record, request, offsets, messages);
         for (Message message : messages.subList(before, messages.size())) {
@@ -164,7 +168,12 @@ public final class MemoryLog implements MessageLog {
             messages.size(),
             next,
             1,
-            List.of()));
+            lost));
+  }
+
+  /** Makes the record that begins at an offset unreadable. For a log with one partition. */
+  public void damage(long offset) {
+    damagedOffset = offset;
   }
 
   private static long arrival(LogRecord record) {

@@ -10,10 +10,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run of consecutive small messages with the same QoS and TTL, stored in one
- * array. The garbage collector then copies two objects for the run, instead of two or more for each
- * message. Immutable, and all fields but a cache are final, so a reader that finds it without a
- * lock sees it complete.
+ * A run of consecutive small messages with the same QoS and TTL, stored in one array. The garbage
+ * collector then copies two objects for the run, instead of two or more for each message.
+ * Immutable, and all fields but a cache are final, so a reader that finds it without a lock sees it
+ * complete.
  *
  * <pre>
  *   for each message: end of its payload (2 bytes), time after the earliest (0 to 8) │ the payloads
@@ -234,11 +234,7 @@ final class PackedMessages {
         headers == null
             ? PackedMetadata.read(ByteBuffer.wrap(source, from, to - from))
             : Message.builder(Arrays.copyOfRange(source, from, to)).key(key).headers(headers);
-    return message
-        .qos(qos)
-        .ttlMillis(ttlMillis)
-        .createdMillis(createdMillis(slot))
-        .build();
+    return message.qos(qos).ttlMillis(ttlMillis).createdMillis(createdMillis(slot)).build();
   }
 
   private byte[] inflated(byte[] shared) {
@@ -259,8 +255,8 @@ final class PackedMessages {
   int memoryBytes(int slot) {
     int index = index(slot);
     return headers == null
- ? (int) PackedNumbers.read(bytes, entry(index + 1) - MEMORY_BYTES, MEMORY_BYTES)
- : overheadBytes + start(index + 1) - start(index);
+        ? (int) PackedNumbers.read(bytes, entry(index + 1) - MEMORY_BYTES, MEMORY_BYTES)
+        : overheadBytes + start(index + 1) - start(index);
   }
 
   QoS qos() {

@@ -119,6 +119,29 @@ final class GapTest extends BacklogFixture {
     assertThat(afterLoss(away, refusal)).containsExactly("next");
   }
 
+  @ParameterizedTest(name = "away: {0}")
+  @ValueSource(booleans = {false, true})
+  void aDamagedRecordIsToldInItsPlace(boolean away) {
+    log().damage(500);
+    assertThat(afterLoss(away, () -> publish("o/a", 0, 3_000)))
+        .map(event -> event.replace("?", ""))
+        .containsSequence("499", "GAP", "501")
+        .hasSize(3_000);
+  }
+
+  @Test
+  void aMessageThatExpiresWhileItIsKeptForDeliveryIsAPossibleGap() {
+    var options = unnamed().withCapacity(2).withOverflow(OverflowPolicy.DROP_NEW);
+    Page page = new Page(options, "t").connect(engine);
+    for (int i = 0; i < 200; i++) {
+      engine.publish("t", brief("" + i).toBuilder().qos(QoS.AT_MOST_ONCE).build());
+    }
+    assertThat(page.read(1)).containsExactly("GAP", "0");
+    engine.advance(Duration.ofSeconds(2));
+
+    assertThat(page.read()).containsExactly("GAP?");
+  }
+
   @Test
   void theCapacity() {
     Page page = new Page(unnamed().withCapacity(2), "t").connect(engine);

@@ -2,17 +2,22 @@ package io.blipmq.core.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
+import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.ArrivalMark;
 import io.blipmq.core.topic.Missed;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class EpochsTest {
@@ -117,6 +122,60 @@ class EpochsTest {
     Epochs.Resumption resumed = epochs().resume(bookmark.epoch, bookmark.mark, "t");
     assertThat(resumed.missed()).isEqualTo(Missed.POSSIBLE);
     assertThat(resumed.mark()).isEqualTo(bookmark.mark);
+  }
+
+  @Test
+  void aCleanRestartRemembersThatRemovalsWereForgotten() {
+    Bookmark bookmark = bookmark();
+    for (int i = 0; i <= RemovedTopics.MAX_ENTRIES; i++) {
+      engine.publish("t/" + i, "m");
+      engine.broker.admin().delete("t/" + i);
+    }
+    stopAndStart();
+
+    assertThat(missed(bookmark, "t/0")).isEqualTo(Missed.POSSIBLE);
+    assertThat(missed(bookmark, "t/1")).isEqualTo(Missed.CERTAIN);
+  }
+
+  @Test
+  void aCleanStopIsNotTrustedOnAnUnhealthyLog() {
+    Bookmark bookmark = bookmark();
+    engine.broker.close();
+    MemoryLog damaged = log.crash(0);
+    damaged.failWith(new BlipException.StorageFailed("a segment is damaged"));
+    open(damaged);
+
+    assertThat(missed(bookmark, "t")).isEqualTo(Missed.POSSIBLE);
+  }
+
+  @Test
+  void aCleanStopIsNotTrustedIfRecordsFollowIt() {
+    Bookmark bookmark = bookmark();
+    engine.broker.close();
+    List<LogRecord> records = new ArrayList<>(log.records());
+    records.add(new LogRecord.TopicCreated(1, "t", TopicOptions.defaults()));
+    open(new MemoryLog(records));
+
+    assertThat(missed(bookmark, "t")).isEqualTo(Missed.POSSIBLE);
+  }
+
+  @Test
+  void aPowerCutRightAfterAStartIsNotTakenForTheCleanStopBeforeIt() {
+    Bookmark bookmark = bookmark();
+    engine.broker.close();
+    MemoryLog next = log.crash(0);
+    // This log stores nothing until it gets the empty record for which a start waits.
+    next.aroundAppend((record, append) -> {
+      append.run();
+      if (record instanceof LogRecord.DedupIds) {
+        next.settle();
+      }
+    });
+    try (var _ = Broker.open(engine.config, Optional.of(next), Environment.system())) {
+      open(next.crash(0));
+    }
+
+    assertThat(missed(bookmark, "t")).isEqualTo(Missed.POSSIBLE);
   }
 
   @Test

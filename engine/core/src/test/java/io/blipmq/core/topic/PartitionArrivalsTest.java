@@ -195,6 +195,18 @@ class PartitionArrivalsTest {
   }
 
   @Test
+  void aHoleIsAGapAsSoonAsItsEvictionHasBegun() {
+    ArrivalMark mark = now();
+    publish(20);
+    restartFromCheckpoint();
+    assertThat(partition().arrivals().missed(0, 16, mark)).isEqualTo(Missed.NONE);
+    partition().evict(16);
+
+    assertThat(partition().firstKept()).isZero();
+    assertThat(partition().arrivals().missed(0, 16, mark)).isEqualTo(Missed.CERTAIN);
+  }
+
+  @Test
   void damageIsAGap() {
     ArrivalMark mark = now();
     publish(20);
