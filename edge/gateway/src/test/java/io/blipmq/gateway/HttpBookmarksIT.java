@@ -210,6 +210,21 @@ final class HttpBookmarksIT {
   }
 
   @Test
+  void aPageLearnsOfALostTopicAndGetsTheValueOfAGainedOne() {
+    retain("a", "a1");
+    retain("b", "b1");
+    String narrow = token("\"t/a\"");
+    try (RawHttp probe = RawHttp.connect(server.port(), 4_096)) {
+      probe.send("HEAD /api/v1/events?topics=t/a,t/b&removals=true HTTP/1.0\r\n");
+      probe.send(narrow.replace("access_token=", "Authorization: Bearer ") + "\r\n\r\n");
+      assertThat(probe.head()).contains("403 Forbidden");
+    }
+    String id = read("events?removals=true&" + narrow, "", "syncing", "a1", "synced");
+
+    read("events?removals=true&" + token("\"t/+\""), id, "syncing", "a1", "b1", "synced");
+  }
+
+  @Test
   void aStreamThatIsCutAmongTheRetainedValuesGetsThemAgain() {
     String target = ALL + "?retained=true&after=";
     retain("a", "a1");
