@@ -1,12 +1,15 @@
 package io.blipmq.journal;
 
+import io.blipmq.core.port.LogRecord;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32;
 
 /**
  * Blanks what differs between two runs in the bytes of a journal. A table entry without a creation
- * time of its own gets one from the real clock, and its record's checksum covers that.
+ * time of its own gets one from the real clock, and its record's checksum covers that. An epoch is
+ * a random number that no seed decides.
  */
 final class RepeatableBytes {
   private static final int LENGTH_AT = 8;
@@ -27,7 +30,7 @@ final class RepeatableBytes {
     ByteBuffer copy = ByteBuffer.allocate(written.length);
     long now = System.currentTimeMillis();
     for (int at = 0; at + Long.BYTES <= written.length; at++) {
-      if (isRecord(original, at) && written[at + HEADER_BYTES] != SEGMENTS_TYPE) {
+      if (isRecord(original, at) && isRepeatable(original, at)) {
         copy.put(at, written, at, HEADER_BYTES + original.getInt(at + LENGTH_AT));
         copy.putInt(at + CHECKSUM_AT, 0);
       }
@@ -36,6 +39,12 @@ final class RepeatableBytes {
       }
     }
     return copy.array();
+  }
+
+  private static boolean isRepeatable(ByteBuffer bytes, int at) {
+    ByteBuffer payload = bytes.slice(at + HEADER_BYTES, bytes.getInt(at + LENGTH_AT));
+    String text = StandardCharsets.ISO_8859_1.decode(payload).toString();
+    return payload.get(0) != SEGMENTS_TYPE && !text.contains(LogRecord.TablePut.EPOCHS);
   }
 
   private static boolean isRecord(ByteBuffer bytes, int at) {

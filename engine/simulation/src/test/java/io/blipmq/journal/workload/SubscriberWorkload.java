@@ -285,7 +285,8 @@ public final class SubscriberWorkload implements SimulationWorkload {
       options = options.withFilter("header." + ModelMessage.ID + " ^= '1'");
     }
     String name = "subscriber " + joined++;
-    SimulationTrace.say("%s follows %s with %s", name, patterns, options);
+    SimulationTrace.say(
+        "%s follows %s from %s with filter %s", name, patterns, options.start(), options.filter());
     return new ModelSubscriber(name, patterns, options, world, published);
   }
 
