@@ -1,6 +1,7 @@
 package io.blipmq.core;
 
 import io.blipmq.api.BrokerStats;
+import io.blipmq.api.internal.GuardedBy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,10 +21,20 @@ public final class ActivityHistory {
   private static final double MILLIS = 1e3;
 
   private final @Nullable Step[] ring = new Step[STEPS];
+
+  @GuardedBy("this")
   private @Nullable Step open;
+
+  @GuardedBy("this")
   private long openMillis;
+
+  @GuardedBy("this")
   private long openPublished;
+
+  @GuardedBy("this")
   private long openDelivered;
+
+  @GuardedBy("this")
   private long openDropped;
 
   /**

@@ -1,6 +1,7 @@
 package io.blipmq.core;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
@@ -24,6 +25,8 @@ final class ClockJumps {
   private final EngineClock clock;
   private final Table table;
   private final AtomicBoolean dueTimesChanged = new AtomicBoolean();
+
+  @GuardedBy("this")
   private long handled;
 
   ClockJumps(Registry registry) {

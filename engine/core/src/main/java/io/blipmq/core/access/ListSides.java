@@ -3,6 +3,7 @@ package io.blipmq.core.access;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.Serials;
 import io.blipmq.core.topic.MemoryBudget;
@@ -44,14 +45,30 @@ final class ListSides implements MessageLog.AppendListener {
   private final Table table;
   private final MemoryBudget budget;
   private final String prefix;
+
+  @GuardedBy("this")
   private final List<Run> lefts = new ArrayList<>(0);
+
+  @GuardedBy("this")
   private final List<Run> rights = new ArrayList<>(0);
+
   private final StringBuilder row = new StringBuilder(0);
+
+  @GuardedBy("this")
   private long rowStart;
+
+  @GuardedBy("this")
   private long runStart;
+
+  @GuardedBy("this")
   private char side = NONE;
+
+  @GuardedBy("this")
   private long end;
+
+  @GuardedBy("this")
   private boolean deleted;
+
   private volatile int countedRuns;
   private volatile long leftEnd;
   private volatile long rightEnd;
@@ -129,6 +146,7 @@ final class ListSides implements MessageLog.AppendListener {
     }
   }
 
+  @GuardedBy("this")
   private void begin(long offset, char next) {
     if (next == side) {
       return;
@@ -148,6 +166,7 @@ final class ListSides implements MessageLog.AppendListener {
     unwritten = true;
   }
 
+  @GuardedBy("this")
   private void write() {
     if (unwritten && !row.isEmpty()) {
       unwritten = false;
@@ -160,6 +179,7 @@ final class ListSides implements MessageLog.AppendListener {
   }
 
   /** Forgets the runs from this offset on: the journal refused them, so the offsets are reused. */
+  @GuardedBy("this")
   private void takeBack(long offset) {
     for (List<Run> runs : List.of(lefts, rights)) {
       while (!runs.isEmpty() && runs.getLast().to() > offset) {
@@ -174,12 +194,14 @@ final class ListSides implements MessageLog.AppendListener {
     }
   }
 
+  @GuardedBy("this")
   private void startOver(long offset) {
     rows().tailMap(offset, false).keySet().forEach(start -> table.remove(key(start), Table.NOBODY));
     row.setLength(0);
     side = UNKNOWN;
   }
 
+  @GuardedBy("this")
   private void add(boolean left, long from, long to) {
     List<Run> runs = left ? lefts : rights;
     if (!runs.isEmpty() && runs.getLast().to() == from) {
@@ -195,6 +217,7 @@ final class ListSides implements MessageLog.AppendListener {
     count();
   }
 
+  @GuardedBy("this")
   private void count() {
     int runs = lefts.size() + rights.size();
     if (runs != countedRuns) {

@@ -2,6 +2,7 @@ package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.delivery.Lease;
 import io.blipmq.core.delivery.LeaseClaim;
@@ -66,6 +67,7 @@ public final class Receipts {
   private final SequencedSet<Delivery> returned = new LinkedHashSet<>();
 
   /** Null until the first receipt; guarded by this object. */
+  @GuardedBy("this")
   private @Nullable Mac mac;
 
   /** Creates an instance that lets up to {@code maxOwners} requests have unsettled messages. */

@@ -2,6 +2,7 @@ package io.blipmq.core.access;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.access.ListSides.Run;
 import io.blipmq.core.delivery.Lease;
 import io.blipmq.core.delivery.Leases;
@@ -91,6 +92,7 @@ public final class TopicList {
   /** The last page that was read backwards. This and the next field are written under the lock. */
   private volatile @Nullable ListPage page;
 
+  @GuardedBy("this")
   private CompletableFuture<@Nullable BlipException> reading =
       CompletableFuture.completedFuture(null);
 

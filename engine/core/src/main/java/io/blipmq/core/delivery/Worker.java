@@ -1,5 +1,6 @@
 package io.blipmq.core.delivery;
 
+import io.blipmq.api.internal.GuardedBy;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -11,8 +12,13 @@ import java.util.Set;
  */
 public final class Worker {
   private final boolean embedded;
+
+  @GuardedBy("this")
   private final Set<Isolation> waiting = new HashSet<>();
+
+  @GuardedBy("this")
   private boolean hasSuspect;
+
   private volatile boolean lost;
 
   private Worker(boolean embedded) {

@@ -1,6 +1,7 @@
 package io.blipmq.core.keyspace;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.delivery.LeaseWaiter;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +18,13 @@ final class KeyWait {
   private volatile boolean watchSpent;
 
   // Guarded by this lock, which comes after that of the watches.
+  @GuardedBy("this")
   private @Nullable ListQueue queue;
+
+  @GuardedBy("this")
   private @Nullable LeaseWaiter waiter;
+
+  @GuardedBy("this")
   private boolean ended;
 
   KeyWait(Lists lists, String key, String owner, Runnable wake) {

@@ -1,6 +1,7 @@
 package io.blipmq.core.keyspace;
 
 import io.blipmq.api.StartPosition;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.Completion;
@@ -36,7 +37,11 @@ public final class Stream {
   private final DeletedEntries deleted;
   private final EntryReader reader;
   private final Map<String, Group> groups = new ConcurrentHashMap<>();
+
+  @GuardedBy("this")
   private long nextTrimNanos;
+
+  @GuardedBy("this")
   private boolean skippedTrim;
 
   Stream(Streams streams, BrokerTopic topic) {

@@ -3,6 +3,7 @@ package io.blipmq.core.keyspace;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.Broker;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.port.Blocking;
@@ -27,6 +28,8 @@ final class Watches {
   private final Broker broker;
   private final Map<String, Set<Runnable>> byTopic = new ConcurrentHashMap<>();
   private final AtomicBoolean scheduled = new AtomicBoolean();
+
+  @GuardedBy("this")
   private @Nullable ConsumerState watcher;
 
   Watches(Broker broker) {
@@ -63,6 +66,7 @@ final class Watches {
     }
   }
 
+  @GuardedBy("this")
   private Set<Runnable> end(String topic) {
     if (watcher != null) {
       broker.removeFilter(watcher, topic);

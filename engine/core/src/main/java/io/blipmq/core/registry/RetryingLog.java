@@ -2,6 +2,7 @@ package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Subscription;
@@ -54,20 +55,25 @@ public final class RetryingLog extends Timeout implements MessageLog {
   private final SharedReads sharedReads = new SharedReads();
 
   /** The latest change of each topic and group, until it is stored. Guarded by this. */
+  @GuardedBy("this")
   private final Map<Subject, Change> unrecorded = new HashMap<>();
 
   /** The changes that the log has refused, in order. Guarded by this. */
+  @GuardedBy("this")
   private final ArrayDeque<Change> refused = new ArrayDeque<>();
 
   /** The number of retries in progress, and the retries refused again. Guarded by this. */
+  @GuardedBy("this")
   private int underWay;
 
+  @GuardedBy("this")
   private final ArrayDeque<Change> cameBack = new ArrayDeque<>();
 
   /** The reason for refusing all other appends; null if no change awaits a retry. */
   private volatile @Nullable BlipException owed;
 
   /** Whether appends are refused permanently. Guarded by this. */
+  @GuardedBy("this")
   private boolean abandoned;
 
   public RetryingLog(MessageLog log, TimerWheel timers, LongSupplier nanos) {
@@ -250,6 +256,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   /** Queues a refused change for a retry. Requires the monitor. */
+  @GuardedBy("this")
   private void keep(Change change, BlipException reason) {
     if (owed == null) {
       owed = reason;
@@ -263,6 +270,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   /** Ends a round of retries once all of them are answered. Requires the monitor. */
+  @GuardedBy("this")
   private void endRound() {
     if (underWay > 0 || abandoned) {
       return;

@@ -5,6 +5,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionSettings;
@@ -61,6 +62,7 @@ public final class TopicRegistry {
   private final Numbering numbering;
 
   /** The number of messages published to deleted topics. Guarded by this, as is topic removal. */
+  @GuardedBy("this")
   private long publishedToGone;
 
   TopicRegistry(Registry registry, Optional<RetryingLog> log, TopicRules rules) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.runtime;
 
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.spi.Logger;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -63,9 +64,16 @@ public final class EngineClock {
   private volatile boolean replaying;
 
   // Guarded by this.
+  @GuardedBy("this")
   private int periodsOfThisRun;
+
+  @GuardedBy("this")
   private long periodStartMillis;
+
+  @GuardedBy("this")
   private long lastCheckMillis;
+
+  @GuardedBy("this")
   private long jumps;
 
   /**
@@ -142,6 +150,7 @@ public final class EngineClock {
     return jumps;
   }
 
+  @GuardedBy("this")
   private void closePeriod(long endMillis, long jumpMillis) {
     List<Period> all = new ArrayList<>(periods);
     all.add(new Period(periodStartMillis - SLACK_MILLIS, endMillis + SLACK_MILLIS, 0));
@@ -153,6 +162,7 @@ public final class EngineClock {
     keep(all);
   }
 
+  @GuardedBy("this")
   private void keep(List<Period> all) {
     if (all.size() > MAX_PERIODS) {
       mergeOldestPair(all);
@@ -162,6 +172,7 @@ public final class EngineClock {
   }
 
   /** Merges two periods with the same shift, so that a clock that flips needs no more room. */
+  @GuardedBy("this")
   private void mergeOldestPair(List<Period> all) {
     int thisRun = all.size() - periodsOfThisRun;
     for (int i = 0; i < all.size(); i++) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.runtime;
 
+import io.blipmq.api.internal.GuardedBy;
 import java.util.OptionalLong;
 
 /**
@@ -10,7 +11,11 @@ import java.util.OptionalLong;
 public final class ScheduledDeletion {
   private final long dueMillis;
   private final Runnable forget;
+
+  @GuardedBy("this")
   private OptionalLong firstLate = OptionalLong.empty();
+
+  @GuardedBy("this")
   private boolean begun;
 
   /**

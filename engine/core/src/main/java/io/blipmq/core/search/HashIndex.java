@@ -2,6 +2,7 @@ package io.blipmq.core.search;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.search.MessageFinder.Kind;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryPressure;
@@ -48,8 +49,10 @@ final class HashIndex {
   private final MemoryBudget budget;
 
   /** Ordered by last use, oldest first. */
+  @GuardedBy("this")
   private final Map<Key, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
 
+  @GuardedBy("this")
   private long bytes;
 
   private record Key(int topic, int partition, long base, Kind kind) {}
@@ -236,6 +239,7 @@ final class HashIndex {
     entry.chargedBytes = total;
   }
 
+  @GuardedBy("this")
   private Entry victimFor(Entry growing) {
     Entry deepest = growing;
     for (Entry other : entries.values()) {

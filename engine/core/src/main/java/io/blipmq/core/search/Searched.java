@@ -1,5 +1,6 @@
 package io.blipmq.core.search;
 
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.topic.Partition;
 
 /**
@@ -8,8 +9,13 @@ import io.blipmq.core.topic.Partition;
  * thread.
  */
 public final class Searched {
+  @GuardedBy("this")
   private int topic;
+
+  @GuardedBy("this")
   private int partition;
+
+  @GuardedBy("this")
   private long end;
 
   /** Returns the offset below which a partition has no match. */

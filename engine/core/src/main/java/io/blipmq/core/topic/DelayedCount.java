@@ -2,12 +2,15 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.internal.GuardedBy;
 
 /** Counts the delayed messages of one topic. Any thread. */
 final class DelayedCount {
   /** The messages that wait for their due time, and those whose publish is not confirmed yet. */
+  @GuardedBy("this")
   private int waiting;
 
+  @GuardedBy("this")
   private int underWay;
 
   synchronized void add(int messages) {

@@ -5,6 +5,7 @@ import io.blipmq.api.DedupStats;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +45,11 @@ public final class IdDeduplication {
   private final boolean enabled;
   private final long windowMillis;
   private final DedupWindow window;
+
+  @GuardedBy("this")
   private final Map<DedupId, CompletableFuture<Void>> pending = new HashMap<>();
+
+  @GuardedBy("this")
   private long duplicates;
 
   /** Creates an instance that remembers ids for this long; zero turns deduplication off. */

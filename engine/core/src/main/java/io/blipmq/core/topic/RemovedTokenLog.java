@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.spi.Logger;
 import java.util.function.LongSupplier;
 
@@ -9,7 +10,11 @@ public final class RemovedTokenLog {
   private static final long INTERVAL_NANOS = 10_000_000_000L;
 
   private final LongSupplier nanos;
+
+  @GuardedBy("this")
   private long nextNanos = Long.MIN_VALUE;
+
+  @GuardedBy("this")
   private long leftOut;
 
   public RemovedTokenLog(LongSupplier nanos) {

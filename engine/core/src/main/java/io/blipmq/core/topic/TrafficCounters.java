@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.DropStats;
 import io.blipmq.api.Rates;
+import io.blipmq.api.internal.GuardedBy;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
@@ -22,13 +23,17 @@ public final class TrafficCounters {
   private final Map<DropReason, LongAdder> drops = new EnumMap<>(DropReason.class);
 
   /** The last two samples; guarded by this. */
+  @GuardedBy("this")
   private Note older;
 
+  @GuardedBy("this")
   private Note newer;
 
   /** The number of missed messages at the last sample, and when that number last grew. */
+  @GuardedBy("this")
   private long missed;
 
+  @GuardedBy("this")
   private long missedNanos;
 
   private record Note(long published, long delivered, long nanos) {}
@@ -81,6 +86,7 @@ public final class TrafficCounters {
     }
   }
 
+  @GuardedBy("this")
   private void noteMissed(long nowNanos) {
     long now = sum(DropReason.CAPACITY) + sum(DropReason.RETENTION) + sum(DropReason.MEMORY);
     if (now > missed) {

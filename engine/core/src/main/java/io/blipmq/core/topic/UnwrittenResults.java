@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.MessageLog.Margin;
 import java.util.HashMap;
@@ -37,13 +38,19 @@ public final class UnwrittenResults {
   /** A round passes over this many results that do not fit, for the sake of smaller ones. */
   private static final int MAX_REFUSALS = 16;
 
+  @GuardedBy("this")
   private final SequencedMap<Id, Result> results = new LinkedHashMap<>();
 
   /** When the log last refused a result of each topic. A topic stays while its results wait. */
+  @GuardedBy("this")
   private final Map<BrokerTopic, Long> refusedNanos = new HashMap<>();
 
   private volatile boolean idle = true;
+
+  @GuardedBy("this")
   private long bytes;
+
+  @GuardedBy("this")
   private long abandoned;
 
   private record Id(BrokerTopic topic, String subject) {}

@@ -19,7 +19,7 @@
  *
  * <p>A publisher does the topic's work on its own thread, and the log's thread makes QoS 1 messages
  * visible. A partition's lock covers only its writers; readers do not take it. A thread that holds
- * it takes no other lock of the engine, but a subscription may take it while holding its own.
+ * it never calls a subscription, but a subscription may take it while holding its own.
  *
  * <p>History that every reader has passed becomes {@code PackedMessages}: the {@code HistoryPacker}
  * packs and deflates it on the timer thread, and any thread unpacks it. The subpackages {@code

@@ -6,6 +6,7 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.ScheduleStatus;
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.MessageLog.AppendListener;
@@ -39,11 +40,19 @@ final class RunningSchedule extends Timeout {
   private @Nullable Instant last;
 
   /** The first due time for which no message has been published yet. */
+  @GuardedBy("this")
   private Instant next;
 
+  @GuardedBy("this")
   private @Nullable String problem;
+
+  @GuardedBy("this")
   private boolean publishing;
+
+  @GuardedBy("this")
   private boolean paused;
+
+  @GuardedBy("this")
   private boolean stopped;
 
   RunningSchedule(
@@ -94,6 +103,7 @@ final class RunningSchedule extends Timeout {
     return problem == null || paused ? status : status.withProblem(problem);
   }
 
+  @GuardedBy("this")
   private void sleep(long millis) {
     if (!stopped) {
       long nanos = Math.clamp(millis, 0, MAX_SLEEP_MILLIS) * 1_000_000;
