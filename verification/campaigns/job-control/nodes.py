@@ -19,7 +19,7 @@ class Nodes:
     """One broker or a cluster, which runs until the stack closes."""
 
     def __init__(self, stack: ExitStack, count: int) -> None:
-        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="blipmq-steering-")))
+        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="blipmq-job-control-")))
         self.brokers = [
             BrokerProcess(stack, self.folder / f"n{index}", BLIPMQ_METRICS_ENABLED="false") for index in range(count)
         ]
