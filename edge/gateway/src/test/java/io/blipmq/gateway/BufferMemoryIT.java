@@ -66,7 +66,7 @@ final class BufferMemoryIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"JSON lines", "native", "MQTT", "HTTP body", "WebSocket"})
-  void whoStopsInTheMiddleIsClosedAndNobodyElse(String protocol) {
+  void closesOnlyTheClientThatStopsHalfway(String protocol) {
     var bytes = new ByteArrayOutputStream();
     bytes.writeBytes(BEGINNINGS.get(protocol));
     bytes.writeBytes(new byte[HALF]);
@@ -74,12 +74,12 @@ final class BufferMemoryIT {
   }
 
   @Test
-  void whoStopsInTheMiddleOfManyHeadersIsClosedAndNobodyElse() {
+  void closesOnlyTheClientThatStopsAmongManyHeaders() {
     stopsInTheMiddle(ascii("GET / HTTP/1.1\r\nHost: a\r\n" + "a:b\r\n".repeat(2_500)));
   }
 
   @Test
-  void whoStopsInTheMiddleOfAFlatBufferIsClosedAndNobodyElse() {
+  void closesOnlyTheClientThatStopsInsideAFlatBuffer() {
     byte[] whole = Buffers.command(Buffers.PUB, "t", "x".repeat(WHOLE));
     byte[] half = ByteBuffer.allocate(HALF).putInt(whole.length).put(whole, 0, HALF - 4).array();
     stopsInTheMiddle(half);

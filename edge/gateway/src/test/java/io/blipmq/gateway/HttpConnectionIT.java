@@ -76,7 +76,7 @@ final class HttpConnectionIT {
   }
 
   @Test
-  void whoAsksFirstIsToldToGoOnOrNot() {
+  void tellsAClientWhetherToContinue() {
     try (RawHttp raw = connect()) {
       raw.send(post(T + "/messages", "Content-Length: 1\r\nExpect: 100-continue\r\n", ""));
       assertThat(raw.head()).startsWith("HTTP/1.1 100 ");

@@ -203,7 +203,7 @@ final class HttpEventsIT {
   }
 
   @Test
-  void whoFollowsAndDoesNotReadIsClosedAndHurtsNobody() {
+  void closesAStalledFollowerWithoutAffectingOthers() {
     try (RunningGateway hasty =
             RunningGateway.start(config ->
                 config.withHttp(

@@ -349,7 +349,7 @@ final class HttpMessagesIT {
   }
 
   @Test
-  void whoIsGoneWhileWaitingTakesNothingWithHim() {
+  void aClientThatLeavesWhileWaitingTakesNoMessage() {
     group();
     try (RawHttp gone = RawHttp.connect(server.port())) {
       gone.request("POST " + T + "/receive?group=g&wait=60s");

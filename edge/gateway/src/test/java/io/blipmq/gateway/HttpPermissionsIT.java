@@ -146,7 +146,7 @@ final class HttpPermissionsIT {
   }
 
   @Test
-  void whoWatchesSeesEveryFigureButNoMessageAndChangesNothing() {
+  void aWatcherSeesFiguresButNoMessagesAndChangesNothing() {
     Principal watcher =
         new Principal("watcher", Permissions.of(List.of(), List.of(), false).withWatch(true));
     try (RunningGateway watched = RunningGateway.with(keys.withoutKey(watcher), config -> config);
@@ -190,7 +190,7 @@ final class HttpPermissionsIT {
   }
 
   @Test
-  void whoManagesSeesNoPayloadsOfDelayedMessages() {
+  void aManagerSeesNoPayloadsOfDelayedMessages() {
     String[] later = {"Authorization", "Bearer all", "Blipmq-Delay-Ms", "600000"};
     http.post(T + "in%2Fa/messages", "secret", later).expect(200);
     for (String path : List.of("/api/v1/delayed", T + "in%2Fa/delayed")) {
@@ -212,7 +212,7 @@ final class HttpPermissionsIT {
   }
 
   @Test
-  void whoMayReadAGroupMayMakeAndMoveIt() {
+  void aReaderMayCreateAndMoveItsGroup() {
     http.send("PUT", T + "out%2Fa/groups/g", "", SOME).expect(204);
     http.post(T + "out%2Fa/groups/g/seek", "{\"from\":\"earliest\"}", SOME).expect(204);
     refused("PUT", T + "in%2Fa/groups/g", "", SOME);

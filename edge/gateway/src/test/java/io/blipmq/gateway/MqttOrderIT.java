@@ -82,7 +82,7 @@ final class MqttOrderIT {
 
   @ParameterizedTest(name = "restart: {0}")
   @ValueSource(booleans = {false, true})
-  void whoSubscribesAgainGetsTheRetainedMessageBehindItsBacklog(boolean restart) {
+  void resubscribingSendsTheRetainedMessageAfterTheBacklog(boolean restart) {
     client("panel", false).subscribe("t/#", "01").disconnect();
     MqttPeer writer = client("writer", true);
     for (int i = 1; i <= 3; i++) {

@@ -117,7 +117,7 @@ final class PermissionsIT {
   }
 
   @Test
-  void whoMayOnlyReadCannotStopPublishers() {
+  void aReaderCannotStopPublishers() {
     SubscribeOptions one = SubscribeOptions.group("g").withCapacity(1);
     try (Peer reader = peer("some")) {
       denied(reader, subscribe("out/a", one.withOverflow(OverflowPolicy.BLOCK)));
@@ -129,7 +129,7 @@ final class PermissionsIT {
   }
 
   @Test
-  void whoMayOnlyReadCannotMakeATopicsLimitTighter() {
+  void aReaderCannotTightenATopicsLimit() {
     TopicOptions blocks = TopicOptions.defaults().withOverflow(OverflowPolicy.BLOCK);
     server.broker().admin().create("out/a", blocks);
     SubscribeOptions plain = SubscribeOptions.group("g");

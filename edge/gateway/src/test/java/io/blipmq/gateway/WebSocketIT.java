@@ -107,7 +107,7 @@ final class WebSocketIT {
   }
 
   @Test
-  void whoIsGoneLeavesNothing() {
+  void aDisconnectedClientLeavesNothingBehind() {
     try (WebSocketPeer peer = lines()) {
       assertThat(peer.text(SUBSCRIBE).next()).isEqualTo(SUCCESS);
       peer.socket().abort();
@@ -174,7 +174,7 @@ final class WebSocketIT {
   }
 
   @Test
-  void whoSaysNothingAfterTheHandshakeIsClosed() {
+  void closesAClientThatIsSilentAfterTheHandshake() {
     try (RunningGateway hasty =
             RunningGateway.start(config -> config.withHelloDeadline(Duration.ofMillis(300)));
         WebSocketPeer peer = WebSocketPeer.open(hasty.port(), "/ws", LINES)) {

@@ -166,7 +166,7 @@ class MemoryTest {
   }
 
   @Test
-  void whoSettlesNothingIsGivenNoMoreThanMemoryHasRoomFor() {
+  void memoryLimitsAConsumerThatSettlesNothing() {
     SubscribeOptions all =
         SubscribeOptions.group("g").from(new StartPosition.Earliest()).withPrefetch(1 << 20);
     engine.reader("t", all).close();

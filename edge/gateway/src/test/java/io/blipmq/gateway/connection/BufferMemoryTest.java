@@ -45,7 +45,7 @@ final class BufferMemoryTest {
   }
 
   @Test
-  void whoStoppedFirstIsClosedFirst() {
+  void closesTheLongestStalledConnectionFirst() {
     Peer first = new Peer().holds(7_000);
     Peer second = new Peer().holds(7_000);
     Peer third = new Peer().holds(7_000);
@@ -72,7 +72,7 @@ final class BufferMemoryTest {
   }
 
   @Test
-  void whoGoesOnIsSpared() {
+  void keepsAConnectionThatMakesProgress() {
     Peer first = new Peer().holds(7_000);
     Peer second = new Peer().holds(7_000);
     first.holds(0).holds(7_000);
@@ -83,7 +83,7 @@ final class BufferMemoryTest {
   }
 
   @Test
-  void whatAClosedConnectionHeldIsThereAgain() {
+  void releasesTheMemoryOfAClosedConnection() {
     for (int i = 0; i < 100; i++) {
       Peer peer = new Peer().holds(LIMIT);
       var _ = peer.channel.close();
@@ -94,7 +94,7 @@ final class BufferMemoryTest {
   }
 
   @Test
-  void littleDoesNotCount() {
+  void ignoresSmallBuffers() {
     for (int i = 0; i < 100; i++) {
       assertThat(new Peer().holds(1_000).isOpen()).isTrue();
     }

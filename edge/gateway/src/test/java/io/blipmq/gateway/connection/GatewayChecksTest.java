@@ -24,7 +24,7 @@ final class GatewayChecksTest {
   }
 
   @Test
-  void whoReadsNothingIsFoundAndNobodyElse() {
+  void reportsOnlyTheClientThatReadsNothing() {
     BufferMemory memory = new BufferMemory(1 << 20, stats);
     Check check = new ConnectionCheck(memory, Duration.ZERO);
     EmbeddedChannel reads = new EmbeddedChannel(new ChannelInboundHandlerAdapter());

@@ -476,7 +476,7 @@ final class StatusPagesTest {
   }
 
   @Test
-  void whoLeadsIsAskedByLoadBalancers() {
+  void tellsLoadBalancersWhichNodeLeads() {
     MessageLog.Health ok = MessageLog.Health.OK;
     for (Optional<ClusterView> cluster : List.of(SINGLE, Optional.of(LEADER))) {
       assertThat(StatusPages.leadership(ServerState.RUNNING, ok, cluster).status().code())

@@ -36,7 +36,7 @@ class BacklogTest extends BacklogFixture {
   }
 
   @Test
-  void whoeverReadsAtTheHeadNeedsNoLog() {
+  void aReaderAtTheHeadNeedsNoLog() {
     engine.reader("t", GROUP).close();
     Reader quick = engine.reader("t", SubscribeOptions.group("quick").withPrefetch(50));
     for (int i = 0; i < 5_000; i += 20) {
