@@ -60,19 +60,6 @@ public final class TimerWheel {
     }
   }
 
-  /** Moves a timeout if it is scheduled; returns false if it is not. */
-  boolean move(Timeout timeout, long atNanos) {
-    lock.lock();
-    try {
-      if (timeout.scheduled) {
-        schedule(timeout, atNanos);
-      }
-      return timeout.scheduled;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   public boolean isScheduled(Timeout timeout) {
     lock.lock();
     try {

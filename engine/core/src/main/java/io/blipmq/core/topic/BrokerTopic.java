@@ -340,14 +340,8 @@ public final class BrokerTopic implements TopicEntry {
 
   /**
    * Publishes the broker's own messages, which may be restricted to one group, repeat a
-   * deduplication id, or exceed the size limit.
+   * deduplication id, or exceed the size limit. {@link #partition} chooses the partition.
    */
-  public void publishOwn(Publication publication, PublishListener listener) {
-    publishOwn(
-        partition(publication.messages().get(0), publication.routing()), publication, listener);
-  }
-
-  /** Publishes the broker's own messages in a partition that {@link #partition} has chosen. */
   public void publishOwn(Partition partition, Publication publication, PublishListener listener) {
     PublishListener admitted = Admission.admit(rules, publication, listener);
     if (admitted != null) {
