@@ -81,7 +81,7 @@ final class Maintenance extends Timeout {
       attempt(this::sweepRetained);
       attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
-      rounds.next(registry.topics(), topic -> attempt(() -> tend(topic, pressure)));
+      rounds.next(registry.topics(), topic -> attempt(() -> maintain(topic, pressure)));
       HistoryPacker packing = packer;
       if (packing != null) {
         packing.endRound();
@@ -158,8 +158,8 @@ final class Maintenance extends Timeout {
     }
   }
 
-  private void tend(BrokerTopic topic, MemoryPressure pressure) {
-    topic.tend(pressure);
+  private void maintain(BrokerTopic topic, MemoryPressure pressure) {
+    topic.maintain(pressure);
     topic.evictOlderThan(historyAgeMillis);
     topic.note();
     HistoryPacker packing = packer;

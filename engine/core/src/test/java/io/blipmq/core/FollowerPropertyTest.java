@@ -96,7 +96,7 @@ class FollowerPropertyTest {
     }
 
     private static long usedBytes(Engine engine) {
-      engine.broker.topics().all().forEach(topic -> topic.tend(MemoryPressure.NONE));
+      engine.broker.topics().all().forEach(topic -> topic.maintain(MemoryPressure.NONE));
       return engine.broker.budget().usedBytes();
     }
 

@@ -82,7 +82,8 @@ final class WakeUpTest {
     whenTheClockIsRead.add(() -> {
       Thread other =
           Thread.ofPlatform()
-              .start(() -> broker.topics().all().forEach(topic -> topic.tend(MemoryPressure.NONE)));
+              .start(() ->
+                  broker.topics().all().forEach(topic -> topic.maintain(MemoryPressure.NONE)));
       assertThat(joins(other)).as("waits for nobody").isTrue();
       whenTheClockIsRead.add(() -> publishAfter(looksAtTheClock, fresh));
     });

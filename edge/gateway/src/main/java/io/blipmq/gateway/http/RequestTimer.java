@@ -18,7 +18,7 @@ final class RequestTimer {
   private final Channel channel;
   private final ChannelExecutor executor;
   private final Runnable expired;
-  private final Runnable look = this::look;
+  private final Runnable check = this::check;
   private long deadlineNanos;
   private long limitNanos;
   private boolean on;
@@ -85,10 +85,10 @@ final class RequestTimer {
   }
 
   private void schedule(long inNanos) {
-    timer = executor.schedule(look, inNanos, TimeUnit.NANOSECONDS);
+    timer = executor.schedule(check, inNanos, TimeUnit.NANOSECONDS);
   }
 
-  private void look() {
+  private void check() {
     timer = null;
     if (!on || !channel.isActive()) {
       return;

@@ -24,7 +24,7 @@ final class KeepAlive {
     this.silent = silent;
     heard();
     if (seconds > 0) {
-      look();
+      check();
     }
   }
 
@@ -32,12 +32,12 @@ final class KeepAlive {
     lastHeardNanos = executor.nanoTime();
   }
 
-  private void look() {
+  private void check() {
     long left = executor.nanosUntil(lastHeardNanos + limitNanos);
     if (left <= 0) {
       silent.run();
     } else {
-      timer = executor.schedule(this::look, left, TimeUnit.NANOSECONDS);
+      timer = executor.schedule(this::check, left, TimeUnit.NANOSECONDS);
     }
   }
 

@@ -49,7 +49,7 @@ final class QueueLimit extends Timeout {
   protected void fire() {
     Thread.startVirtualThread(() -> {
       try {
-        look();
+        check();
       } catch (BlipException e) {
         LOG.debug("event=queue_limit_failed reason=\"{}\"", e.getMessage());
       } finally {
@@ -58,7 +58,7 @@ final class QueueLimit extends Timeout {
     });
   }
 
-  private void look() {
+  private void check() {
     Map<Queue, Long> waiting = new HashMap<>();
     for (TopicStats topic : broker.awakeTopics()) {
       for (SubscriptionStats each : topic.subscriptions()) {

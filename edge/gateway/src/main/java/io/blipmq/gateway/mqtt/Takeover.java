@@ -29,10 +29,10 @@ final class Takeover {
 
   /** Runs {@code leave} once the socket has nothing more to read. */
   static void begin(Channel channel, Runnable leave) {
-    new Takeover(channel, leave).look();
+    new Takeover(channel, leave).check();
   }
 
-  private void look() {
+  private void check() {
     long received = ClientConnection.of(channel).receivedBytes();
     boolean quiet = received == receivedBytes && channel.config().isAutoRead();
     receivedBytes = received;
@@ -42,7 +42,7 @@ final class Takeover {
       PendingInput.of(channel).whenHandled(leave);
     } else {
       var ignored =
-          ChannelExecutor.of(channel).schedule(this::look, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+          ChannelExecutor.of(channel).schedule(this::check, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 }

@@ -59,7 +59,7 @@ public final class Relays implements AutoCloseable {
   private void watch() {
     while (!closed) {
       try {
-        look();
+        check();
       } catch (RuntimeException e) {
         LOG.debug("the leader is not known", e);
         leader = null;
@@ -69,7 +69,7 @@ public final class Relays implements AutoCloseable {
   }
 
   /** Polls the leader. Connections survive a short time without one, since it may return. */
-  private void look() {
+  private void check() {
     Optional<String> now = config.leader().get();
     InetSocketAddress address = now.map(Relays::resolve).orElse(null);
     leader = address;

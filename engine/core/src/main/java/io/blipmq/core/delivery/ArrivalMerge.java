@@ -90,14 +90,14 @@ final class ArrivalMerge {
     }
   }
 
-  /** Adds a cursor; the caller must then call {@link #look} for it. */
+  /** Adds a cursor; the caller must then call {@link #checkReady} for it. */
   void add(Cursor cursor) {
     cursor.head = new Head(cursor);
     cursor.partition().order(cursor);
   }
 
   /** Updates a cursor's place, after it has moved or its messages have changed. */
-  void look(Cursor cursor) {
+  void checkReady(Cursor cursor) {
     Head head = cursor.head;
     placeArrived(head);
     if (head != null) {

@@ -9,10 +9,10 @@ import java.util.List;
  * The cursors of a subscription that are awake (see {@link CursorParts}). Guarded by the
  * subscription's lock.
  *
- * <p>A cursor falls asleep when its partition tends it, unless it has been polled since the last
- * time. That is too late if thousands of topics get a message at once. So a subscription keeps only
- * as many cursors awake as fit into a small part of the free memory, and puts others to sleep in
- * turn.
+ * <p>A cursor falls asleep when its partition maintains it, unless it has been polled since the
+ * last time. That is too late if thousands of topics get a message at once. So a subscription keeps
+ * only as many cursors awake as fit into a small part of the free memory, and puts others to sleep
+ * in turn.
  */
 final class AwakeCursors {
   /** This many may stay awake however little memory is left, so that busy cursors stay fast. */

@@ -294,7 +294,7 @@ public abstract class BacklogPosition {
     }
   }
 
-  /** Moves to another position. The caller must then call {@link Subscription#look}. */
+  /** Moves to another position. The caller must then call {@link Subscription#checkReady}. */
   void moveTo(ReadPosition place) {
     close();
     cursor.limitChanged();

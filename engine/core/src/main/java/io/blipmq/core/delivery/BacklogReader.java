@@ -181,7 +181,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       } else {
         scheduler.leave(this);
       }
-      whenFree(() -> cursor.subscription.look(cursor));
+      whenFree(() -> cursor.subscription.checkReady(cursor));
       return;
     }
     PageBudget pages = services.pages();
@@ -291,7 +291,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     if (cursor.head != null) {
       scheduler.hold(this);
     }
-    cursor.subscription.look(cursor);
+    cursor.subscription.checkReady(cursor);
   }
 
   /**
@@ -315,7 +315,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
           cursor.backlog().shelve();
         }
         // If the cursor is still ready, its page is not requested again until the next poll.
-        cursor.subscription.look(cursor);
+        cursor.subscription.checkReady(cursor);
         return;
       }
       if (holds) {

@@ -81,7 +81,9 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
 
   private final int id;
 
-  /** The pressure under which the lock's holder is to tend the cursor: 1 for high, 0 for none. */
+  /**
+   * The pressure under which the lock's holder is to maintain the cursor: 1 for high, 0 for none.
+   */
   @SuppressWarnings("UnusedVariable") // used through TO_ENFORCE
   private volatile byte toEnforce = NOTHING_TO_ENFORCE;
 
@@ -103,7 +105,7 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
   /** Whether the last delivery ended because the consumer had no room or no credit. */
   boolean refused;
 
-  /** Whether {@link AwakeCursors#isFull} has stopped the cursor since it was last tended. */
+  /** Whether {@link AwakeCursors#isFull} has stopped the cursor since it was last maintained. */
   boolean starved;
 
   Cursor(Subscription subscription, Partition partition, int id, ReadPosition readPosition) {
@@ -448,7 +450,7 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
     if (settled().floor() > position) {
       backlog().skipTo(settled().floor());
     }
-    subscription.look(this);
+    subscription.checkReady(this);
   }
 
   /** Settles an unread message without delivering it, and counts it if it is dropped. */
@@ -593,9 +595,9 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
     subscription.lock.run(() -> {
       if (isAsleepAtEnd()) {
         // The partition also wakes its readers when others leave.
-        visit(subscription::look);
+        visit(subscription::checkReady);
       } else {
-        subscription.look(this);
+        subscription.checkReady(this);
       }
     });
   }

@@ -34,7 +34,7 @@ final class CursorParts {
    */
   long recoveredEnd;
 
-  /** Whether the cursor has been polled since the partition last tended it. */
+  /** Whether the cursor has been polled since the partition last maintained it. */
   boolean polled;
 
   /** The cursor's place in {@link AwakeCursors}. */

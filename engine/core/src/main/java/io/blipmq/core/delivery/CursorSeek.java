@@ -97,7 +97,7 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
     if (subscription.durable()) {
       subscription.journal().changed(cursor);
     }
-    subscription.look(cursor);
+    subscription.checkReady(cursor);
   }
 
   /** Records the outcomes of a seek. Settled messages before the history stay settled. */
@@ -116,6 +116,6 @@ record CursorSeek(Cursor cursor, Subscription subscription, Partition partition,
   /** Returns all unsettled deliveries to the queue. */
   void takeBack() {
     cursor.redeliveries().takeBack();
-    subscription.look(cursor);
+    subscription.checkReady(cursor);
   }
 }

@@ -6,8 +6,8 @@ import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 
 /**
- * Does a cursor's work when its partition tends it: applies the policies, releases memory, and puts
- * the cursor to sleep if it is idle. Use it under the subscription's lock.
+ * Does a cursor's work when its partition maintains it: applies the policies, releases memory, and
+ * puts the cursor to sleep if it is idle. Use it under the subscription's lock.
  */
 record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partition) {
   CursorUpkeep(Cursor cursor) {
@@ -25,7 +25,7 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
         // A caller further up may be using the parts.
         subscription.lock.leave(cursor::sleep);
       }
-    } else if (!tendAsleep(pressure)) {
+    } else if (!maintainAsleep(pressure)) {
       cursor.visit(ignored -> applyPolicies(pressure));
     }
   }
@@ -46,12 +46,12 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
       outcomes.trim(partition.firstKept());
     }
     if (!recovering) {
-      subscription.look(cursor);
+      subscription.checkReady(cursor);
     }
   }
 
   /** Handles the common cases, in which no policy applies; false if the cursor has to wake. */
-  private boolean tendAsleep(MemoryPressure pressure) {
+  private boolean maintainAsleep(MemoryPressure pressure) {
     CursorParts.Kept kept = cursor.kept();
     if (cursor.starved
         || subscription.journal().isRecovering()

@@ -170,7 +170,7 @@ final class DeferredMessages extends Timeout {
       cursor.end(at, end, outcome);
     }
     if (positions.size() < before) {
-      subscription.look(cursor);
+      subscription.checkReady(cursor);
     }
     return before - positions.size();
   }
@@ -369,6 +369,6 @@ final class DeferredMessages extends Timeout {
     justRead = true;
     subscription.dispatcher.rereads(cursor, false);
     charge();
-    subscription.look(cursor);
+    subscription.checkReady(cursor);
   }
 }

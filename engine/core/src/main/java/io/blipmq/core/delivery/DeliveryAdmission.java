@@ -219,7 +219,7 @@ final class DeliveryAdmission {
   }
 
   private @Nullable Refusal ofCursor(Cursor cursor) {
-    subscription.look(cursor);
+    subscription.checkReady(cursor);
     return cursor.hasMore() ? null : ofIdle(cursor);
   }
 

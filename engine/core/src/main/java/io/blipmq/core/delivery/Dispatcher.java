@@ -89,7 +89,7 @@ final class Dispatcher extends Timeout {
         cursor.head = null;
         cursor.ready = false;
       }
-      subscription.cursors.visitAll(this::look);
+      subscription.cursors.visitAll(this::checkReady);
     }
     beginMerge();
   }
@@ -101,7 +101,7 @@ final class Dispatcher extends Timeout {
     } else {
       beginMerge();
     }
-    look(cursor);
+    checkReady(cursor);
   }
 
   /** A single cursor needs no merge, and its messages precede those of a later one. */
@@ -113,7 +113,7 @@ final class Dispatcher extends Timeout {
       ready.clear();
       cursors.forEach(merge::add);
       subscription.backlogs().merged();
-      subscription.cursors.visitAll(this::look);
+      subscription.cursors.visitAll(this::checkReady);
     }
   }
 
@@ -203,7 +203,7 @@ final class Dispatcher extends Timeout {
     if (!consumer.owed.isEmpty()) {
       for (Cursor cursor : List.copyOf(consumer.owed)) {
         taken += cursor.deliver(consumer, sink, max - taken);
-        look(cursor);
+        checkReady(cursor);
       }
     }
     return taken;
@@ -247,7 +247,7 @@ final class Dispatcher extends Timeout {
       taken += got;
       boolean more = cursor.hasMore() || (!lingers && cursor.awaitMore());
       if (!more && poller.consumer.refusedSuspect) {
-        look(cursor);
+        checkReady(cursor);
         return taken;
       }
       if (more && cursor.refused) {
@@ -276,10 +276,10 @@ final class Dispatcher extends Timeout {
    * Makes a cursor ready if it may have a message for any consumer; otherwise its next message
    * wakes it. Every change to a cursor's position or messages must end here.
    */
-  void look(Cursor cursor) {
+  void checkReady(Cursor cursor) {
     cursor.taken().readDeferred();
     if (merge != null) {
-      merge.look(cursor);
+      merge.checkReady(cursor);
       tellNext();
     } else if (!cursor.ready && (cursor.hasMore() || cursor.awaitMore())) {
       cursor.ready = true;

@@ -74,6 +74,6 @@ public record OfflineSession(Subscription subscription) {
     cursor.taken().clear();
     ReadPosition place = cursor.partition().resume(first);
     cursor.backlog().moveTo(place);
-    subscription.look(cursor);
+    subscription.checkReady(cursor);
   }
 }

@@ -65,7 +65,7 @@ public record RangeSettlement(
     } else if (end > backlog.position()) {
       backlog.skipTo(end);
     }
-    subscription.look(cursor);
+    subscription.checkReady(cursor);
   }
 
   /** Settles all existing messages before an offset. */
@@ -78,7 +78,7 @@ public record RangeSettlement(
     if (end > backlog.position()) {
       backlog.skipTo(end);
     }
-    subscription.look(cursor);
+    subscription.checkReady(cursor);
   }
 
   private void settleRange(long from, long to, Outcome outcome) {

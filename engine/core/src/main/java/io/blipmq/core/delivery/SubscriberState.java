@@ -46,7 +46,7 @@ public final class SubscriberState {
   private @Nullable Replay replay;
 
   /** Null once the cursors have left behind everything that the bookmark covers. */
-  private @Nullable Resumption resumption;
+  private @Nullable BookmarkSeek resumption;
 
   private boolean scanOwed;
   private boolean marksLag;
@@ -146,7 +146,7 @@ public final class SubscriberState {
           begun != null && bookmark.finished().number() == 0
               ? new OldPlace(bookmark, lastOld(begun), begun.since())
               : null;
-      Resumption resumed = new Resumption(bookmark, gaps, old);
+      BookmarkSeek resumed = new BookmarkSeek(bookmark, gaps, old);
       if (ordered) {
         finished = bookmark.finished();
         passed = bookmark.passed();
@@ -337,7 +337,7 @@ public final class SubscriberState {
       return confirmedOnly ? ArrivalClock.NONE : unconfirmed;
     }
     long next = cursor.backlog().readableArrival();
-    subscription.dispatcher.look(cursor);
+    subscription.dispatcher.checkReady(cursor);
     return Math.max(0, next);
   }
 
@@ -411,7 +411,7 @@ public final class SubscriberState {
   }
 
   /** A cursor can reach its end without a delivery, and so without the dispatcher's signal. */
-  void looked(Cursor cursor) {
+  void signalIfAtEnd(Cursor cursor) {
     if ((awaited != NOT_AWAITED || gaps.hasHolesToJudge())
         && cursor.position() >= cursor.partition().visible()) {
       signal();

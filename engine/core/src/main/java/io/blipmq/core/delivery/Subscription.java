@@ -288,11 +288,11 @@ public final class Subscription {
   }
 
   /** Checks whether a cursor is ready, after it has moved or its messages have changed. */
-  void look(Cursor cursor) {
-    dispatcher.look(cursor);
+  void checkReady(Cursor cursor) {
+    dispatcher.checkReady(cursor);
     SubscriberState state = subscriber;
     if (state != null) {
-      state.looked(cursor);
+      state.signalIfAtEnd(cursor);
     }
   }
 

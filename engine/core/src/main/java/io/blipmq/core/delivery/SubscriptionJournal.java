@@ -93,7 +93,7 @@ public final class SubscriptionJournal {
         if (!reading) {
           cursors.visitAll(cursor -> new RangeSettlement(cursor).passOverPurged());
         }
-        cursors.visitAll(subscription::look);
+        cursors.visitAll(subscription::checkReady);
       });
     }
   }

@@ -182,7 +182,7 @@ final class UnackedMessages {
     // A purged or canceled job may run on through a shutdown, and must then keep its lease.
     if (subscription.hasEnded() || !dropIfEnded(entry)) {
       move(entry, cursor.outOfTurn().isAhead(entry.offset) ? EntryState.AHEAD : EntryState.PENDING);
-      subscription.look(cursor);
+      subscription.checkReady(cursor);
     }
   }
 
@@ -374,7 +374,7 @@ final class UnackedMessages {
     if (memory.wasBeyondShare()
         || lanes.pending() > 0
         || (deferred != null && deferred.positions().size() > 0)) {
-      subscription.look(cursor);
+      subscription.checkReady(cursor);
     }
   }
 

@@ -25,7 +25,7 @@ public record WaitingMessages(Subscription subscription) {
         return -1L;
       }
       cursor.backlog().applyPolicies();
-      subscription.look(cursor);
+      subscription.checkReady(cursor);
       return new WaitingOffsets(cursor).last(from, to);
     });
   }

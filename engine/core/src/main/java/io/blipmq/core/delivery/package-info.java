@@ -12,7 +12,7 @@
  *   a cursor         Cursor, CursorParts, AwakeCursors, CursorUpkeep
  *   a consumer       ConsumerState, Poller, AckDeadlines, InFlightRuns; ConnectedConsumer, Pace
  *   unread messages  Backlog, BacklogPosition, BacklogReader, BacklogScheduler, ArrivalMerge
- *   without a group  SubscriberState, Bookmark, Resumption, GapDetector, RemovalQueue
+ *   without a group  SubscriberState, Bookmark, BookmarkSeek, GapDetector, RemovalQueue
  *   read messages    UnackedMessage, EntryState, KeyLanes, UnackedMemory, OutOfTurnMessages
  *   long waits       DeferredMessages, PositionReader, OffsetSet, OffsetRuns
  *   failures         Redeliveries, DeadLetters, DeadLetterWrite; Worker, Isolation, WaitingSuspects

@@ -671,8 +671,8 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   /** Applies retention and overflow policies, and releases unused memory. */
-  public void tend(MemoryPressure pressure) {
-    partitions.forEach(partition -> partition.tend(pressure));
+  public void maintain(MemoryPressure pressure) {
+    partitions.forEach(partition -> partition.maintain(pressure));
   }
 
   /** Evicts the history in the log that is older than an age; 0 means no limit. */

@@ -91,12 +91,12 @@ final class ChunkChain {
     return (long) PUBLISHED.getAcquire(this);
   }
 
-  /** Whether a new chunk has begun since the last {@link #tended}. Any thread. */
+  /** Whether a new chunk has begun since the last {@link #maintained}. Any thread. */
   boolean rolled() {
     return rolled;
   }
 
-  void tended() {
+  void maintained() {
     rolled = false;
   }
 

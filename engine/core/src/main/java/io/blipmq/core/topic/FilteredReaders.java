@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each message is looked up as it becomes visible. A match moves the prefix's readers to the
  * {@link WaitingReaders}, which the appender wakes as usual. The other readers stay behind, and
- * later skip to {@link #rejectedEnd} in one step: when the partition tends them, or before their
- * position is reported.
+ * later skip to {@link #rejectedEnd} in one step: when the partition maintains them, or before
+ * their position is reported.
  *
  * <p>The index only rules messages out, and a reader still applies its whole filter. So an offset
  * that cannot be looked up counts as a match for every prefix.

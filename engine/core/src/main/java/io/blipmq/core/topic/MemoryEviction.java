@@ -265,7 +265,7 @@ public final class MemoryEviction {
   private long freedBy(Runnable eviction) {
     long before = partition.locked(memory::releasedBytes);
     eviction.run();
-    partition.tend(MemoryPressure.NONE);
+    partition.maintain(MemoryPressure.NONE);
     return partition.locked(memory::releasedBytes) - before;
   }
 }

@@ -240,7 +240,7 @@ public final class Partition {
     services.observers().appended(topic.name(), this);
     if (chain.rolled()) {
       // Retiring a chunk that has just begun would keep the chunks of a busy topic small.
-      tend(services.budget().pressure(), false);
+      maintain(services.budget().pressure(), false);
     }
   }
 
@@ -508,11 +508,11 @@ public final class Partition {
   }
 
   /** Applies retention and overflow policies, and releases unused memory. */
-  void tend(MemoryPressure pressure) {
-    tend(pressure, true);
+  void maintain(MemoryPressure pressure) {
+    maintain(pressure, true);
   }
 
-  private void tend(MemoryPressure pressure, boolean retireTail) {
+  private void maintain(MemoryPressure pressure, boolean retireTail) {
     if (pressure != MemoryPressure.OUT
         && chain.rolled()
         && topic.name().startsWith(KeptResults.PREFIX)) {
@@ -521,7 +521,7 @@ public final class Partition {
     List<PartitionReader> all;
     lock.lock();
     try {
-      chain.tended();
+      chain.maintained();
       history.trim(visible, chain.bytes(), topic);
       memory.leave(pressure, heldInMemoryFrom());
       eviction.countDropped();
@@ -608,7 +608,7 @@ public final class Partition {
       lock.unlock();
     }
     all.forEach(PartitionReader::purged);
-    tend(MemoryPressure.NONE);
+    maintain(MemoryPressure.NONE);
   }
 
   private void forget(long before) {
@@ -835,7 +835,7 @@ public final class Partition {
     } finally {
       lock.unlock();
     }
-    tend(MemoryPressure.NONE);
+    maintain(MemoryPressure.NONE);
   }
 
   void delete() {

@@ -90,7 +90,7 @@ final class PartitionMemory {
       }
     }
     chain.divide();
-    chain.tended();
+    chain.maintained();
     history.moveTo(chain.next());
   }
 

@@ -150,7 +150,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
       restartUnrecorded = true;
     });
     if (chain.rolled()) {
-      partition.tend(services.budget().pressure());
+      partition.maintain(services.budget().pressure());
     }
   }
 

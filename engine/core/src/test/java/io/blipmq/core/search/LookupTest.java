@@ -203,7 +203,7 @@ final class LookupTest {
   void givesItsMemoryUpForAMessage() {
     publish(10_000);
     check("missing");
-    topic.tend(MemoryPressure.OUT);
+    topic.maintain(MemoryPressure.OUT);
     engine.advance(Duration.ofSeconds(1));
     assertThat(finder.indexBytes()).isPositive();
     engine.broker.budget().take(LIMIT_BYTES - engine.broker.budget().usedBytes());

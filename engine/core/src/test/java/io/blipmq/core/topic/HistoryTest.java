@@ -187,7 +187,7 @@ class HistoryTest extends BacklogFixture {
     engine.settle();
     Reader early = engine.reader("quiet", AUDIT.from(new StartPosition.Earliest()));
     assertThat(drain(early)).isEqualTo(range(0, 10));
-    engine.topics().require("quiet").tend(MemoryPressure.OUT);
+    engine.topics().require("quiet").maintain(MemoryPressure.OUT);
     assertThat(drain(engine.reader("quiet", WORKER))).isEqualTo(range(5, 10));
   }
 

@@ -186,7 +186,7 @@ class PartitionArrivalsTest {
     engine.settle();
     engine.publish("t", Engine.qos0("only in memory"));
     publish(1);
-    engine.broker.topic("t").tend(MemoryPressure.OUT);
+    engine.broker.topic("t").maintain(MemoryPressure.OUT);
 
     assertThat(refused.refusal).isNotNull();
     assertThat(partition().arrivals().missed(1, 2, mark)).isEqualTo(Missed.NONE);

@@ -162,7 +162,7 @@ public final class Recovery implements MessageLog.Reader {
     MemoryBudget budget = services.budget();
     if (budget.pressure() != MemoryPressure.NONE
         && budget.usedBytes() > leftBytes + leftBytes / GROWTH) {
-      topics.all().forEach(topic -> topic.tend(MemoryPressure.OUT));
+      topics.all().forEach(topic -> topic.maintain(MemoryPressure.OUT));
       leftBytes = budget.usedBytes();
     }
   }
@@ -170,7 +170,7 @@ public final class Recovery implements MessageLog.Reader {
   @Override
   public LogNeeds pause() {
     dedup.expire();
-    rounds.next(topics, topic -> topic.tend(services.budget().pressure()));
+    rounds.next(topics, topic -> topic.maintain(services.budget().pressure()));
     leftBytes = Math.min(leftBytes, services.budget().usedBytes());
     return new FollowerNeeds(
         needs,

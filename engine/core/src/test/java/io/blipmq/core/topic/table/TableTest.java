@@ -50,7 +50,7 @@ class TableTest {
 
   @Test
   void aCheckpointHasAllEntriesHoweverMany() {
-    engine.publish("topic", "so that there is something to tend");
+    engine.publish("topic", "so that there is something to maintain");
     for (int i = 0; i < 1_000; i++) {
       put("key" + i, "value");
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Places a subscriber's cursors at a bookmark, and recognizes the messages that the bookmark
  * covers. It never reads the log itself. Use it under the subscription's lock.
  */
-record Resumption(Bookmark bookmark, GapDetector gaps, @Nullable OldPlace old) {
+record BookmarkSeek(Bookmark bookmark, GapDetector gaps, @Nullable OldPlace old) {
   /** Moves a cursor back from the latest message. */
   void place(Cursor cursor) {
     assert cursor.subscription.lock.isHeld();
