@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * A consumer of an embedded broker. It takes messages from the subscription only on demand, so no
  * message waits here while another consumer of the group is idle. An unnamed subscription has no
  * other consumers, so it prefetches QoS 0 messages that do not expire. For {@code onMessage} it
- * does so at QoS 1 too, and restarts their ack deadlines while they wait.
+ * does so at QoS 1 too unless it has priorities, and restarts their ack deadlines while they wait.
  *
  * <p>A receiver that finds nothing spins for some microseconds before it parks, because waking a
  * thread costs the publisher more than that.
@@ -197,8 +197,10 @@ final class EmbeddedConsumer extends ReceiveQueue
     lock.lock();
     try {
       prefetchesAll =
-          Math.max(options.maxProcessingTime().toSeconds(), options.ackDeadline().toSeconds())
-              >= MIN_PROCESSING_SECONDS;
+          options.priority().isEmpty()
+              && Math.max(
+                      options.maxProcessingTime().toSeconds(), options.ackDeadline().toSeconds())
+                  >= MIN_PROCESSING_SECONDS;
       found = spin(1);
     } finally {
       prefetchesAll = false;

@@ -78,6 +78,14 @@ final class EmbeddedPrefetchTest {
   }
 
   @Test
+  void anUrgentMessageOvertakesThem() throws Exception {
+    hangOnFirstOfThree(bus.subscribe("+", SubscribeOptions.unnamed().withPriority("urgent", "t")));
+    bus.publish("urgent", "d");
+    release.complete(null);
+    assertThat(seen.take()).isEqualTo("d1");
+  }
+
+  @Test
   void aSeekSkipsThem() throws Exception {
     Consumer consumer = bus.subscribe("t");
     hangOnFirstOfThree(consumer);
