@@ -387,6 +387,7 @@ public final class Subscription {
       admission.limit(GroupSettings.unchanged());
       attached.addAll(consumers.all());
       followed.addAll(cursors.all());
+      followed.forEach(BacklogPosition::skipRejected);
     });
     attached.forEach(consumer -> consumers.detach(consumer, reason));
     followed.forEach(cursor -> cursor.partition().unfollow(cursor));

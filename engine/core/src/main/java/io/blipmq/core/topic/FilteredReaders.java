@@ -60,16 +60,29 @@ final class FilteredReaders {
     /** No message from this offset up to {@code scanned} has the prefix. */
     long rejectedFrom = scanned;
 
+    /** The rejected offsets before the last match that woke readers. The end is exclusive. */
+    long sleptFrom;
+
+    long sleptEnd;
+
     Bucket(RequiredPrefix prefix) {
       this.prefix = prefix;
     }
 
-    void matched() {
-      rejectedFrom = scanned;
+    /** Notes that the messages from an offset up to {@code scanned} may have the prefix. */
+    void matched(long offset) {
       if (!waiting.isEmpty()) {
+        sleptFrom = rejectedFrom;
+        sleptEnd = offset;
         waiting.forEach(toWake::add);
         waiting.clear();
       }
+      rejectedFrom = scanned;
+    }
+
+    long rejectedEnd(long position) {
+      long end = position >= rejectedFrom ? scanned : position >= sleptFrom ? sleptEnd : 0;
+      return Math.max(position, end);
     }
   }
 
@@ -140,16 +153,17 @@ final class FilteredReaders {
         chunk = chunk.next();
       }
       Message message = chunk == null || scanned < chunk.base ? null : chunk.message(scanned);
+      long offset = scanned;
       if (message == null) {
         scanned = end;
-        shapes.forEach(shape -> shape.buckets.values().forEach(Bucket::matched));
+        shapes.forEach(shape -> shape.buckets.values().forEach(one -> one.matched(offset)));
         return;
       }
       scanned++;
       for (Shape shape : shapes) {
         Bucket bucket = shape.find(message);
         if (bucket != null) {
-          bucket.matched();
+          bucket.matched(offset);
         }
       }
     }
@@ -158,8 +172,6 @@ final class FilteredReaders {
   /** Returns the end of the messages from a position that are known to lack a reader's prefix. */
   long rejectedEnd(PartitionReader reader, RequiredPrefix prefix, long position) {
     Bucket bucket = members.get(reader);
-    return bucket != null && position >= bucket.rejectedFrom && bucket.prefix.equals(prefix)
-        ? Math.max(position, scanned)
-        : position;
+    return bucket != null && bucket.prefix.equals(prefix) ? bucket.rejectedEnd(position) : position;
   }
 }

@@ -220,8 +220,10 @@ public final class Partition {
     if (filtered != null) {
       Chunk tail = chain.tail();
       Chunk first = visible >= tail.base ? tail : history.inMemory(visible, List.of());
-      // A reader that stays behind could hold publishers back.
-      filtered.scan(backpressure.isLimited() ? null : first, end);
+      // A reader that stays behind could hold publishers back, by a limit or by its memory.
+      boolean wakesAll =
+          backpressure.isLimited() || services.budget().pressure() != MemoryPressure.NONE;
+      filtered.scan(wakesAll ? null : first, end);
     }
     VISIBLE.setRelease(this, end);
   }

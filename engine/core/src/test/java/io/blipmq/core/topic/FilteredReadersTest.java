@@ -10,6 +10,7 @@ import io.blipmq.api.Retention;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
+import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
@@ -29,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FilteredReadersTest {
   private static final String TOPIC = "replies/a";
 
-  private final Engine engine = Engine.journaled();
+  private Engine engine = Engine.journaled();
 
   private final class Client implements SubscriberSink {
     final List<String> seen = new ArrayList<>();
@@ -137,6 +138,33 @@ final class FilteredReadersTest {
   }
 
   @Test
+  void rejectedMessagesBeforeAnUnreadMatchAreNoLag() {
+    crowd(TOPIC);
+    publish("nobody");
+    publish("3");
+    assertThat(engine.broker.lag()).isEqualTo(1);
+  }
+
+  @Test
+  void removingRejectedMessagesBeforeAnUnreadMatchIsNoGap() {
+    Client client = crowd(TOPIC).get(3);
+    publish("nobody");
+    long end = partition().visible();
+    publish("3a");
+    publish("3b");
+    engine.broker.admin().purge(TOPIC, List.of(end));
+    assertThat(client.read()).containsExactly("3a", "3b");
+  }
+
+  @Test
+  void rejectedMessagesCountAsReadAfterTheSubscribersLeave() {
+    List<Client> all = crowd(TOPIC);
+    publish("nobody");
+    all.forEach(one -> engine.broker.unsubscribe(one.subscriber.consumer()));
+    assertThat(partition().eviction().readRanges(Long.MAX_VALUE)).containsExactly(0L, 2L);
+  }
+
+  @Test
   void idleSubscribersDoNotFillATopicThatBeginsToHoldPublishersBack() {
     List<Client> all = crowd(TOPIC);
     publish("nobody");
@@ -146,6 +174,22 @@ final class FilteredReadersTest {
       assertThat(publish("nobody").refusal).isNull();
       all.forEach(Client::read);
     }
+  }
+
+  @Test
+  void idleSubscribersDoNotStopATopicWhenAnotherHasFilledTheMemory() {
+    engine = Engine.inMemory(BrokerConfig.defaults(4 << 20));
+    List<Client> all = crowd(TOPIC);
+    engine.reader("full", SubscribeOptions.group("stalled"));
+    Message large = Message.builder(new byte[60_000]).key("nobody").build();
+    for (int i = 0; i < 100; i++) {
+      engine.publish("full", large);
+    }
+    for (int i = 0; i < 20; i++) {
+      engine.publish(TOPIC, large).confirmed();
+      all.forEach(Client::read);
+    }
+    assertThat(engine.publish("full", large).confirmation).isNull();
   }
 
   @Test
