@@ -44,3 +44,12 @@ class HttpTest(unittest.TestCase):
         for response in RESPONSES:
             with self.subTest(response[:80]):
                 self.assertEqual(exchange(Connection, response), exchange(http.client.HTTPConnection, response))
+
+    def test_the_refusal_of_an_upload_that_was_cut_short_is_read(self):
+        connection = Connection("broker")
+        connection.sock, server = socket.socketpair()
+        self.addCleanup(connection.close)
+        with server:
+            server.sendall(b"HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
+        connection.request("POST", "/path", bytes(2 << 20))
+        self.assertEqual(connection.getresponse().status, 413)

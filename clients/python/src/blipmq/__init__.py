@@ -1,8 +1,11 @@
-"""Background jobs and topics on a BlipMQ broker."""
+"""Publish and subscribe, and background jobs, on a BlipMQ broker."""
 
+from ._broker import AsyncBroker, Broker, aconnect, connect
 from ._client import Client
+from ._consumer import AsyncConsumer, Consumer
 from ._dead_letters import DeadLetter, DeadLetterPage
-from ._errors import BlipError, JobFailed, Refused, Reject, RetryLater, Unavailable
+from ._delivery import Delivery
+from ._errors import BlipError, Closed, JobFailed, Refused, Reject, RetryLater, Unavailable
 from ._events import Follower, Gap
 from ._handle import Cancellation, JobHandle, Status
 from ._job import Job
@@ -12,11 +15,17 @@ from ._queue import Queue, Topic, run
 from ._worker import Worker
 
 __all__ = [
+    "AsyncBroker",
+    "AsyncConsumer",
     "BlipError",
+    "Broker",
     "Cancellation",
     "Client",
+    "Closed",
+    "Consumer",
     "DeadLetter",
     "DeadLetterPage",
+    "Delivery",
     "Follower",
     "Gap",
     "Job",
@@ -33,5 +42,7 @@ __all__ = [
     "Topic",
     "Unavailable",
     "Worker",
+    "aconnect",
+    "connect",
     "run",
 ]

@@ -40,6 +40,17 @@ class Refused(BlipError):
 class Unavailable(BlipError, ConnectionError):
     """No broker answered in time. A message that was being published may have been stored."""
 
+    # The status of the response, if there was one.
+    _status: int | None = None
+
+
+class Unconfirmed(Unavailable):
+    """A message at QoS 0 may have reached the broker, so it must not be sent again."""
+
+
+class Closed(BlipError):
+    """The consumer or its broker has been closed."""
+
 
 class NoAnswerInTime(Unavailable, TimeoutError):
     """The wait for a job has ended while no broker answered."""

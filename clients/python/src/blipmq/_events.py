@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import enum
 import http.client
 import inspect
 import io
@@ -12,11 +13,12 @@ import socket
 import threading
 import time
 from collections.abc import AsyncGenerator, Callable, Generator, Iterator
-from contextlib import aclosing, contextmanager, suppress
+from contextlib import aclosing, closing, contextmanager, suppress
 from dataclasses import dataclass
 
 from ._background import log, shut_down
-from ._errors import BlipError, Refused
+from ._client import path
+from ._errors import BlipError, Refused, Unavailable
 from ._payload import Json, Message
 from ._transport import ANSWER_SECONDS, MAX_PAUSE_SECONDS, NETWORK_ERRORS, Node, Transport, is_temporary
 
@@ -29,13 +31,15 @@ BOOKMARKS = "Blipmq-Bookmarks"
 LAST_EVENT_ID = "Last-Event-ID"
 # Marks a new message that has become its topic's current value.
 WAS_RETAINED = "mqtt-retain"
-# No message reports that a value has expired, so a follower forgets all but this many of those.
+# Without removals, no message reports that a value has expired. A follower forgets all but this many of those.
 KEPT_EXPIRED = 1024
+
+_read_json = json.JSONDecoder().raw_decode
 
 
 @dataclass(frozen=True)
 class Gap:
-    """A notice that a follower has missed messages. Unless it is `certain`, the broker cannot tell."""
+    """A notice that a subscriber has missed messages. Unless it is `certain`, the broker cannot tell."""
 
     certain: bool
     #: The cause, in words for a log.
@@ -45,6 +49,16 @@ class Gap:
         return f"messages {'were' if self.certain else 'may have been'} missed: {self.reason}"
 
 
+class Mark(enum.Enum):
+    """A point that a stream has reached."""
+
+    #: The broker has the subscription.
+    OPENED = enum.auto()
+    #: The current values are complete.
+    SYNCED = enum.auto()
+
+
+Event = Json | Gap | Mark
 OnGap = Callable[[Gap], object]
 
 
@@ -55,7 +69,8 @@ def warning_for(topic: str) -> OnGap:
 class _RetainedTopics:
     """The topics whose values a follower holds. A value that was cleared during a gap is only absent afterwards."""
 
-    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
+    def __init__(self, clock: Callable[[], float] = time.monotonic, *, removals: bool = False) -> None:
+        self._removals = removals
         self._clock = clock
         # When each value has expired at the latest.
         self._current: dict[str, float] = {}
@@ -71,7 +86,7 @@ class _RetainedTopics:
         if message.get("retained") or WAS_RETAINED in message.get("headers", ()):
             self._doubtful.discard(message["topic"])
             if message.get("payload"):
-                self._remember(message["topic"], message.get("ttl_ms") or math.inf)
+                self._remember(message["topic"], math.inf if self._removals else message.get("ttl_ms") or math.inf)
             else:
                 self._current.pop(message["topic"], None)
 
@@ -94,20 +109,41 @@ class _RetainedTopics:
 class EventStream:
     """Reconnects for as long as it takes, and resumes by event id. It has one reader."""
 
-    def __init__(
-        self, transport: Transport, target: str, cancelled: threading.Event | None = None, *, bookmarks: bool = False
-    ) -> None:
+    def __init__(self, transport: Transport, target: str, cancelled: threading.Event | None = None) -> None:
         self._transport = transport
         self._target = "/api/v1" + target
         self._cancelled = cancelled or threading.Event()
         self._headers = {**transport.headers, "Accept": b"text/event-stream"}
-        if bookmarks:
-            self._headers[BOOKMARKS] = b"true"
+        self._starts_at_latest = self._removals = False
+        #: The last failure that was more than a redirect.
+        self.failure: BlipError | None = None
+        self._redirects = 0
         # Whether the last response had bookmarks; None before the first.
         self._had_bookmarks: bool | None = None
         self._retained: _RetainedTopics | None = None
         self._socket: socket.socket | None = None
         self._partial = bytearray()
+
+    @classmethod
+    def of_topic(
+        cls,
+        transport: Transport,
+        topic: str,
+        start: str = "latest",
+        filter: str | None = None,
+        *,
+        retained: bool = False,
+        removals: bool = False,
+    ) -> EventStream:
+        """Returns a stream of a topic or pattern, with bookmarks."""
+        flags = {"retained": "true" if retained else None, "removals": "true" if removals else None}
+        stream = cls(transport, path("topics", topic, "messages", filter=filter or None, **flags, **{"from": start}))
+        stream._headers[BOOKMARKS] = b"true"
+        stream._starts_at_latest, stream._removals = start in ("latest", None), removals
+        if removals:
+            # A change can come before the first scan.
+            stream._retained = _RetainedTopics(removals=True)
+        return stream
 
     def cancel(self) -> None:
         """Ends `read`, from any thread."""
@@ -116,51 +152,81 @@ class EventStream:
             shut_down(self._socket)
 
     def read(self) -> Generator[Json | Gap, None, None]:
+        with closing(self.batches()) as batches:
+            for batch in batches:
+                for event in batch:
+                    if self._cancelled.is_set():
+                        return
+                    if not isinstance(event, Mark):
+                        yield event
+
+    def batches(self) -> Generator[list[Event], None, None]:
+        """Yields the events of each read from the socket."""
         while not self._cancelled.is_set():
             node = self._transport.current
-            connection = self._transport.connect(node, SILENCE_SECONDS)
-            self._partial.clear()
+            connection = self._transport.connect(node, self._opening_seconds)
             try:
                 connection.request("GET", node.prefix + self._target, headers=self._headers)
-                self._socket = connection.sock
+                sock = self._socket = connection.sock
                 if self._cancelled.is_set():
                     return
                 with connection.getresponse() as response:
                     if response.status != 200:
                         raise self._transport.failure(node, response.status, response.headers, response.read())
-                    yield from self._opened(response.headers)
+                    sock.settimeout(SILENCE_SECONDS)
+                    yield [*self._opened(response.headers), Mark.OPENED]
                     while not self._cancelled.is_set() and (data := response.read1(READ_BYTES)):
-                        yield from self._parse(data)
+                        yield self._parse(data)
             except (BlipError, *NETWORK_ERRORS) as error:
                 self._failed(node, error)
             finally:
                 connection.close()
-            self._cancelled.wait(MAX_PAUSE_SECONDS / 2)
+            self._cancelled.wait(self._pause_seconds)
 
-    async def aread(self) -> AsyncGenerator[Json | Gap, None]:
-        while True:
+    async def abatches(self) -> AsyncGenerator[list[Event], None]:
+        """Like `batches`, on an event loop."""
+        while not self._cancelled.is_set():
             node = self._transport.current
-            self._partial.clear()
             writer = None
             try:
-                context = self._transport.tls_context() if node.tls else None
-                reader, writer = await asyncio.open_connection(node.host, node.port, ssl=context)
+                reader, writer = await self._aconnect(node)
                 writer.write(self._request(node))
                 response = _Response(reader, writer.transport)
-                status, headers = await response.head()
+                status, headers = await response.head(self._opening_seconds)
                 if status != 200:
                     raise self._transport.failure(node, status, headers, await response.read())
-                for gap in self._opened(headers):
-                    yield gap
+                yield [*self._opened(headers), Mark.OPENED]
                 while data := await response.read():
-                    for event in self._parse(data):
-                        yield event
+                    yield self._parse(data)
             except (BlipError, *NETWORK_ERRORS) as error:
                 self._failed(node, error)
             finally:
                 if writer is not None:
                     writer.transport.abort()
-            await asyncio.sleep(MAX_PAUSE_SECONDS / 2)
+            await asyncio.sleep(self._pause_seconds)
+
+    async def _aconnect(self, node: Node) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        context = self._transport.tls_context() if node.tls else None
+        connecting = asyncio.ensure_future(asyncio.open_connection(node.host, node.port, ssl=context))
+        try:
+            # Before Python 3.12, wait_for can swallow a cancellation.
+            await asyncio.wait([connecting], timeout=self._opening_seconds)
+        except BaseException:
+            if not connecting.cancel() and not connecting.cancelled() and not connecting.exception():
+                connecting.result()[1].transport.abort()
+            raise
+        if connecting.cancel():
+            raise TimeoutError("timed out")
+        return connecting.result()
+
+    @property
+    def _opening_seconds(self) -> float:
+        """A program waits for the first connection, so a silent node must soon give way to the next."""
+        return ANSWER_SECONDS if self._had_bookmarks is None else SILENCE_SECONDS
+
+    @property
+    def _pause_seconds(self) -> float:
+        return 0 if self._redirects == 1 else MAX_PAUSE_SECONDS / 2
 
     def _request(self, node: Node) -> bytes:
         lines = [f"GET {node.prefix}{self._target} HTTP/1.1".encode(), f"Host: {node.authority}".encode()]
@@ -170,53 +236,68 @@ class EventStream:
         return b"\r\n".join([*lines, b"", b""])
 
     def _opened(self, headers: http.client.HTTPMessage) -> Iterator[Gap]:
-        """Reports a reconnect without a bookmark, after which the broker cannot know of a gap."""
+        """Reports the gaps of which the broker cannot know: a late start, and a reconnect without a bookmark."""
+        self._partial.clear()
+        self._redirects = 0
         had, has = self._had_bookmarks, BOOKMARKS in headers
         self._had_bookmarks = has
+        if had is None and self.failure and self._starts_at_latest:
+            yield Gap(False, "the broker could not be reached at first")
         if had and not has:
             self._headers.pop(LAST_EVENT_ID, None)
         if had is not None and not (had and LAST_EVENT_ID in self._headers):
             yield Gap(False, "the connection was lost, and the broker had sent no bookmark to resume from")
 
-    def _parse(self, data: bytes) -> Iterator[Json | Gap]:
+    def _parse(self, data: bytes) -> list[Event]:
         self._partial += data
+        events: list[Event] = []
         if b"\n" not in data:
-            return
-        *events, self._partial = self._partial.split(b"\n\n")
-        for event in events:
-            if self._cancelled.is_set():
-                return
-            fields = dict(line.partition(b":")[::2] for line in bytes(event).splitlines())
-            if event_id := fields.get(b"id", b"").strip():
-                self._headers[LAST_EVENT_ID] = event_id
-            if b"data" in fields:
-                yield from self._handle(fields.get(b"event", b"").strip(), fields[b"data"])
+            return events
+        whole, _, self._partial = self._partial.rpartition(b"\n\n")
+        for text in whole.decode(errors="surrogatepass").split("\n\n"):
+            fields = {}
+            for line in text.split("\n"):
+                name, _, value = line.partition(":")
+                fields[name] = value.strip()
+            if event_id := fields.get("id"):
+                self._headers[LAST_EVENT_ID] = event_id.encode()
+            if "data" not in fields:
+                continue
+            if fields.get("event"):
+                events += self._notice(fields["event"], fields["data"])
+            else:
+                events.append(message := _read_json(fields["data"])[0])
+                if self._retained:
+                    self._retained.saw(message)
+        return events
 
-    def _handle(self, name: bytes, data: bytes) -> Iterator[Json | Gap]:
-        if not name:
-            message = json.loads(data)
-            if self._retained:
-                self._retained.saw(message)
-            yield message
-        elif name == b"gap":
+    def _notice(self, name: str, data: str) -> Iterator[Event]:
+        if name == "gap":
             gap = json.loads(data)
             yield Gap(gap["certain"], gap["reason"])
-        elif name == b"syncing":
+        elif name == "syncing":
             self._retained = self._retained or _RetainedTopics()
             self._retained.syncing()
-        elif name == b"synced" and self._retained:
+        elif name == "synced" and self._retained:
             yield from self._retained.synced()
+            yield Mark.SYNCED
 
     def _failed(self, node: Node, error: Exception) -> None:
-        # A broker that is older than the previous one refuses its bookmark.
-        if isinstance(error, Refused) and error.code == 400 and LAST_EVENT_ID in self._headers:
-            del self._headers[LAST_EVENT_ID]
-            return
+        is_redirect = isinstance(error, Unavailable) and error._status == 307
+        self._redirects = self._redirects + 1 if is_redirect else 0
+        if isinstance(error, Refused) and error.code == 400:
+            if self._removals and "removals" in error.detail:
+                raise Refused(400, f"{error}; with a broker of release 1.2.0, pass removals=False") from None
+            # A broker that is older than the previous one refuses its bookmark.
+            if self._headers.pop(LAST_EVENT_ID, None):
+                return
         if isinstance(error, BlipError):
             if not is_temporary(error):
                 raise error
+            if self._redirects != 1:
+                self.failure = error
         elif not self._cancelled.is_set():
-            self._transport.unavailable(node, error)
+            self.failure = self._transport.unavailable(node, error)
 
 
 class _Response:
@@ -228,8 +309,8 @@ class _Response:
         self._chunked = False
         self._length: int | None = None
 
-    async def head(self) -> tuple[int, http.client.HTTPMessage]:
-        with self._reading():
+    async def head(self, seconds: float) -> tuple[int, http.client.HTTPMessage]:
+        with self._reading(seconds):
             first, _, rest = (await self._reader.readuntil(b"\r\n\r\n")).partition(b"\r\n")
             headers = http.client.parse_headers(io.BytesIO(rest))
             self._chunked = headers.get("Transfer-Encoding", "").lower() == "chunked"
@@ -238,7 +319,7 @@ class _Response:
 
     async def read(self) -> bytes:
         """Returns the next part of the body, or nothing at its end."""
-        with self._reading():
+        with self._reading(SILENCE_SECONDS):
             if self._chunked:
                 size = int((await self._reader.readline()).partition(b";")[0], 16)
                 return (await self._reader.readexactly(size + 2))[:-2]
@@ -248,8 +329,8 @@ class _Response:
             return await self._reader.readexactly(size)
 
     @contextmanager
-    def _reading(self) -> Iterator[None]:
-        timer = asyncio.get_running_loop().call_later(SILENCE_SECONDS, self._transport.abort)
+    def _reading(self, seconds: float) -> Iterator[None]:
+        timer = asyncio.get_running_loop().call_later(seconds, self._transport.abort)
         try:
             yield
         except (ValueError, EOFError, asyncio.LimitOverrunError) as error:
@@ -286,9 +367,10 @@ class Follower(Iterator[Message]):
 
 
 async def follow_async(stream: EventStream, on_gap: OnGap) -> AsyncGenerator[Message, None]:
-    async with aclosing(stream.aread()) as events:
-        async for event in events:
-            if not isinstance(event, Gap):
-                yield Message(event)
-            elif inspect.isawaitable(handled := on_gap(event)):
-                await handled
+    async with aclosing(stream.abatches()) as batches:
+        async for batch in batches:
+            for event in batch:
+                if isinstance(event, dict):
+                    yield Message(event)
+                elif isinstance(event, Gap) and inspect.isawaitable(handled := on_gap(event)):
+                    await handled

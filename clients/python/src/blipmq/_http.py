@@ -13,6 +13,7 @@ _USUAL_HEAD = re.compile(
     re.IGNORECASE,
 )
 _NO_HEADERS = http.client.HTTPMessage()
+_LARGE_BYTES = 1 << 20
 
 
 class _Response(http.client.HTTPResponse):
@@ -43,7 +44,13 @@ class Connection(http.client.HTTPConnection):
             super().endheaders(message_body, encode_chunked=encode_chunked)
         finally:
             self._parts = None
-        self.send(b"".join(parts))
+        request = b"".join(parts)
+        try:
+            self.send(request)
+        except (BrokenPipeError, ConnectionResetError):
+            # The broker cuts a slow upload short after refusing it. Its response says why.
+            if len(request) < _LARGE_BYTES:
+                raise
 
     def send(self, data: Any) -> None:  # noqa: ANN401 - the base class takes many types
         if self._parts is None:

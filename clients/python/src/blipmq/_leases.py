@@ -27,6 +27,11 @@ TICK_SECONDS = 0.25
 OVERDUE_SECONDS = 1.0
 
 
+def may_pass(error: Exception) -> bool:
+    """Tells whether to keep asking for messages after this error."""
+    return isinstance(error, Unavailable) or (isinstance(error, Refused) and error.code > 404)
+
+
 class Leases:
     """Receives a group's messages, extends their deadlines, and settles them. Thread-safe.
 
@@ -45,13 +50,16 @@ class Leases:
         limit: float | None = None,
         on_settled: Callable[[], None] = lambda: None,
         publication_order: bool = False,
+        filter: str | None = None,
+        preset: str | None = "jobs",
     ) -> None:
         self._client = client
         self._transport = transport_of(client)
         self._pattern = pattern
         order = ",".join(topic.replace(",", "\\,") for topic in priority) or None
         orders = {"priority": order, "publication_order": "true" if publication_order else None}
-        self._target = path("topics", pattern, "receive", group=group, preset="jobs", worker=uuid.uuid4().hex, **orders)
+        query = {"group": group, "preset": preset, "worker": uuid.uuid4().hex, **orders, "filter": filter or None}
+        self._target = path("topics", pattern, "receive", **query)
         self._on_lost = on_lost
         self._on_settled = on_settled
         self._pid = os.getpid()
@@ -124,6 +132,12 @@ class Leases:
         """Returns a message that has not been started. That uses up no attempt."""
         self._add(Outcome(receipt, {"release": True}))
 
+    def stop_extending(self, receipt: str) -> None:
+        """Lets a message return to the group at its deadline, unless it is settled by then."""
+        self.keeper.drop([receipt])
+        with self._lock:
+            self._held.discard(receipt)
+
     def close(self, timeout: float | None = None) -> None:
         """Sends the remaining settlements, by default for as long as the client's timeout."""
         if os.getpid() != self._pid:
@@ -156,8 +170,8 @@ class Leases:
                 messages = self._still_leased(messages)
         except (Refused, WrongAnswer) as error:
             # At first, these mean a wrong address or name. Later, a topic or a proxy's route can return.
-            may_pass = isinstance(error, WrongAnswer) or error.code == 404 or (error._from_proxy and error.code <= 400)
-            if may_pass and self._has_received:
+            transient = isinstance(error, WrongAnswer) or error.code == 404 or (error._from_proxy and error.code <= 400)
+            if transient and self._has_received:
                 raise Unavailable(str(error)) from error
             raise
         if receipts := _receipts(messages):

@@ -18,6 +18,7 @@ Json = dict[str, Any]
 Duration = float | timedelta
 
 JSON_TYPE = "application/json"
+TEXT_TYPE = "text/plain; charset=utf-8"
 BYTES_TYPE = "application/octet-stream"
 
 # Marks the deduplication ids that the packages generate. Each is valid for one message only.
@@ -31,10 +32,13 @@ _BROKER_HEADERS = frozenset({"blip-retain", "blip-dedup-id", "blip-deliver-at", 
 _to_json = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode
 
 
+def seconds_of(duration: Duration) -> float:
+    return duration.total_seconds() if isinstance(duration, timedelta) else duration
+
+
 def millis(duration: Duration) -> int:
     """Converts seconds or a timedelta, and rounds up so that a short time never means none."""
-    seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
-    return max(0, math.ceil(seconds * 1000))
+    return max(0, math.ceil(seconds_of(duration) * 1000))
 
 
 def read_time(text: str) -> datetime:
@@ -103,6 +107,18 @@ def set_times(line: Json, delay: Duration | datetime | None, ttl: Duration | Non
         line["ttl_ms"] = max(1, millis(ttl))
 
 
+def with_options(
+    line: Json, delay: Duration | datetime | None, ttl: Duration | None, dedup_id: str | None, retain: bool
+) -> Json:
+    """Adds the options of a publish to a batch line, and returns it."""
+    set_times(line, delay, ttl)
+    if dedup_id is not None:
+        line["headers"]["blip-dedup-id"] = dedup_id
+    if retain:
+        line["headers"]["blip-retain"] = "true"
+    return line
+
+
 class Message:
     """A message that the broker has delivered."""
 
@@ -114,7 +130,7 @@ class Message:
 
     @property
     def retained(self) -> bool:
-        """True for the current values with which `follow(retained=True)` begins, and False for changes."""
+        """True for the current values that `retained=True` asks for, and False for changes."""
         return bool(self._fields.get("retained"))
 
     @cached_property

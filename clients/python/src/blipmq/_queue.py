@@ -19,7 +19,7 @@ from ._groups import check_group, is_pattern, related_patterns
 from ._handle import JobHandle
 from ._job import Handler
 from ._listing import JobPage, ListedStatus, read_page
-from ._payload import SHORT_ID_PREFIX, Duration, Json, Message, encode, millis, set_times
+from ._payload import SHORT_ID_PREFIX, Duration, Json, Message, encode, millis, with_options
 from ._process import run_until_signal, sharing_loop
 from ._schedules import Schedules
 from ._worker import OnStuck, Worker
@@ -52,13 +52,7 @@ def _line(
     *,
     retain: bool = False,
 ) -> Json:
-    line = encode(data, headers, key)
-    set_times(line, delay, ttl)
-    if dedup_id is not None:
-        line["headers"]["blip-dedup-id"] = dedup_id
-    if retain:
-        line["headers"]["blip-retain"] = "true"
-    return line
+    return with_options(encode(data, headers, key), delay, ttl, dedup_id, retain)
 
 
 def _lines(items: Iterable[object]) -> list[Json]:
@@ -76,11 +70,13 @@ class Queue:
 
     With `priorities`, most urgent first, each has its own topic, `name/priority`. The pattern
     `name/+` manages such a queue without listing them. With `publication_order`, the workers of a
-    pattern get first attempts in the order of their publication across its topics.
+    pattern get first attempts in the order of their publication across its topics. With a `filter`,
+    the group skips the jobs that do not match.
     """
 
-    # The pickles of earlier releases lack this field.
+    # The pickles of earlier releases lack these fields.
     _publication_order = False
+    _filter: str | None = None
 
     def __init__(
         self,
@@ -90,10 +86,12 @@ class Queue:
         group: str = "workers",
         priorities: Sequence[str] = (),
         publication_order: bool = False,
+        filter: str | None = None,
     ) -> None:
         if publication_order and priorities:
             raise ValueError("priorities contradict publication_order; use one of them")
         self._publication_order = publication_order
+        self._filter = filter
         self.name = name
         self.group = group
         self.client = client or Client()
@@ -302,7 +300,8 @@ class Queue:
     ) -> Worker:
         seconds = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
         source = self.client, self._pattern, self.group, list(self._topics.values())
-        return Worker(*source, handler, concurrency, seconds, on_stuck, publication_order=self._publication_order)
+        running = handler, concurrency, seconds, on_stuck
+        return Worker(*source, *running, publication_order=self._publication_order, filter=self._filter)
 
     @property
     def _dead_letters(self) -> DeadLetters:
@@ -411,7 +410,9 @@ class Topic:
         line = _line(data, key, delay, ttl, headers, retain=retain)
         await in_thread(self.client, lambda: self.client.publish(self.name, [line]))
 
-    def follow(self, start: str = "latest", *, retained: bool = False, on_gap: OnGap | None = None) -> Follower:
+    def follow(
+        self, start: str = "latest", *, retained: bool = False, on_gap: OnGap | None = None, filter: str | None = None
+    ) -> Follower:
         """Yields messages from `latest`, `earliest`, `offset:N` or `time:T` on, and acknowledges nothing.
 
         It connects when the iteration begins, and resumes after a reconnect. If messages may be
@@ -419,19 +420,19 @@ class Topic:
         `retained`, the current values come first, and again after each gap. Any thread can end the
         iteration with `close`.
         """
-        return Follower(self._stream(start, retained), on_gap or warning_for(self.name))
+        return Follower(self._stream(start, retained, filter), on_gap or warning_for(self.name))
 
     async def afollow(
-        self, start: str = "latest", *, retained: bool = False, on_gap: OnGap | None = None
+        self, start: str = "latest", *, retained: bool = False, on_gap: OnGap | None = None, filter: str | None = None
     ) -> AsyncGenerator[Message, None]:
         """Like `follow`, for `async for`. It uses no thread, and cancelling the task closes its connection.
 
         `on_gap` may be an async function.
         """
-        async with aclosing(follow_async(self._stream(start, retained), on_gap or warning_for(self.name))) as messages:
+        stream = self._stream(start, retained, filter)
+        async with aclosing(follow_async(stream, on_gap or warning_for(self.name))) as messages:
             async for message in messages:
                 yield message
 
-    def _stream(self, start: str, retained: bool) -> EventStream:
-        target = path("topics", self.name, "messages", retained="true" if retained else None, **{"from": start})
-        return EventStream(transport_of(self.client), target, bookmarks=True)
+    def _stream(self, start: str, retained: bool, filter: str | None) -> EventStream:
+        return EventStream.of_topic(transport_of(self.client), self.name, start, filter, retained=retained)

@@ -16,7 +16,7 @@ from typing import NamedTuple, TypeVar
 from urllib.parse import urlsplit
 
 from ._background import PerProcess
-from ._errors import BlipError, Refused, Unavailable, WrongAnswer
+from ._errors import BlipError, Refused, Unavailable, Unconfirmed, WrongAnswer
 from ._http import Connection, TlsConnection
 from ._link import Link, link_for
 from ._payload import Json
@@ -72,7 +72,15 @@ def worker_name() -> str:
 
 
 def is_temporary(error: BlipError) -> bool:
-    return isinstance(error, Unavailable) or (isinstance(error, Refused) and error.code in TEMPORARY_CODES)
+    if isinstance(error, Refused):
+        return error.code in TEMPORARY_CODES
+    return isinstance(error, Unavailable) and not isinstance(error, Unconfirmed)
+
+
+def _turned_away(status: int, text: str) -> Unavailable:
+    error = Unavailable(text)
+    error._status = status
+    return error
 
 
 class Sent(NamedTuple):
@@ -173,7 +181,7 @@ class Transport:
             headers["Blipmq-Deadline-Ms"] = str(int(self.answer_seconds * 500))
         data = json.dumps(body).encode() if isinstance(body, dict) else body
         node, link, seconds = self.current, self.link, seconds or self.answer_seconds
-        idle = link.take(node)
+        idle = self.take_idle(link, node)
         connection = idle or self.connect(node, seconds)
         try:
             if idle is None:
@@ -189,6 +197,9 @@ class Transport:
                 raise self.unavailable(node, error) from None
             raise
         return Sent(node, connection)
+
+    def take_idle(self, link: Link, node: Node) -> http.client.HTTPConnection | None:
+        return link.take(node)
 
     def read(self, sent: Sent) -> Json:
         """Reads a response. Raises Unavailable after moving on to the next node."""
@@ -222,14 +233,14 @@ class Transport:
                 self.link.current = Node.parse(headers.get("Location", "").partition("/api/v1")[0], node.tls)
             except ValueError:
                 return WrongAnswer(f"{node} redirects to something other than a broker; check the address")
-            return Unavailable(f"{node}: the leader is {self.current}")
+            return _turned_away(status, f"{node}: the leader is {self.current}")
         try:
             detail = str(json.loads(text)["detail"])
         except (ValueError, KeyError, TypeError):
             detail = f"HTTP status {status} from {node}"
         if status in TEMPORARY_CODES and status != 429:
             self._fail_over(node)
-            return Unavailable(f"{node}: {detail}")
+            return _turned_away(status, f"{node}: {detail}")
         if status == 401:
             detail += "; set BLIPMQ_API_KEY, or pass api_key"
         refusal = Refused(status, detail)

@@ -23,10 +23,10 @@ from . import _traps
 from ._background import PerProcess, Pool, exit_at_once, log, reactor
 from ._client import Client, member, path, transport_of
 from ._django_hooks import close_broken_async_connections, close_broken_connections, keep_logging
-from ._errors import BlipError, Refused, Reject, RetryLater, Unavailable
+from ._errors import BlipError, Reject, RetryLater
 from ._held import Held
 from ._job import Handler, describe, has_expired, needs_logging, never_ran, reply_to, text_of
-from ._leases import TICK_SECONDS, Leases
+from ._leases import TICK_SECONDS, Leases, may_pass
 from ._payload import Json
 
 OnStuck = Literal["wait", "replace", "exit"]
@@ -69,6 +69,7 @@ class Worker:
         on_stuck: OnStuck | None = None,
         *,
         publication_order: bool = False,
+        filter: str | None = None,
     ) -> None:
         if concurrency < 1:
             raise ValueError(f"concurrency is {concurrency}; use 1 or more")
@@ -79,6 +80,7 @@ class Worker:
         self._group = group
         self._priority = priority
         self._publication_order = publication_order
+        self._filter = filter
         self._handler = handler
         self._is_async = inspect.iscoroutinefunction(handler)
         self._concurrency = concurrency
@@ -122,6 +124,7 @@ class Worker:
                     limit=self._timeout,
                     on_settled=self._advance,
                     publication_order=self._publication_order,
+                    filter=self._filter,
                 )
                 self._leases.extender.on_canceled = self._canceled
                 # Python waits for an executor's threads when it exits, but not for a Pool's.
@@ -195,7 +198,7 @@ class Worker:
                     transport_of(self._client).link.fetching.submit(self._warn_of_stranded_jobs)
                 self._failing, self._has_received = False, True
                 self._accept(answer)
-            elif isinstance(answer, Unavailable) or (isinstance(answer, Refused) and answer.code > 404):
+            elif may_pass(answer):
                 if not self._failing:
                     log.warning("waiting for the broker: %s", answer)
                 self._failing, self._next_fetch = True, time.monotonic() + TICK_SECONDS

@@ -1,0 +1,297 @@
+"""Publish, subscribe, request and reply, with the names that Java has."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import ssl
+from collections.abc import Generator, Mapping, Sequence
+from datetime import datetime
+from typing import Generic, NamedTuple, TypeVar
+
+from ._background import PerProcess
+from ._client import Client, transport_of
+from ._consumer import AsyncConsumer, Consumer, OnMessage, Subscribing, check_handler
+from ._delivery import Delivery
+from ._errors import Closed
+from ._events import EventStream, OnGap, warning_for
+from ._feeds import Feed, GroupFeed, TaskFeed, ThreadFeed
+from ._payload import Duration, Json, Message, seconds_of, with_options
+from ._publisher import AsyncPublisher, Publisher, encode_plain
+from ._requester import Requester, address_reply
+
+C = TypeVar("C", Consumer, AsyncConsumer)
+
+
+def connect(
+    address: str | Sequence[str] | None = None,
+    *,
+    api_key: str | None = None,
+    tls: bool | ssl.SSLContext = False,
+    cert: tuple[str, str | None] | None = None,
+    timeout: Duration = 30,
+    inbox: str = "replies",
+) -> Broker:
+    """Returns a broker, which connects on first use. `inbox` is the topic for replies; see `Client` for the rest."""
+    client = Client(address, api_key=api_key, tls=tls, cert=cert, timeout=seconds_of(timeout), keeper=False)
+    return Broker(client, inbox)
+
+
+def aconnect(
+    address: str | Sequence[str] | None = None,
+    *,
+    api_key: str | None = None,
+    tls: bool | ssl.SSLContext = False,
+    cert: tuple[str, str | None] | None = None,
+    timeout: Duration = 30,
+    inbox: str = "replies",
+) -> AsyncBroker:
+    """Like `connect`, for asyncio."""
+    client = Client(address, api_key=api_key, tls=tls, cert=cert, timeout=seconds_of(timeout), keeper=False)
+    return AsyncBroker(client, inbox)
+
+
+def _with_qos(line: Json, qos: int) -> Json:
+    if qos not in (0, 1):
+        raise ValueError(f"qos is {qos!r}; use 0 or 1")
+    line["qos"] = int(qos)
+    return line
+
+
+class _Options(NamedTuple):
+    group_or_handler: str | OnMessage | None
+    group: str | None
+    filter: str | None
+    retained: bool
+    removals: bool
+    start: str | None
+    on_gap: OnGap | None
+
+
+class _BaseBroker(Generic[C]):
+    def __init__(self, client: Client, inbox: str = "replies") -> None:
+        self._client = client
+        self._inbox = inbox
+        self._publisher = publisher = Publisher(client)
+        # A forked child must leave its parent's subscriptions alone.
+        self._requester = PerProcess(lambda: Requester(publisher, inbox))
+        self._consumers: PerProcess[set[C]] = PerProcess(set)
+        self._is_closed = False
+
+    def _start(self, kind: type[C], topic: str, options: _Options) -> C:
+        """Returns a consumer that has begun to subscribe."""
+        second, group, filter, retained, removals, start, on_gap = options
+        is_async = issubclass(kind, AsyncConsumer)
+        if not isinstance(topic, str):
+            raise TypeError(f"the topic is {topic!r}; pass one name, or a pattern such as 'orders/#'")
+        if isinstance(second, str) and group is None:
+            group, second = second, None
+        for handler in (second, on_gap):
+            if handler is not None:
+                check_handler(handler, may_be_async=is_async)
+        feed: Feed
+        if group is None:
+            source = transport_of(self._client), topic, start or "latest", filter
+            stream = EventStream.of_topic(*source, retained=retained, removals=retained and removals)
+            feed = TaskFeed(stream) if is_async else ThreadFeed(stream)
+        elif retained or on_gap:
+            raise ValueError("a group gets neither retained values nor gaps; omit retained and on_gap, or the group")
+        else:
+            feed = GroupFeed(self._client, topic, group, start, filter)
+        consumer, consumers = kind(topic, feed, on_gap or warning_for(topic), retained), self._consumers.get()
+        consumer._on_close = lambda: consumers.discard(consumer)
+        consumers.add(consumer)
+        if self._is_closed:
+            consumers.discard(consumer)
+            raise Closed("the broker is closed; connect again")
+        feed.start()
+        return consumer
+
+    def _stop_consumers(self) -> list[C]:
+        self._is_closed = True
+        consumers = list(self._consumers.get())
+        for consumer in consumers:
+            consumer._feed.stop()
+        return consumers
+
+
+class Broker(_BaseBroker[Consumer]):
+    """The result of `connect`. Threads and forked processes can share it. Times are seconds or a timedelta."""
+
+    def publish(
+        self,
+        topic: str,
+        data: object,
+        *,
+        key: str | None = None,
+        headers: Mapping[str, str] | None = None,
+        qos: int = 1,
+        ttl: Duration | None = None,
+        retain: bool = False,
+        delay: Duration | datetime | None = None,
+        dedup_id: str | None = None,
+    ) -> None:
+        """Publishes a string as text, bytes as they are, or any other value as JSON. Waits for the confirmation.
+
+        With `retain`, it also becomes the topic's current value. An empty string clears that value.
+        """
+        line = _with_qos(with_options(encode_plain(data, headers, key), delay, ttl, dedup_id, retain), qos)
+        self._publisher.publish(topic, [line])
+
+    def subscribe(
+        self,
+        topic: str,
+        group_or_handler: str | OnMessage | None = None,
+        *,
+        group: str | None = None,
+        filter: str | None = None,
+        retained: bool = False,
+        removals: bool = True,
+        start: str | None = None,
+        on_gap: OnGap | None = None,
+        timeout: Duration | None = None,
+    ) -> Consumer:
+        """Subscribes to a topic or pattern, and returns once the broker has the subscription.
+
+        The consumers of a `group` share its messages. With `retained`, the current values come first,
+        and with `removals` an empty message follows when one expires or leaves the filter. `on_gap` is
+        called before the next message if some may be missing. Raises Unavailable after `timeout`.
+        """
+        options = _Options(group_or_handler, group, filter, retained, removals, start, on_gap)
+        consumer = self._start(Consumer, topic, options)
+        try:
+            consumer._wait(consumer._until_subscribed(self._client.timeout if timeout is None else timeout))
+        except BaseException:
+            consumer.close()
+            raise
+        return consumer.on_message(group_or_handler) if callable(group_or_handler) else consumer
+
+    def request(
+        self,
+        topic: str,
+        data: object,
+        timeout: Duration = 30,
+        *,
+        key: str | None = None,
+        headers: Mapping[str, str] | None = None,
+    ) -> Delivery:
+        """Publishes a request that expires with the timeout, and returns the first reply. Raises TimeoutError."""
+        with self._requester.get().send(topic, encode_plain(data, headers, key), seconds_of(timeout)) as reply:
+            concurrent.futures.wait([reply], seconds_of(timeout))
+        return reply.result()
+
+    def reply(self, request: Message, data: object, *, headers: Mapping[str, str] | None = None) -> None:
+        """Answers a request from any client. The reply has the request's time to live."""
+        line = encode_plain(data, headers, None)
+        self._publisher.publish(address_reply(request, line), [line])
+
+    def close(self) -> None:
+        """Closes all consumers, and fails the requests that wait for a reply."""
+        for consumer in self._stop_consumers():
+            consumer.close()
+        self._requester.get().close()
+        self._client.close()
+
+    def __enter__(self) -> Broker:  # noqa: PYI034 - Self needs Python 3.11
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> AsyncBroker:
+        """Makes `async with connect()` the same as `async with aconnect()`."""
+        self._async = AsyncBroker(self._client, self._inbox)
+        return self._async
+
+    async def __aexit__(self, *error: object) -> None:
+        await self._async.close()
+
+
+class AsyncBroker(_BaseBroker[AsyncConsumer]):
+    """The result of `aconnect`. It has the calls of `Broker`, for one event loop."""
+
+    def __init__(self, client: Client, inbox: str = "replies") -> None:
+        super().__init__(client, inbox)
+        self._batching = AsyncPublisher(self._publisher)
+
+    async def publish(
+        self,
+        topic: str,
+        data: object,
+        *,
+        key: str | None = None,
+        headers: Mapping[str, str] | None = None,
+        qos: int = 1,
+        ttl: Duration | None = None,
+        retain: bool = False,
+        delay: Duration | datetime | None = None,
+        dedup_id: str | None = None,
+    ) -> None:
+        """Like `Broker.publish`. Concurrent calls share requests. A cancelled call may still publish."""
+        line = _with_qos(with_options(encode_plain(data, headers, key), delay, ttl, dedup_id, retain), qos)
+        await self._batching.publish(topic, line)
+
+    def subscribe(
+        self,
+        topic: str,
+        group_or_handler: str | OnMessage | None = None,
+        *,
+        group: str | None = None,
+        filter: str | None = None,
+        retained: bool = False,
+        removals: bool = True,
+        start: str | None = None,
+        on_gap: OnGap | None = None,
+        timeout: Duration | None = None,
+    ) -> Subscribing:
+        """Like `Broker.subscribe`. Use it with `await`, `async with` or `async for`. Handlers may be async."""
+
+        async def subscribe() -> AsyncConsumer:
+            options = _Options(group_or_handler, group, filter, retained, removals, start, on_gap)
+            consumer = self._start(AsyncConsumer, topic, options)
+            try:
+                await consumer._wait(consumer._until_subscribed(self._client.timeout if timeout is None else timeout))
+            except BaseException:
+                await consumer.close()
+                raise
+            return consumer.on_message(group_or_handler) if callable(group_or_handler) else consumer
+
+        return Subscribing(subscribe())
+
+    async def request(
+        self,
+        topic: str,
+        data: object,
+        timeout: Duration = 30,
+        *,
+        key: str | None = None,
+        headers: Mapping[str, str] | None = None,
+    ) -> Delivery:
+        """Like `Broker.request`."""
+        with self._requester.get().send(topic, encode_plain(data, headers, key), seconds_of(timeout)) as reply:
+            answer = asyncio.wrap_future(reply)
+            await asyncio.wait([answer], timeout=seconds_of(timeout))
+        return await answer
+
+    async def reply(self, request: Message, data: object, *, headers: Mapping[str, str] | None = None) -> None:
+        """Like `Broker.reply`."""
+        line = encode_plain(data, headers, None)
+        await self._batching.publish(address_reply(request, line), line)
+
+    async def close(self) -> None:
+        """Like `Broker.close`. It also waits for the publishes that are under way."""
+        for consumer in self._stop_consumers():
+            await consumer.close()
+        self._requester.get().close()
+        await self._batching.flush()
+        self._client.close()
+
+    def __await__(self) -> Generator[None, None, AsyncBroker]:
+        yield from ()
+        return self
+
+    async def __aenter__(self) -> AsyncBroker:  # noqa: PYI034 - Self needs Python 3.11
+        return self
+
+    async def __aexit__(self, *error: object) -> None:
+        await self.close()
