@@ -6,11 +6,11 @@ import https from 'node:https';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
-import { BlipError, ProxyRefused, Refused, Unavailable, WrongAnswer } from './errors.js';
-import { EventReader, type Gap } from './events.js';
+import { BlipError, ProxyRefused, Redirected, Refused, Unavailable, WrongAnswer } from './errors.js';
+import type { EventReader, StreamEvent } from './events.js';
 import { Nodes, parseNode, testAddress } from './nodes.js';
 import { warnOfUnknown } from './options.js';
-import { type Fields, GENERATED_ID_PREFIX, type Line } from './payload.js';
+import { GENERATED_ID_PREFIX, type Line } from './payload.js';
 
 export interface ClientOptions {
   /** `host:port` or a URL; separate a cluster's nodes with commas. Default: `BLIPMQ_ADDR`. */
@@ -37,6 +37,8 @@ interface Sending {
   /** After how many milliseconds of silence the node is taken to be down. */
   silence?: number;
   headers?: Record<string, string>;
+  /** Lets the process exit meanwhile. */
+  unref?: boolean;
 }
 
 interface Run {
@@ -55,6 +57,7 @@ export interface Confirmed {
 
 interface Pending {
   isDelayed: boolean;
+  atMostOnce: boolean;
   text: string;
   timeout: number;
   resolve: (confirmed: Confirmed) => void;
@@ -63,6 +66,8 @@ interface Pending {
 
 /** A node that takes longer than this to answer is taken to be down. */
 export const ANSWER_MILLIS = 10_000;
+/** The broker sends heartbeats, so a stream that is silent for this long is broken. */
+const SILENCE_MILLIS = 6 * ANSWER_MILLIS;
 export const NO_GROUP = 410;
 const MAX_CONNECTIONS = 64;
 const MAX_SHARED_CLIENTS = 100;
@@ -97,6 +102,14 @@ export function sharedClient({ address, apiKey, tls, timeout }: ClientOptions): 
 
 export function isTemporary(error: unknown): boolean {
   return error instanceof Unavailable || (error instanceof Refused && TEMPORARY_CODES.includes(error.code));
+}
+
+/** Tells whether the broker cannot have acted on a request that may succeed later. */
+function wasTurnedAway(error: unknown): boolean {
+  const cause = error instanceof Unavailable ? error.cause : error;
+  if (cause instanceof Refused) return cause.code === 429 || cause.code === 503;
+  const { syscall } = (cause instanceof AggregateError ? cause.errors[0] : cause) as NodeJS.ErrnoException;
+  return syscall === 'connect' || syscall === 'getaddrinfo';
 }
 
 /** Tells whether the broker itself says that a topic or a schedule does not exist. */
@@ -232,14 +245,14 @@ export class Client {
     }
   }
 
-  async #repeat<Answer>(call: () => Promise<Answer>, timeout: number): Promise<Answer> {
+  async #repeat<Answer>(call: () => Promise<Answer>, timeout: number, mayRepeat = isTemporary): Promise<Answer> {
     const deadline = performance.now() + timeout;
     // Each node is tried at once, and so is a fresh connection after a stale one.
     for (let attempt = -this.nodes.all.length; ; attempt++) {
       try {
         return await call();
       } catch (error) {
-        if (!isTemporary(error)) throw error;
+        if (!mayRepeat(error)) throw error;
         if (attempt < 0) continue;
         const pause = Math.min(50 * 2 ** attempt, MAX_PAUSE_MILLIS);
         if (performance.now() + pause > deadline) throw error;
@@ -250,11 +263,11 @@ export class Client {
 
   /**
    * Publishes a batch line. Concurrent calls share requests and keep their order,
-   * and a repeated request stores no duplicates.
+   * and a repeated request stores no duplicates. QoS 0 has no deduplication, and needs `atMostOnce` for that.
    *
    * @internal
    */
-  publish(topic: string, line: Line, timeout = this.timeout): Promise<Confirmed> {
+  publish(topic: string, line: Line, timeout = this.timeout, atMostOnce = false): Promise<Confirmed> {
     line.headers['blip-dedup-id'] ??= GENERATED_ID_PREFIX + randomUUID();
     return new Promise((resolve, reject) => {
       let waiting = this.#pending.get(topic);
@@ -264,37 +277,41 @@ export class Client {
         queueMicrotask(() => void this.#drain(topic, created));
       }
       const isDelayed = Boolean(line.delay_ms) || 'blip-deliver-at' in line.headers;
-      waiting.push({ text: JSON.stringify(line), isDelayed, timeout, resolve, reject });
+      waiting.push({ text: JSON.stringify(line), isDelayed, atMostOnce, timeout, resolve, reject });
     });
   }
 
   /**
-   * Yields server-sent events. Reconnects for as long as it takes, and resumes by event id.
+   * Yields a batch of server-sent events when it has connected, and for each read from the socket.
+   * Reconnects for as long as it takes, and resumes by event id.
    *
    * @internal
    */
-  async *events(target: string, signal: AbortSignal): AsyncGenerator<Fields | Gap, void> {
-    const reader = new EventReader();
+  async *events(topic: string, reader: EventReader, signal: AbortSignal): AsyncGenerator<StreamEvent[], void> {
+    const target = path(['topics', topic, 'messages'], reader.query);
+    const { unref } = reader.options;
+    let redirects = 0;
     while (!signal.aborted) {
       const node = this.nodes.current;
       try {
-        const sending = { headers: reader.requestHeaders, signal, direct: true, silence: 6 * ANSWER_MILLIS };
+        // A program waits for the first connection, so a silent node must soon give way to the next.
+        const silence = reader.hasOpened ? SILENCE_MILLIS : ANSWER_MILLIS;
+        const sending = { headers: reader.requestHeaders, signal, direct: true, silence, unref };
         const response = await this.#open(node, 'GET', target, undefined, sending);
+        redirects = 0;
         try {
-          yield* reader.opened(response.headers);
-          for await (const chunk of response) {
-            for (const event of reader.parse(chunk as string)) {
-              if (signal.aborted) return;
-              yield event;
-            }
-          }
+          response.setTimeout(SILENCE_MILLIS);
+          yield [...reader.opened(response.headers)];
+          for await (const chunk of response) yield [...reader.parse(chunk as string)];
         } finally {
           response.destroy();
         }
       } catch (error) {
-        if (!signal.aborted && !reader.forgetsIdAfter(error)) this.#temporary(node, error);
+        redirects = error instanceof Redirected ? redirects + 1 : 0;
+        if (redirects === 1) continue;
+        if (!signal.aborted && !reader.forgetsIdAfter(error)) reader.failure = this.#temporary(node, error);
       }
-      await sleep(MAX_PAUSE_MILLIS / 2, undefined, { signal }).catch(() => {});
+      await sleep(MAX_PAUSE_MILLIS / 2, undefined, { signal, ref: !unref }).catch(() => {});
     }
   }
 
@@ -302,7 +319,8 @@ export class Client {
     while (waiting.length > 0) {
       let size = 0;
       const end = waiting.findIndex(
-        (each, index) => index === MAX_BATCH_LINES || (size += each.text.length) > MAX_BATCH_CHARACTERS,
+        (each, index) =>
+          index === MAX_BATCH_LINES || each.atMostOnce !== waiting[0]?.atMostOnce || (size += each.text.length) > MAX_BATCH_CHARACTERS,
       );
       await this.#send(topic, waiting.splice(0, end < 0 ? waiting.length : Math.max(1, end)));
     }
@@ -316,7 +334,10 @@ export class Client {
     let runs: Run[];
     try {
       const body = batch.map((each) => each.text).join('\n');
-      runs = member(await this.request<{ results: Run[] }>('POST', target, body, timeout), 'results');
+      const answer: Promise<{ results: Run[] }> = batch[0]?.atMostOnce
+        ? this.#repeat(() => this.attempt('POST', target, body), timeout, wasTurnedAway)
+        : this.request('POST', target, body, timeout);
+      runs = member(await answer, 'results');
     } catch (error) {
       // One invalid line refuses the whole batch, but must fail only its own caller.
       const split = batch.length > 1 && error instanceof Refused && [400, 413].includes(error.code);
@@ -345,7 +366,7 @@ export class Client {
     method: string,
     target: string,
     data: string | undefined,
-    { headers, direct, signal, silence = ANSWER_MILLIS }: Sending,
+    { headers, direct, signal, unref, silence = ANSWER_MILLIS }: Sending,
   ): Promise<http.IncomingMessage> {
     const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
       const secure = node.protocol === 'https:';
@@ -361,6 +382,7 @@ export class Client {
         signal.addEventListener('abort', abort);
         request.once('close', () => signal.removeEventListener('abort', abort));
       }
+      if (unref) request.once('socket', (socket) => socket.unref());
       if (!direct && !request.reusedSocket) this.#limitQueueing(request, reject);
       request.on('timeout', () => endIfSilent(request));
       request.on('response', resolve).on('error', reject).end(data === undefined ? undefined : Buffer.from(data));
@@ -371,7 +393,7 @@ export class Client {
     const text = await readAll(response);
     if (status === 307) {
       this.nodes.current = parseNode(response.headers.location?.split('/api/v1')[0] ?? '', node.protocol === 'https:');
-      throw new Refused(503, `the leader is ${this.nodes.current.host}`);
+      throw new Redirected(503, `the leader is ${this.nodes.current.host}`);
     }
     const fromBroker = response.headers['content-type']?.includes('problem+json');
     const detail = fromBroker ? (JSON.parse(text) as { detail: string }).detail : `HTTP status ${status} from ${node.host}`;

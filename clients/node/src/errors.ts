@@ -19,6 +19,11 @@ export class ProxyRefused extends Refused {
   override name = 'Refused';
 }
 
+/** A node has named the leader. Programs see it as a Refused. */
+export class Redirected extends Refused {
+  override name = 'Refused';
+}
+
 /** A successful response was not the broker's. Programs see it as a BlipError. */
 export class WrongAnswer extends BlipError {
   override name = 'BlipError';
@@ -30,7 +35,10 @@ export class Unavailable extends BlipError {}
 /** A job ended without a result. The message has the worker's error if there is one. */
 export class JobFailed extends BlipError {}
 
-/** A job has not ended within the time that the caller would wait. */
+/** The consumer or its broker has been closed. */
+export class Closed extends BlipError {}
+
+/** A job's end, a reply or the current values have not come within the time that the caller would wait. */
 export class Timeout extends BlipError {}
 
 /** Throw this in a handler to make the job a dead letter without further attempts. */

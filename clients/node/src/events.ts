@@ -10,10 +10,10 @@ const BOOKMARKS = 'blipmq-bookmarks';
 /** Marks a new message that has become its topic's current value. */
 const WAS_RETAINED = 'mqtt-retain';
 
-/** No message reports that a value has expired, so a follower forgets all but this many of those. */
+/** Without removals, no message reports that a value has expired. A follower forgets all but this many of those. */
 const KEPT_EXPIRED = 1024;
 
-/** A notice that a follower has missed messages, or may have. */
+/** A notice that a subscriber has missed messages, or may have. */
 export class Gap {
   /** True if a message is known to be missing, and false if the broker cannot tell. */
   readonly certain: boolean;
@@ -30,6 +30,25 @@ export class Gap {
   }
 }
 
+/** Returns the default handler for gaps. */
+export function warningFor(topic: string): (gap: Gap) => unknown {
+  return (gap) => process.emitWarning(`following ${topic}: ${String(gap)}; pass onGap to handle this`, 'BlipWarning');
+}
+
+/** `synced` marks the end of the current values. */
+export type StreamEvent = Fields | Gap | 'synced';
+
+export interface StreamOptions {
+  from?: string;
+  filter?: string;
+  retained?: boolean;
+  removals?: boolean;
+  /** Also yields `synced`. */
+  marks?: boolean;
+  /** Lets the process exit while the stream is open. */
+  unref?: boolean;
+}
+
 /** The topics whose values a follower holds. A value that was cleared during a gap is only absent afterwards. */
 class RetainedTopics {
   /** When each value has expired at the latest. */
@@ -43,10 +62,10 @@ class RetainedTopics {
     this.#current.clear();
   }
 
-  saw({ topic = '', retained, headers, payload, ttl_ms }: Fields): void {
+  saw({ topic = '', retained, headers, payload, ttl_ms }: Fields, removals = false): void {
     if (!retained && headers?.[WAS_RETAINED] === undefined) return;
     this.#doubtful.delete(topic);
-    if (payload) this.#remember(topic, ttl_ms ?? Infinity);
+    if (payload) this.#remember(topic, removals ? Infinity : (ttl_ms ?? Infinity));
     else this.#current.delete(topic);
   }
 
@@ -73,29 +92,50 @@ class RetainedTopics {
  * @internal
  */
 export class EventReader {
+  readonly options: StreamOptions;
+  /** The last failure that was more than a redirect. */
+  failure: Error | undefined;
   #lastId: string | undefined;
   /** Whether the last response had bookmarks; undefined before the first. */
   #hadBookmarks: boolean | undefined;
   #retained: RetainedTopics | undefined;
   #rest = '';
 
+  constructor(options: StreamOptions = {}) {
+    this.options = options;
+    // A change can come before the first scan.
+    if (options.removals) this.#retained = new RetainedTopics();
+  }
+
+  get hasOpened(): boolean {
+    return this.#hadBookmarks !== undefined;
+  }
+
+  get query(): Record<string, string | undefined> {
+    const { from = 'latest', filter, retained, removals } = this.options;
+    return { from, filter: filter || undefined, retained: retained ? 'true' : undefined, removals: removals ? 'true' : undefined };
+  }
+
   get requestHeaders(): Record<string, string> {
     return { accept: 'text/event-stream', [BOOKMARKS]: 'true', ...(this.#lastId && { 'last-event-id': this.#lastId }) };
   }
 
-  /** Begins a response. Reports a reconnect without a bookmark, after which the broker cannot know of a gap. */
+  /** Begins a response. Reports the gaps of which the broker cannot know: a late start, and a reconnect without a bookmark. */
   *opened(headers: IncomingHttpHeaders): Generator<Gap, void> {
     const had = this.#hadBookmarks;
     this.#hadBookmarks = BOOKMARKS in headers;
     this.#rest = '';
+    if (had === undefined && this.failure && this.query.from === 'latest') yield new Gap(false, 'the broker could not be reached at first');
     if (had && !this.#hadBookmarks) this.#lastId = undefined;
     if (had !== undefined && !(had && this.#lastId)) {
       yield new Gap(false, 'the connection was lost, and the broker had sent no bookmark to resume from');
     }
   }
 
-  *parse(chunk: string): Generator<Fields | Gap, void> {
-    const events = (this.#rest + chunk).split('\n\n');
+  *parse(chunk: string): Generator<StreamEvent, void> {
+    this.#rest += chunk;
+    if (!chunk.includes('\n')) return;
+    const events = this.#rest.split('\n\n');
     this.#rest = events.pop() ?? '';
     for (const event of events) {
       const id = /(?:^|\n)id: ?([^\n]*)/.exec(event)?.[1];
@@ -106,10 +146,10 @@ export class EventReader {
     }
   }
 
-  *#handle(type: string | undefined, data: string): Generator<Fields | Gap, void> {
+  *#handle(type: string | undefined, data: string): Generator<StreamEvent, void> {
     if (type === undefined) {
       const message = JSON.parse(data) as Fields;
-      this.#retained?.saw(message);
+      this.#retained?.saw(message, this.options.removals);
       yield message;
     } else if (type === 'gap') {
       const { certain, reason } = JSON.parse(data) as Gap;
@@ -118,12 +158,17 @@ export class EventReader {
       (this.#retained ??= new RetainedTopics()).syncing();
     } else if (type === 'synced') {
       yield* this.#retained?.synced() ?? [];
+      if (this.options.marks) yield 'synced';
     }
   }
 
   /** Forgets a bookmark that the broker refuses, as one that is older than the previous broker does. */
   forgetsIdAfter(error: unknown): boolean {
-    if (!(error instanceof Refused && error.code === 400 && this.#lastId)) return false;
+    if (!(error instanceof Refused && error.code === 400)) return false;
+    if (this.options.removals && error.message.includes('removals')) {
+      throw new Refused(400, `${error.message}; with a broker of release 1.2.0, pass removals: false`);
+    }
+    if (!this.#lastId) return false;
     this.#lastId = undefined;
     return true;
   }

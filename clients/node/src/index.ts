@@ -1,6 +1,9 @@
+export { Broker, type BrokerPublishOptions, connect, type ConnectOptions, type RequestOptions, type SubscribeOptions } from './broker.js';
 export { Client, type ClientOptions } from './client.js';
+export { Consumer, type OnMessage } from './consumer.js';
 export { DeadLetter, type DeadLetterOptions, type DeadLetterPage } from './dead-letters.js';
-export { BlipError, JobFailed, Refused, Reject, RetryLater, Timeout, Unavailable } from './errors.js';
+export { Delivery } from './delivery.js';
+export { BlipError, Closed, JobFailed, Refused, Reject, RetryLater, Timeout, Unavailable } from './errors.js';
 export { Gap } from './events.js';
 export { type Cancellation, JobHandle } from './handle.js';
 export { type Handler, Job, type JobOptions } from './job.js';

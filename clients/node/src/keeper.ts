@@ -46,7 +46,7 @@ export class KeptGroup {
   /** Tells the keeper how to connect, unless it knows the client's current address. */
   describe(): void {
     const { client, pattern, group } = this.#source;
-    if (this.#described === client.nodes) return;
+    if (this.#source.plain || this.#described === client.nodes) return;
     this.#described = client.nodes;
     try {
       if (thread === undefined) thread = start();
@@ -92,6 +92,6 @@ export class KeptGroup {
   }
 
   #tell(message: KeeperMessage): void {
-    thread?.postMessage(message);
+    if (!this.#source.plain) thread?.postMessage(message);
   }
 }

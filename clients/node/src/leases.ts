@@ -21,6 +21,9 @@ export interface Source {
   group: string;
   priority: readonly string[];
   publicationOrder?: boolean;
+  filter?: string;
+  /** Does without the preset for jobs, and without the keeper. */
+  plain?: boolean;
 }
 
 interface Listener {
@@ -45,6 +48,7 @@ export class Leases {
   readonly #worker = randomUUID();
   readonly #held = new Set<string>();
   #closed = false;
+  #isDraining = false;
 
   /** While the event loop is blocked, the keeper extends a lease for up to `limit` milliseconds. */
   constructor(source: Source, limit: number, listener: Listener) {
@@ -57,10 +61,11 @@ export class Leases {
 
   /** Leases up to `count` messages. Tries each node once, and then throws Unavailable. */
   async receive(count: number, waitMillis: number): Promise<Fields[]> {
-    const { client, pattern, group, priority, publicationOrder } = this.#source;
+    const { client, pattern, group, priority, publicationOrder, filter, plain } = this.#source;
     const target = path(['topics', pattern, 'receive'], {
       group,
-      preset: 'jobs',
+      preset: plain ? undefined : 'jobs',
+      filter: filter || undefined,
       worker: this.#worker,
       priority: priority.map((topic) => topic.replaceAll(',', '\\,')).join(',') || undefined,
       publication_order: publicationOrder ? 'true' : undefined,
@@ -104,6 +109,16 @@ export class Leases {
     this.#add(receipt, '{"release":true}');
   }
 
+  /** Lets a message return to the group at its deadline, unless it is settled by then. */
+  stopExtending(receipt: string): void {
+    this.#held.delete(receipt);
+  }
+
+  /** Stops extending once the held messages are settled. Later outcomes still go out. */
+  drain(): void {
+    this.#isDraining = true;
+  }
+
   /** Stops extending, and gives up the outcomes that have not been confirmed. */
   close(): Promise<void> {
     this.#closed = this.#settlements.abandoned = true;
@@ -126,7 +141,7 @@ export class Leases {
     const { client, pattern, group } = this.#source;
     let settingsRead = -Infinity;
     let extended = performance.now();
-    while (!this.#closed) {
+    while (!this.#closed && !(this.#isDraining && this.#held.size === 0)) {
       await sleep(Math.min(TICK_MILLIS, this.interval), undefined, { ref: false });
       const now = performance.now();
       if (this.#held.size === 0 || this.#closed) {

@@ -1,5 +1,6 @@
 // Converts between JavaScript values and the JSON form of messages in the HTTP API.
 
+import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { Reject } from './errors.js';
@@ -11,6 +12,7 @@ export interface Line {
   encoding?: string;
   key?: string | undefined;
   headers: Record<string, string>;
+  qos?: number;
   delay_ms?: number;
   ttl_ms?: number;
 }
@@ -46,7 +48,11 @@ export interface PublishOptions {
 }
 
 const JSON_TYPE = 'application/json';
+const TEXT_TYPE = 'text/plain; charset=utf-8';
 const BYTES_TYPE = 'application/octet-stream';
+
+/** JSON's escapes can make text six times as long, and Base64 only a third longer. */
+const MAX_ESCAPED_LENGTH = 1 << 16;
 
 /** Marks the deduplication ids that the packages generate. Each is valid for one message only. */
 export const GENERATED_ID_PREFIX = 'blip-auto-';
@@ -109,6 +115,22 @@ export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: Pub
   return line;
 }
 
+/** Like `encode`, but a string stays plain text. */
+export function encodePlain(data: unknown, options: PublishOptions): Line {
+  if (data === undefined || typeof data === 'function') throw new TypeError('the payload is missing; pass a string, bytes or a JSON value');
+  const isText = typeof data === 'string';
+  const line = encode(isText ? Buffer.from(data) : data, options);
+  // The headers may be those of a received message with another kind of payload.
+  const type = line.headers['content-type'];
+  if (isText && type === BYTES_TYPE) line.headers['content-type'] = TEXT_TYPE;
+  else if (!line.encoding && type === TEXT_TYPE) line.headers['content-type'] = JSON_TYPE;
+  else if (type === TEXT_TYPE && !line.headers['content-encoding'] && !isUtf8(Buffer.from(line.payload, 'base64'))) {
+    line.headers['content-type'] = BYTES_TYPE;
+  }
+  if (line.encoding || line.payload.length <= MAX_ESCAPED_LENGTH) return line;
+  return { ...line, payload: Buffer.from(line.payload).toString('base64'), encoding: 'base64' };
+}
+
 /** A message that the broker has delivered. */
 export class Message<Data = unknown> {
   readonly topic: string;
@@ -125,7 +147,7 @@ export class Message<Data = unknown> {
     this.headers = fields.headers ?? {};
   }
 
-  /** True for the current values with which `follow` begins if it is asked to, and false for changes. */
+  /** True for the current values that the option `retained` asks for, and false for changes. */
   get retained(): boolean {
     return this.#fields.retained ?? false;
   }

@@ -27,6 +27,8 @@ export interface QueueOptions extends TopicOptions {
   priorities?: readonly string[];
   /** Gives the workers of a pattern first attempts in the order of their publication across its topics. */
   publicationOrder?: boolean;
+  /** The group skips the jobs that do not match, as in `header.kind == 'order'`. */
+  filter?: string;
 }
 
 export interface EnqueueOptions extends PublishOptions {
@@ -80,12 +82,12 @@ export class Queue<Data = unknown, Result = unknown> {
   #nodes: Nodes | undefined;
 
   constructor(name: string, options: QueueOptions = {}) {
-    warnOfUnknown('Queue', options, [...TOPIC_OPTIONS, 'group', 'priorities', 'publicationOrder']);
-    const { client = sharedClient(options), group = 'workers', priorities = [], publicationOrder } = options;
+    warnOfUnknown('Queue', options, [...TOPIC_OPTIONS, 'group', 'priorities', 'publicationOrder', 'filter']);
+    const { client = sharedClient(options), group = 'workers', priorities = [], publicationOrder, filter } = options;
     if (publicationOrder && priorities.length > 0) throw new TypeError('priorities contradict publicationOrder; use one of them');
     const priority = priorities.map((each) => `${name}/${each}`);
     this.name = name;
-    this.#source = { client, group, priority, publicationOrder, pattern: priority.length > 0 ? `${name}/+` : name };
+    this.#source = { client, group, priority, publicationOrder, filter, pattern: priority.length > 0 ? `${name}/+` : name };
     this.#schedules = new Schedules(client, name, priority);
   }
 

@@ -15,7 +15,7 @@ export const RESULT_TTL_MILLIS = 24 * 3_600_000;
 export const NO_RESULT_KEY = 'blip-no-result:';
 
 /** No broker accepts more. It would cut the upload short, which looks like an outage. */
-const MAX_RESULT_BYTES = 16 << 20;
+export const MAX_RESULT_BYTES = 16 << 20;
 const RETRY_MILLIS = 250;
 
 export interface Reply {

@@ -1,7 +1,7 @@
 // Plain topics.
 
-import { type Client, path, sharedClient } from './client.js';
-import { Gap } from './events.js';
+import { type Client, sharedClient } from './client.js';
+import { EventReader, Gap, warningFor } from './events.js';
 import { warnOfUnknown } from './options.js';
 import { encode, Message, type PublishOptions } from './payload.js';
 import { PUBLISH_OPTIONS, TOPIC_OPTIONS, type TopicOptions } from './queue.js';
@@ -16,6 +16,8 @@ export interface FollowOptions {
   signal?: AbortSignal;
   /** Yields the topics' current values first, and again after each gap. */
   retained?: boolean;
+  /** Selects messages on the broker, as in `header.kind == 'order'`. */
+  filter?: string;
   /** Called and awaited before the next message if some may be missing. Default: a process warning. */
   onGap?: (gap: Gap) => unknown;
 }
@@ -45,7 +47,7 @@ export class Topic<Data = unknown> {
    * ends it at once, also on a quiet topic.
    */
   follow(from = 'latest', options: FollowOptions = {}): AsyncGenerator<Message<Data>, void> {
-    warnOfUnknown('follow', options, ['signal', 'retained', 'onGap']);
+    warnOfUnknown('follow', options, ['signal', 'retained', 'onGap', 'filter']);
     const stop = new AbortController();
     const messages = this.#follow(from, stop, options);
     // A generator's own methods would wait for the next message.
@@ -56,17 +58,17 @@ export class Topic<Data = unknown> {
   }
 
   async *#follow(from: string, stop: AbortController, options: FollowOptions): AsyncGenerator<Message<Data>, void> {
-    const warn = (gap: Gap): unknown =>
-      process.emitWarning(`following ${this.name}: ${String(gap)}; pass onGap to handle this`, 'BlipWarning');
-    const { signal, retained, onGap = warn } = options;
+    const { signal, retained, filter, onGap = warningFor(this.name) } = options;
     if (signal?.aborted) return;
     const abort = () => stop.abort();
     signal?.addEventListener('abort', abort);
     try {
-      const target = path(['topics', this.name, 'messages'], { from, retained: retained ? 'true' : undefined });
-      for await (const event of this.#client.events(target, stop.signal)) {
-        if (event instanceof Gap) await onGap(event);
-        else yield new Message<Data>(event);
+      for await (const batch of this.#client.events(this.name, new EventReader({ from, retained, filter }), stop.signal)) {
+        for (const event of batch) {
+          if (stop.signal.aborted) return;
+          if (event instanceof Gap) await onGap(event);
+          else if (event !== 'synced') yield new Message<Data>(event);
+        }
       }
     } finally {
       signal?.removeEventListener('abort', abort);

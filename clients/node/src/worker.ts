@@ -12,18 +12,18 @@ import type { Fields } from './payload.js';
 import { onSignal } from './signals.js';
 
 /** Also bounds how long an idle worker takes to stop. */
-const POLL_MILLIS = 1_000;
+export const POLL_MILLIS = 1_000;
 
 /** A worker with fast jobs fetches this much work ahead, and returns jobs that then wait too long. */
-const PREFETCH_MILLIS = 20;
-const MAX_PREFETCH = 500;
-const MAX_WAIT_MILLIS = 1_000;
+export const PREFETCH_MILLIS = 20;
+export const MAX_PREFETCH = 500;
+export const MAX_WAIT_MILLIS = 1_000;
 
 /** After running handlers for this long, a worker lets the event loop turn. */
 const TURN_MILLIS = 5;
 
 /** A worker takes no jobs while this many outcomes wait for the broker. */
-const MAX_UNSETTLED = 2_000;
+export const MAX_UNSETTLED = 2_000;
 
 /** A handler is stuck if it has not returned this long after its timeout. */
 const STUCK_MILLIS = 2_000;
@@ -419,7 +419,7 @@ export class Worker {
 }
 
 /** Tells whether a worker should keep asking for jobs after this error. */
-function mayPass(error: unknown, hasReceived: boolean): boolean {
+export function mayPass(error: unknown, hasReceived: boolean): boolean {
   const code = error instanceof Refused ? error.code : 0;
   if (error instanceof Unavailable || code > 404) return true;
   // At first, these mean a wrong address or name. Later, a topic or a proxy's route can return.

@@ -1,0 +1,197 @@
+// A subscription's messages, for a loop or a handler.
+
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { types } from 'node:util';
+import type { Delivery } from './delivery.js';
+import { BlipError, Closed, Reject, RetryLater, Timeout } from './errors.js';
+import { Gap } from './events.js';
+import { type Feed, GroupFeed } from './feeds.js';
+
+/** How long after its timeout `receive` still waits for a batch that is on its way. */
+const GRACE_MILLIS = 1_000;
+
+/** The pauses before a handler gets a retained value again. */
+const RETRY_MILLIS = [100, 200, 400];
+
+export type OnMessage<Data = unknown> = (message: Delivery<Data>) => unknown;
+
+/** Milliseconds, by themselves or as an option. */
+export type Wait = number | { timeout?: number };
+
+interface Settings {
+  retained: boolean;
+  onGap: (gap: Gap) => unknown;
+  onError: (error: unknown, message?: Delivery) => void;
+  onClose: () => void;
+}
+
+export function millisOf(wait: Wait | undefined, otherwise: number): number {
+  const millis = (typeof wait === 'object' ? wait.timeout : wait) ?? otherwise;
+  if (typeof millis !== 'number' || Number.isNaN(millis)) throw new TypeError(`timeout is ${millis}; use milliseconds`);
+  return millis;
+}
+
+export function checkHandler(handler: unknown): void {
+  if (typeof handler !== 'function' || types.isGeneratorFunction(handler)) throw new TypeError('the handler must be a plain or async function');
+}
+
+/** A subscription. Loop over it, call `receive`, or give it a handler. Leaving the loop closes it. */
+export class Consumer<Data = unknown> {
+  readonly topic: string;
+  readonly #feed: Feed;
+  readonly #settings: Settings;
+  #listening: Promise<void> | undefined;
+  /** Whether the first complete set of current values has been taken. */
+  #isSynced = false;
+  #missingValue: BlipError | undefined;
+
+  /** @internal */
+  constructor(topic: string, feed: Feed, settings: Settings) {
+    this.topic = topic;
+    this.#feed = feed;
+    this.#settings = settings;
+  }
+
+  /** Resolves to the next message, or to undefined after the timeout. Throws Closed once the consumer is closed. */
+  receive(): Promise<Delivery<Data>>;
+  receive(timeout: Wait | undefined): Promise<Delivery<Data> | undefined>;
+  async receive(timeout?: Wait): Promise<Delivery<Data> | undefined> {
+    this.#checkNoHandler();
+    return this.#receive(performance.now() + millisOf(timeout, Infinity));
+  }
+
+  /** Resolves to the next of the current values, or to undefined once they are complete. Throws Timeout. */
+  async receiveRetained(timeout?: Wait): Promise<Delivery<Data> | undefined> {
+    this.#checkRetained();
+    this.#checkNoHandler();
+    const message = await this.#receive(performance.now() + millisOf(timeout, 30_000), true);
+    if (!message && !this.#isSynced) throw this.#incomplete();
+    return message;
+  }
+
+  /**
+   * Calls and awaits the handler for one message at a time. In a group, returning acknowledges the
+   * message, and throwing retries it.
+   */
+  onMessage(handler: OnMessage<Data>): this {
+    checkHandler(handler);
+    this.#checkNoHandler();
+    // The handler may use variables that its caller has yet to assign.
+    this.#listening = nextTurn().then(() => this.#listen(handler));
+    return this;
+  }
+
+  /** Resolves once the handler has handled all current values. Throws Timeout, by default after 30 seconds. */
+  async awaitRetained(timeout?: Wait): Promise<void> {
+    this.#checkRetained();
+    if (!this.#listening) throw new TypeError('awaitRetained waits for a handler; call onMessage first, or use receiveRetained');
+    await this.#feed.until(() => this.#isSynced || this.#feed.end, millisOf(timeout, 30_000));
+    if (!this.#isSynced) throw this.#feed.end ?? this.#incomplete();
+    if (this.#missingValue) throw this.#missingValue;
+  }
+
+  /** Resolves when the consumer is closed and its handler has returned. Rejects if the broker refuses it for good. */
+  async wait(): Promise<void> {
+    const feed = this.#feed;
+    await (this.#listening ?? feed.until(() => feed.end));
+    if (feed.end) throwUnlessClosed(feed.end);
+  }
+
+  /** Ends the subscription and its loop, and sends a group's settlements. A running handler finishes by itself. */
+  async close(): Promise<void> {
+    await this.#feed.close();
+    this.#settings.onClose();
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<Delivery<Data>> {
+    const finish = () => this.close().then(() => ({ done: true, value: undefined }) as const);
+    const next = async () => {
+      this.#checkNoHandler();
+      try {
+        return { value: (await this.#receive(Infinity))!, done: false } as const;
+      } catch (error) {
+        return finish().finally(() => throwUnlessClosed(error));
+      }
+    };
+    const iterator = { next, return: finish, [Symbol.asyncIterator]: (): AsyncIterableIterator<Delivery<Data>> => iterator };
+    return iterator;
+  }
+
+  async #receive(deadline: number, onlyRetained = false): Promise<Delivery<Data> | undefined> {
+    const feed = this.#feed;
+    let hasAsked = false;
+    while (!(onlyRetained && this.#isSynced)) {
+      const event = feed.take();
+      if (event === 'synced') {
+        this.#isSynced = true;
+        feed.notify();
+      } else if (event instanceof Gap) {
+        await this.#report(event);
+      } else if (event) {
+        return feed.deliver(event, this.#listening !== undefined);
+      } else {
+        if (feed.end) throw feed.end;
+        const left = deadline - performance.now();
+        if (left > 0 || !hasAsked) feed.ask(Math.max(0, left));
+        const patience = left + (feed.isFetching ? GRACE_MILLIS : 0);
+        // Even a loop that only polls waits once, so that the feed can read.
+        if (patience <= 0 && hasAsked) break;
+        hasAsked = true;
+        await feed.change(Math.max(0, patience));
+      }
+    }
+    return undefined;
+  }
+
+  async #report(gap: Gap): Promise<void> {
+    try {
+      await this.#settings.onGap(gap);
+    } catch (error) {
+      if (!this.#listening) throw error;
+      this.#settings.onError(error);
+    }
+  }
+
+  async #listen(handler: OnMessage<Data>): Promise<void> {
+    try {
+      for (;;) await this.#handle(handler, (await this.#receive(Infinity))!);
+    } catch (error) {
+      await this.close();
+      throwUnlessClosed(error);
+    }
+  }
+
+  async #handle(handler: OnMessage<Data>, message: Delivery<Data>, retries = 0): Promise<void> {
+    try {
+      await handler(message);
+      message.ack();
+    } catch (cause) {
+      const inGroup = this.#feed instanceof GroupFeed;
+      if (!(inGroup && cause instanceof RetryLater)) this.#settings.onError(cause, message);
+      if (inGroup) message.nack(cause);
+      if (!this.#settings.retained || cause instanceof Reject) return;
+      if (retries < RETRY_MILLIS.length && !this.#feed.end) {
+        await sleep(RETRY_MILLIS[retries]);
+        await this.#handle(handler, message, retries + 1);
+      } else if (!this.#isSynced) {
+        this.#missingValue = new BlipError(`the handler failed on the value of ${message.topic}`, { cause });
+      }
+    }
+  }
+
+  #incomplete(): Timeout {
+    return new Timeout(`the current values of ${this.topic} are not complete yet`);
+  }
+
+  #checkRetained(): void {
+    if (!this.#settings.retained) throw new TypeError('the consumer gets no current values; subscribe with retained: true');
+  }
+
+  #checkNoHandler(): void {
+    if (this.#listening) throw new TypeError("the consumer's messages go to its handler; subscribe again for a second reader");
+  }
+}
+
+function throwUnlessClosed(error: unknown): void {
+  if (!(error instanceof Closed)) throw error;
+}

@@ -1,0 +1,254 @@
+// Feeds bring a subscription's events to its consumer, one batch at a time, which bounds their memory.
+
+import { type Client, isTemporary, path } from './client.js';
+import { Delivery, type Settle } from './delivery.js';
+import { Closed, Reject, RetryLater, Unavailable } from './errors.js';
+import { EventReader, type StreamEvent, type StreamOptions } from './events.js';
+import { describe } from './job.js';
+import { Leases, type Source, TICK_MILLIS } from './leases.js';
+import { warn } from './options.js';
+import type { Fields } from './payload.js';
+import { MAX_PREFETCH, MAX_UNSETTLED, MAX_WAIT_MILLIS, mayPass, POLL_MILLIS, PREFETCH_MILLIS } from './worker.js';
+
+export const MAX_TIMER_MILLIS = 2 ** 31 - 1;
+
+/** The events that wait for a consumer. */
+export abstract class Feed {
+  events: StreamEvent[] = [];
+  /** Whether the broker has had the subscription. */
+  isSubscribed = false;
+  /** Whether a batch is on its way. */
+  isFetching = false;
+  /** Why no more events will come. */
+  end: Error | undefined;
+  /** Why the broker could not be reached. */
+  abstract readonly failure: Error | undefined;
+  readonly #waiters = new Set<() => void>();
+
+  /** Says that the consumer has no events left, and will wait this long. */
+  abstract ask(millis: number): void;
+
+  abstract deliver<Data>(fields: Fields, toHandler: boolean): Delivery<Data>;
+
+  take(): StreamEvent | undefined {
+    return this.events.shift();
+  }
+
+  /** Resolves at the next `notify`, or after this time. */
+  change(millis = Infinity): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = () => {
+        clearTimeout(timer);
+        this.#waiters.delete(wake);
+        resolve();
+      };
+      const timer = millis < Infinity ? setTimeout(wake, Math.min(millis, MAX_TIMER_MILLIS)) : undefined;
+      this.#waiters.add(wake);
+    });
+  }
+
+  /** Resolves to whether the condition has come true in time. */
+  async until(condition: () => unknown, millis = Infinity): Promise<boolean> {
+    const deadline = performance.now() + millis;
+    for (let left = millis; !condition(); left = deadline - performance.now()) {
+      if (left <= 0) return false;
+      await this.change(left);
+    }
+    return true;
+  }
+
+  notify(): void {
+    for (const wake of this.#waiters) wake();
+  }
+
+  /** Resolves when no request is under way. */
+  close(): Promise<void> {
+    this.events = [];
+    this.fail(new Closed('the consumer is closed'));
+    return Promise.resolve();
+  }
+
+  protected fail(error: unknown): void {
+    this.end ??= error as Error;
+    this.notify();
+  }
+}
+
+/**
+ * Reads an event stream.
+ *
+ * @internal
+ */
+export class StreamFeed extends Feed {
+  readonly #stop = new AbortController();
+  readonly #reader: EventReader;
+  #onEmptied: (() => void) | undefined;
+
+  constructor(client: Client, topic: string, options: StreamOptions) {
+    super();
+    this.#reader = new EventReader({ ...options, marks: true });
+    this.#read(client, topic).catch((error: unknown) => this.fail(error));
+  }
+
+  get failure(): Error | undefined {
+    return this.#reader.failure;
+  }
+
+  ask(): void {
+    this.#onEmptied?.();
+    this.#onEmptied = undefined;
+  }
+
+  deliver<Data>(fields: Fields): Delivery<Data> {
+    return new Delivery(fields);
+  }
+
+  override close(): Promise<void> {
+    this.#stop.abort();
+    this.ask();
+    return super.close();
+  }
+
+  async #read(client: Client, topic: string): Promise<void> {
+    for await (const batch of client.events(topic, this.#reader, this.#stop.signal)) {
+      if (batch.length === 0 && this.isSubscribed) continue;
+      this.isFetching = true;
+      if (this.events.length > 0) await new Promise<void>((resolve) => (this.#onEmptied = resolve));
+      this.isFetching = false;
+      if (this.end) return;
+      this.isSubscribed = true;
+      this.events = batch;
+      this.notify();
+    }
+  }
+}
+
+/**
+ * Fetches a group's messages on demand, and returns those that a slow consumer does not get to.
+ *
+ * @internal
+ */
+export class GroupFeed extends Feed {
+  override events: Fields[] = [];
+  failure: Error | undefined;
+  readonly #source: Source;
+  readonly #onError: (error: unknown) => void;
+  readonly #leases: Leases;
+  #isPausing = false;
+  #hasGivenUp = false;
+  /** The size of the last batch, and when it arrived. */
+  #count = 0;
+  #arrived = 0;
+  #overdue: NodeJS.Timeout | undefined;
+
+  constructor(source: Source, from: string | undefined, onError: (error: unknown) => void) {
+    super();
+    this.#source = source;
+    this.#onError = onError;
+    this.#leases = new Leases(source, Infinity, { lost() {}, canceled() {}, settled: () => this.notify(), error: onError });
+    this.#join(from).catch((error: unknown) => this.fail(error));
+  }
+
+  ask(millis: number): void {
+    if (this.isFetching || this.#isPausing || this.#leases.unsettled >= MAX_UNSETTLED) return;
+    const growth = Math.min(4, PREFETCH_MILLIS / (performance.now() - this.#arrived));
+    const count = this.#leases.limited ? 1 : Math.max(1, Math.min(MAX_PREFETCH, Math.floor(this.#count * growth)));
+    void this.#fetch(count, Math.ceil(Math.min(millis, POLL_MILLIS)));
+  }
+
+  override take(): StreamEvent | undefined {
+    // A consumer that blocks the event loop also blocks the timer.
+    if (this.#count > 0 && performance.now() - this.#arrived > MAX_WAIT_MILLIS) this.#releaseAll();
+    return super.take();
+  }
+
+  deliver<Data>(fields: Fields, toHandler: boolean): Delivery<Data> {
+    if (!toHandler) this.#leases.stopExtending(fields.receipt ?? '');
+    return new Delivery(fields, this.#settle);
+  }
+
+  override async close(): Promise<void> {
+    const { client, pattern } = this.#source;
+    this.#releaseAll();
+    this.#leases.drain();
+    await super.close();
+    const isDone = () => this.#hasGivenUp || (!this.isFetching && this.#leases.unsettled === 0);
+    if (await this.until(isDone, Math.max(client.timeout, 2 * POLL_MILLIS))) return;
+    this.#hasGivenUp = true;
+    this.#onError(new Unavailable(`the broker is unavailable, so settled messages of ${pattern} may come again`));
+    await this.#leases.close();
+  }
+
+  async #join(from: string | undefined): Promise<void> {
+    const { client, pattern, group, filter } = this.#source;
+    const target = path(['topics', pattern, 'groups', group]);
+    while (!this.end && !this.isSubscribed) {
+      try {
+        await client.direct('PUT', target, { from, filter });
+        // A request without the stored filter would turn it off.
+        const used = (this.#source.filter ??= (await client.direct<{ filter?: string }>('GET', target)).filter);
+        if (used && used !== filter) warn(`the group ${group} keeps its filter ${used}; pass it as filter, or '' to remove it`);
+        this.isSubscribed = true;
+        this.failure = undefined;
+      } catch (error) {
+        if (!isTemporary(error)) throw error;
+        this.failure = error as Error;
+        await this.change(TICK_MILLIS);
+      }
+    }
+    this.notify();
+  }
+
+  async #fetch(count: number, waitMillis: number): Promise<void> {
+    this.isFetching = true;
+    try {
+      this.events = await this.#leases.receive(count, waitMillis);
+      [this.#count, this.#arrived, this.failure] = [this.events.length, performance.now(), undefined];
+      clearTimeout(this.#overdue);
+      this.#overdue = setTimeout(() => this.#releaseAll(), MAX_WAIT_MILLIS).unref();
+      if (this.end) this.#releaseAll();
+    } catch (error) {
+      if (mayPass(error, true)) void this.#pause(error as Error);
+      else this.fail(error);
+    }
+    this.isFetching = false;
+    this.notify();
+  }
+
+  async #pause(error: Error): Promise<void> {
+    if (!this.failure) this.#onError(error);
+    this.failure = error;
+    this.#isPausing = true;
+    await this.until(() => this.end, TICK_MILLIS);
+    this.#isPausing = false;
+    this.notify();
+  }
+
+  #releaseAll(): void {
+    this.#count = 0;
+    this.#release(() => true);
+  }
+
+  /** Returns waiting messages to the group. A message at QoS 0 has no receipt, and cannot be returned. */
+  #release(wanted: (fields: Fields) => boolean): void {
+    for (const fields of this.events.splice(0)) {
+      if (fields.receipt && wanted(fields)) this.#leases.release(fields.receipt);
+      else if (!this.end) this.events.push(fields);
+    }
+  }
+
+  readonly #settle: Settle = (fields, failure) => {
+    const { receipt, topic, key } = fields;
+    if (!receipt) return;
+    fields.receipt = undefined;
+    const cause = failure?.cause;
+    if (!failure) this.#leases.ack(receipt, undefined, '');
+    else if (cause instanceof RetryLater) this.#leases.postpone(receipt, cause.delay);
+    else if (cause instanceof Reject) this.#leases.fail(receipt, cause.message, true);
+    else this.#leases.fail(receipt, describe(cause), false);
+    // The later messages of its key must not overtake the retry.
+    if (failure && key !== undefined) this.#release((other) => other.topic === topic && other.key === key);
+    // This limits how long a late settlement keeps the process alive.
+    if (this.end) void this.close();
+  };
+}

@@ -1,0 +1,253 @@
+// Publish, subscribe, request and reply through `connect`.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import net from 'node:net';
+import { after, before, describe, test } from 'node:test';
+import { Client, Closed, connect, Queue, Refused, Timeout, Topic, Unavailable } from 'blipmq';
+import { Broker, Program } from './support.js';
+
+const server = new Broker();
+const apiKey = 'secret';
+const range = (count) => [...Array(count).keys()];
+
+async function take(consumer, count) {
+  const values = [];
+  while (values.length < count) values.push((await consumer.receive()).data);
+  return values;
+}
+
+/** Returns the address of a proxy that refuses some connections and loses some answers. */
+async function startProxy(context, { refusals = 0, losses = 0 }) {
+  const proxy = net.createServer((near) => {
+    if (refusals-- > 0) return near.destroy();
+    const far = net.connect(Number(server.port), '127.0.0.1');
+    for (const socket of [near, far]) socket.on('error', () => {}).unref();
+    near.pipe(far).on('data', (data) => (losses-- > 0 ? near.destroy() : near.write(data)));
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => proxy.close());
+  return `127.0.0.1:${proxy.address().port}`;
+}
+
+/** Runs a test with a topic of its own. */
+function brokerTest(title, body) {
+  const topic = title.replace(/\W+/g, '-');
+  test(title, { timeout: 120_000 }, async (context) => {
+    const client = new Client({ address: server.address, apiKey });
+    const open = (address) => {
+      const opened = connect(address, { apiKey });
+      context.after(() => opened.close());
+      return opened;
+    };
+    const broker = open(server.address);
+    await body({
+      topic,
+      client,
+      broker,
+      open,
+      proxy: (faults) => startProxy(context, faults),
+      store: (values, options) => Promise.all(values.map((value) => broker.publish(topic, value, options))),
+      group: (settings) => client.request('PUT', `/topics/${topic}/groups/g`, { retry_backoff_ms: 1, ...settings }),
+      lag: async () => (await client.request('GET', `/topics/${topic}`)).lag,
+      run(code) {
+        const env = { ...process.env, BLIPMQ_ADDR: server.address, BLIPMQ_API_KEY: apiKey };
+        const head = `import { connect } from 'blipmq'; const broker = await connect(), topic = '${topic}';`;
+        const program = new Program(process.execPath, ['--expose-gc', '--input-type=module', '-e', head + code], { env });
+        context.after(() => program.kill());
+        return program;
+      },
+    });
+  });
+}
+
+describe('connect', { concurrency: 4 }, () => {
+  before(() => server.start());
+  after(() => server.close());
+
+  brokerTest('each kind of value keeps its kind with the headers of another message', async ({ broker, topic }) => {
+    const news = await broker.subscribe(topic);
+    let headers;
+    for (const [data, text] of [['7', '7'], [[1], '[1]'], ['é\u2028', 'é\u2028'], [Buffer.of(255), '\ufffd'], ['', '']]) {
+      await broker.publish(topic, data, { headers });
+      const message = await news.receive();
+      assert.deepEqual([message.data, message.text], [data, text]);
+      ({ headers } = message);
+    }
+    assert.equal(await news.receive(0), undefined);
+  });
+
+  brokerTest('a payload may reach the limit and the error beyond it names the setting', async ({ broker, topic }) => {
+    const news = await broker.subscribe(topic);
+    await broker.publish(topic, '\0'.repeat(1 << 20));
+    assert.equal((await news.receive()).text.length, 1 << 20);
+    for (const size of [(1 << 20) + 1, 15 << 20, 17 << 20]) {
+      await assert.rejects(broker.publish(topic, Buffer.alloc(size)), /max_message_size_bytes/);
+    }
+  });
+
+  brokerTest('a lost confirmation causes no duplicate', async ({ broker, topic, open, proxy }) => {
+    const news = await broker.subscribe(topic);
+    const far = open(await proxy({ losses: 2 }));
+    const [first, ...others] = [0, 1, 0].map((qos, index) => far.publish(topic, index, { qos }));
+    await assert.rejects(first, Unavailable);
+    await Promise.all(others);
+    assert.deepEqual(await take(news, 3), [0, 1, 2]);
+  });
+
+  brokerTest('subscribe fails for a bad filter or a broker that stays down', async ({ broker, topic, open, proxy }) => {
+    const far = open(await proxy({ refusals: Infinity }));
+    for (const group of [undefined, 'g']) {
+      await assert.rejects(broker.subscribe(topic, { group, filter: 'nonsense' }), Refused);
+      await assert.rejects(far.subscribe(topic, { group, timeout: 50 }), Unavailable);
+    }
+    await assert.rejects(far.request(topic, '', 50), Timeout);
+  });
+
+  brokerTest('a late start is a possible gap', async ({ broker, topic, open, proxy }) => {
+    const onGap = (gap) => broker.publish(topic, { certain: gap.certain });
+    const news = await open(await proxy({ refusals: 1 })).subscribe(topic, { onGap });
+    assert.deepEqual(await take(news, 1), [{ certain: false }]);
+    for await (const { data } of new Topic(topic, { address: await proxy({ refusals: 1 }), apiKey }).follow('latest', { onGap })) {
+      assert.deepEqual(data, { certain: false });
+      break;
+    }
+  });
+
+  brokerTest('a stalled loop holds little and then gets everything', async ({ run, store }) => {
+    const program = run(`
+      const [stalled, reading] = [await broker.subscribe(topic), await broker.subscribe(topic)];
+      const used = () => (gc(), process.memoryUsage().heapUsed), before = used();
+      console.log('subscribed');
+      for (const consumer of [reading, stalled]) {
+        let count = 0;
+        for await (const { text } of consumer) if (Number(text) !== count || ++count === 1000) break;
+        console.log(count + ' messages, ' + (used() - before) + ' bytes');
+      }`);
+    await program.expect(/subscribed/);
+    await store(range(1000).map((number) => String(number).padEnd(10_000)));
+    const [, bytes] = await program.expect(/1000 messages, (\S+)/);
+    assert.ok(bytes < 2_000_000, `${bytes} bytes are held`);
+    await program.expect(/1000 messages/);
+  });
+
+  brokerTest('closing ends loops and requests', async ({ broker, topic }) => {
+    const consumers = [await broker.subscribe(`${topic}/quiet`), await broker.subscribe(`${topic}/quiet`, 'g')];
+    const loops = consumers.map((consumer) => consumer[Symbol.asyncIterator]().next());
+    await Promise.all([assert.rejects(broker.request(topic, ''), Closed), broker.close()]);
+    for (const loop of loops) assert.ok((await loop).done);
+    await assert.rejects(consumers[0].receive(), Closed);
+    await assert.rejects(broker.subscribe(topic), Closed);
+  });
+
+  brokerTest('a handler outlasts its errors and can close its broker', async ({ broker, topic, store }) => {
+    const errors = [];
+    const onError = (error, message) => errors.push([error.message, message.data]);
+    const news = await broker.subscribe(topic, ({ data }) => (data ? broker.close() : assert.fail('zero')), { onError });
+    await store([0, 1]);
+    await news.wait();
+    assert.deepEqual(errors, [['zero', 0]]);
+  });
+
+  brokerTest('a group retries and rejects', async ({ broker, topic, store, group }) => {
+    await group();
+    await store(['a']);
+    const orders = await broker.subscribe(topic, 'g');
+    (await orders.receive()).nack('later');
+    const again = await orders.receive();
+    assert.deepEqual([again.text, again.attempt], ['a', 2]);
+    again.reject('no such customer');
+    again.ack();
+    const letters = await broker.subscribe('$dlq/#', { start: 'earliest', filter: "header.blip-dead-detail ^= 'no such'" });
+    assert.deepEqual(await take(letters, 1), ['a']);
+  });
+
+  brokerTest('a loop gets an unsettled message again', async ({ broker, topic, store, group }) => {
+    await group({ ack_deadline_ms: 900 });
+    await store(['a']);
+    assert.deepEqual(await take(await broker.subscribe(topic, 'g'), 2), ['a', 'a']);
+  });
+
+  brokerTest('an error of a handler keeps the order of a key', async ({ broker, topic, store, group, lag }) => {
+    const [done, failures] = [[], new Set([30])];
+    await group();
+    await store(range(60), { key: 'k' });
+    const orders = await broker.subscribe(topic, { group: 'g', onError() {} }, async ({ data }) => {
+      assert.ok(!failures.delete(data));
+      if (done.push(data) === 60) await orders.close();
+    });
+    await orders.wait();
+    assert.deepEqual([done, await lag()], [range(60), 0]);
+  });
+
+  brokerTest('a stalled consumer leaves its messages to the group', async ({ broker, topic, store, group }) => {
+    await group({ ack_deadline_ms: 3_600_000 });
+    await store(range(60));
+    const first = await take(await broker.subscribe(topic, 'g'), 10);
+    const rest = await take(await broker.subscribe(topic, 'g'), 50);
+    assert.deepEqual(new Set([...first, ...rest]), new Set(range(60)));
+  });
+
+  brokerTest('a program exits by itself and its acknowledgements arrive', async ({ broker, topic, run, lag }) => {
+    await broker.subscribe(`${topic}/ask`, (request) => broker.reply(request, ''));
+    const program = run(`
+      await broker.request(topic + '/ask', '');
+      await broker.publish(topic, 'a');
+      for await (const message of broker.subscribe(topic, 'g')) { message.ack(); break; }`);
+    assert.deepEqual([await program.exited, program.seen, await lag()], [0, [], 0]);
+  });
+
+  brokerTest('consumers, followers and workers can filter', async ({ broker, topic, client, group }) => {
+    const filter = "header.severity == 'critical'";
+    await group({ filter });
+    const consumers = await Promise.all(['g', { filter }, { group: 'other', filter }].map((each) => broker.subscribe(topic, each)));
+    for (const severity of ['info', 'critical']) await broker.publish(topic, severity, { headers: { severity } });
+    for (const consumer of consumers) assert.deepEqual(await take(consumer, 1), ['critical']);
+    for await (const { data } of new Topic(topic, { client }).follow('earliest', { filter })) {
+      assert.equal(data, 'critical');
+      break;
+    }
+    let worker;
+    const job = await new Promise((resolve) => (worker = new Queue(topic, { client, filter }).work(resolve, { signals: false })));
+    await worker.close();
+    assert.equal(job.data, 'critical');
+  });
+
+  brokerTest('the wait for current values includes the handler and its retries', async ({ broker, topic }) => {
+    const [flags, failures] = [[], new Set(['a'])];
+    let allow;
+    const allowed = new Promise((resolve) => (allow = resolve));
+    for (const name of 'ab') await broker.publish(`${topic}/${name}`, name, { retain: true });
+    const changes = await broker.subscribe(`${topic}/+`, { retained: true, onError() {} }, async ({ text }) => {
+      await allowed;
+      assert.ok(!failures.delete(text));
+      flags.push(text);
+    });
+    await assert.rejects(changes.awaitRetained(10), Timeout);
+    allow();
+    await changes.awaitRetained();
+    assert.deepEqual(flags, ['a', 'b']);
+    const failing = await broker.subscribe(`${topic}/a`, { retained: true, onError() {} }, () => assert.fail());
+    await assert.rejects(failing.awaitRetained(), /the handler failed/);
+  });
+
+  brokerTest('a value that leaves the filter or expires is removed', async ({ broker, topic }) => {
+    const set = (key, ttl) => broker.publish(topic, 'on', { key, ttl, retain: true });
+    await set('eu');
+    const flags = await broker.subscribe(topic, { retained: true, filter: "key == 'eu'" });
+    assert.deepEqual([(await flags.receiveRetained()).text, await flags.receiveRetained()], ['on', undefined]);
+    for (const [key, text] of [['us', ''], ['eu', 'on']]) {
+      await set(key);
+      assert.equal((await flags.receive()).text, text);
+    }
+    await set('eu', 100);
+    assert.equal((await flags.receive()).text && (await flags.receive()).text, '');
+  });
+
+  brokerTest('requests get their own replies', async ({ broker, topic }) => {
+    await broker.subscribe(topic, (request) => broker.reply(request, request.data * 2));
+    const replies = await Promise.all(range(30).map((number) => broker.request(topic, number)));
+    assert.deepEqual(replies.map(({ data }) => data / 2), range(30));
+    await assert.rejects(broker.request(`${topic}/nobody`, '', { timeout: 50 }), Timeout);
+  });
+});
