@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the wheel and the npm archive outside the checkout, and runs the first program of each
+# Installs the wheel and the npm archive outside the checkout, and runs the first programs of each
 # package's README. Then a Python producer gets its result from the Node.js worker.
 #
 #   verification/scripts/packages.sh [FOLDER]    FOLDER has the packages; without it they are built first
@@ -20,6 +20,8 @@ mkdir "$work/app"
 cd "$work/app"
 
 /usr/bin/python3 -m pip install --quiet --no-index --root-user-action=ignore --target "$PYTHONPATH" "$release"/blipmq-*.whl
+snippet clients/python/README.md 'for message in news' | sed "s/localhost:7878/$BLIPMQ_ADDR/" >news.py
+expect "the Python subscriber" hello "$(timeout 60 python3 news.py)"
 snippet clients/python/README.md '@exports.worker' >app.py
 snippet clients/python/README.md 'from app import' >producer.py
 python3 -m blipmq worker app 2>"$work/worker.err" &
@@ -29,6 +31,8 @@ kill "${started[-1]}"
 wait "${started[-1]}" || fail "the Python worker did not stop cleanly"
 
 npm install --silent --no-audit --no-fund --prefix . "$release"/blipmq-[0-9]*.tgz
+snippet clients/node/README.md 'const message of news' | sed "s/localhost:7878/$BLIPMQ_ADDR/" >news.mjs
+expect "the Node.js subscriber" hello "$(timeout 60 node news.mjs)"
 snippet clients/node/README.md 'queue.work(' >worker.mjs
 snippet clients/node/README.md 'job.result(' >producer.mjs
 node worker.mjs &

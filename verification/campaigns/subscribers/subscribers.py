@@ -5,6 +5,9 @@ Each must end with every confirmed message, once and in order, and with the brok
 A cut must not cause a gap. Requires Chromium, JAVA_HOME, a built checkout with the Node.js package,
 and clients/python/src on PYTHONPATH.
 
+The packages' consumers start while the broker is down. Those in a group must get every line at
+least once.
+
 With --journal-of, the single broker opens a journal that an earlier release has written. All
 subscribers but the page replay it through further cuts. A skipped message fails the run, even
 after the notice of a gap.
@@ -42,6 +45,8 @@ PATTERN = "run/#"
 PATIENCE = 120
 TOKEN_SECONDS = 4
 PROGRAMS = ("java-receive", "java-listen", "sub", "python", "python-async", "node")
+CONSUMERS = ("python-loop", "asyncio-handler", "node-handler", "python-group", "node-group")
+LATE_START = "could not be reached at first"
 IN_THE_BROWSER = ("page", "eventsource")
 JAVA = [f"{os.environ['JAVA_HOME']}/bin/java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
 REPLAYED_BYTES_PER_CUT = 400_000
@@ -67,15 +72,22 @@ def commands(checkout: Path, folder: Path, start: str) -> dict[str, list[str]]:
     """Returns the programs with a checkout's clients. From "latest", they get the retained values first."""
     classes = f"{ROOT}/verification/system-tests/target/test-classes:{checkout}/clients/cli/target/blipmq/lib/*"
     java = [*JAVA, "-cp", classes, "io.blipmq.system.CampaignSubscriber"]
-    python = ["env", f"PYTHONPATH={checkout}/clients/python/src", sys.executable, "-B", str(HERE / "follower.py")]
+    python = ["env", f"PYTHONPATH={checkout}/clients/python/src", sys.executable, "-B"]
+    package = str(node_package(checkout, folder))
+    consumers = {
+        kind: ["node", str(HERE / "consumer.mjs"), package] if "node" in kind else [*python, str(HERE / "consumer.py")]
+        for kind in CONSUMERS
+        if (checkout / "clients/python/src/blipmq/_broker.py").exists()
+    }
     flag = "--retained" if start == "latest" else f"--from={start}"
     return {
         "java-receive": [*java, "receive", PATTERN, start],
         "java-listen": [*java, "listen", PATTERN, start],
         "sub": [*blipmq_of(checkout), "sub", PATTERN, flag, "--format", "topic"],
-        "python": [*python, "sync", PATTERN, start],
-        "python-async": [*python, "async", PATTERN, start],
-        "node": ["node", str(HERE / "follower.mjs"), str(node_package(checkout, folder)), PATTERN, start],
+        "python": [*python, str(HERE / "follower.py"), "sync", PATTERN, start],
+        "python-async": [*python, str(HERE / "follower.py"), "async", PATTERN, start],
+        "node": ["node", str(HERE / "follower.mjs"), package, PATTERN, start],
+        **{kind: [*command, kind, PATTERN, start] for kind, command in consumers.items()},
     }
 
 
@@ -134,6 +146,8 @@ class Output:
         self._log = stack.enter_context((folder / "log").open())
         self._rest = ""
         self.messages = self.lines = self.gaps = 0
+        self.in_group = self.kind.endswith("-group")
+        self.group_lines: set[str] = set()
         self.stored: Counter[str] = Counter()
         self.flags: dict[str, str] = {}
 
@@ -142,7 +156,10 @@ class Output:
         for line in lines:
             topic, _, payload = line.partition(": ")
             self.messages += topic.startswith("run/")
-            if topic.startswith("run/lines/") and payload != "hello":
+            if self.in_group:
+                if topic.startswith("run/lines/") and payload != "hello":
+                    self.group_lines.add(payload)
+            elif topic.startswith("run/lines/") and payload != "hello":
                 check(payload == str(self.lines), f"{self.kind} got line {payload} in place of {self.lines}")
                 self.lines += 1
             elif topic.startswith(history.PREFIX):
@@ -154,7 +171,7 @@ class Output:
                 self.flags[topic] = payload
             elif line == "syncing":
                 self.flags.clear()
-            elif line.startswith("blipmq: messages "):
+            elif line.startswith("blipmq: messages ") and not (self.kind in CONSUMERS and LATE_START in line):
                 self.gaps += 1
         return self
 
@@ -173,20 +190,29 @@ class Run:
         replays = nodes == 1 and arguments.journal_of is not None
         if replays:
             write_journal(self.nodes[0], arguments.journal_of.resolve(), arguments.seed)
-        for node in self.nodes:
-            node.launch()
         addresses, ports = [node.address for node in self.nodes], [node.port for node in self.nodes]
         self.client = Client(addresses, timeout=PATIENCE - 20)
-        self.publisher = Publisher(self.client, arguments.seed)
         self.proxies = [Proxy(ports, BAD_GATEWAY), Proxy(ports, max_bytes=REPLAYED_BYTES_PER_CUT if replays else None)]
         # The Java client follows a cluster's redirects, so a proxy would not stay in its way.
         address = self.proxies[1].address if nodes == 1 else ",".join(addresses)
         clients, start = arguments.clients_of.resolve(), "earliest" if replays else "latest"
         known = commands(clients, folder, start)
-        programs = {kind: known[kind] for kind in PROGRAMS if kind not in arguments.without}
-        self.outputs = [Output(stack, folder / kind) for kind in (*programs, *IN_THE_BROWSER)]
-        for kind, command in programs.items():
-            Process(stack, folder / kind, command, {"BLIPMQ_ADDR": address}).launch()
+        kinds = [kind for kind in known if kind not in arguments.without]
+        outputs = [Output(stack, folder / kind) for kind in (*kinds, *IN_THE_BROWSER)]
+        self.outputs = [each for each in outputs if not each.in_group]
+        self.groups = [each for each in outputs if each.in_group]
+        programs = {kind: Process(stack, folder / kind, known[kind], {"BLIPMQ_ADDR": address}) for kind in kinds}
+        for kind in programs.keys() & CONSUMERS:
+            programs[kind].start("subscribing")
+        for node in self.nodes:
+            node.launch()
+        self.publisher = Publisher(self.client, arguments.seed)
+        for group in self.groups:
+            # A cut can lose a batch, which then returns at its deadline.
+            retries = {"ack_deadline_ms": 2000, "max_retries": 1000, "retry_backoff_max_ms": 1000}
+            self.client.request("PUT", f"/topics/run%2Flines%2F%23/groups/{group.kind}", retries)
+        for kind in programs.keys() & PROGRAMS:
+            programs[kind].launch()
         issuer = Client(addresses, timeout=0)
         proxies = self.proxies[0].address, self.proxies[1].address
         open_page(stack, folder, proxies, lambda: issuer.token(PATTERN, ttl=TOKEN_SECONDS), clients, start)
@@ -237,6 +263,11 @@ class Run:
         self.publisher.stopping.set()
         self.publisher.join()
         self.await_lines(self.publisher.confirmed)
+        lines = set(map(str, range(self.publisher.confirmed)))
+        until(
+            lambda: all(each.read().group_lines == lines for each in self.groups),
+            lambda: f"the groups' lines: {[(each.kind, lines ^ each.group_lines) for each in self.groups]}",
+        )
         listed = self.client.request("GET", "/retained?limit=1000")["retained"]
         flags = {each["topic"]: each["payload"] for each in listed}
         check(flags == with_values(self.publisher.flags), f"the broker has {flags}, not {self.publisher.flags}")
@@ -265,7 +296,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     for name, default in {"cuts": 50, "kills": 5, "failovers": 3, "seed": 1}.items():
         parser.add_argument(f"--{name}", type=int, default=default)
-    parser.add_argument("--without", nargs="*", default=[], choices=PROGRAMS, help="programs to leave out")
+    parser.add_argument("--without", nargs="*", default=[], choices=PROGRAMS + CONSUMERS, help="programs to leave out")
     parser.add_argument("--journal-of", type=Path, help="a built checkout whose broker writes the journal first")
     parser.add_argument("--clients-of", type=Path, default=ROOT, help="a built checkout of 1.2.0 or later")
     arguments = parser.parse_args()

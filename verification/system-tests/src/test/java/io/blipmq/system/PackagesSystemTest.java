@@ -58,7 +58,7 @@ final class PackagesSystemTest {
     APPLICATIONS(
         "sys",
         "test_applications test_http test_keeper test_pickles test_processes test_queues"
-            + " test_queue_permissions test_settlements test_follow");
+            + " test_queue_permissions test_settlements test_follow test_pubsub");
 
     private final String requirement;
     private final String modules;
@@ -153,6 +153,17 @@ final class PackagesSystemTest {
   @Test
   void node() throws Exception {
     runNodeTests();
+  }
+
+  @Test
+  @Tag("slow")
+  void everyClientReadsAndAnswersEveryOther() throws Exception {
+    assumeNode();
+    expectSuccess(start("node", "", "node_modules/.bin/tsc", "--noCheck"));
+    try (Daemon daemon = Daemon.in(folder).start();
+        ClientTable table = new ClientTable(daemon, folder)) {
+      table.check(CLIENTS, pythonWith("sys"));
+    }
   }
 
   @Test
