@@ -1,0 +1,105 @@
+"""Measures publish to handler, in turns: the packages on BlipMQ, and redis-py and ioredis on Valkey.
+
+The publisher and the subscriber are separate processes. A message is 100 bytes of text, and holds the
+time at which it was published. BlipMQ has its defaults, so it journals each message; Valkey stores
+none. Run it with redis-py-python, after verification/scripts/clients.sh. Requires Linux.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+from contextlib import ExitStack
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+from broker_process import HOST, ROOT, BrokerProcess, Process, check, reserve_port
+
+HERE = Path(__file__).resolve().parent
+PEERS = {"python": "redis-py", "asyncio": "redis.asyncio", "node": "ioredis"}
+# How many messages are published at a time, and the pause after them in seconds.
+LOADS = {"one at a time": (1, 0), "500 at a time": (500, 0), "paced": (1, 0.002)}
+
+
+def processor_seconds(pid: int) -> float:
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+class Pair:
+    """A publisher and a subscriber, which stay running between turns."""
+
+    def __init__(self, stack: ExitStack, language: str, server: Process, arguments: list[str]) -> None:
+        program = ["node", HERE / "client.mjs"] if language == "node" else [sys.executable, "-uB", HERE / "client.py"]
+        environment = {**os.environ, "PYTHONPATH": str(ROOT / "clients/python/src")}
+        self._pids, self._children = {"server": server.process.pid}, []
+        for role in "publisher", "subscriber":
+            command, pipe = [*program, language, role, *arguments], subprocess.PIPE
+            child = stack.enter_context(subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True, env=environment))
+            stack.callback(child.kill)
+            check(child.stdout.readline() == "ready\n", f"the {role} did not start")
+            self._pids[role] = child.pid
+            self._children.append(child)
+
+    def measure(self, load: str, seconds: float) -> dict[str, float]:
+        before = {role: processor_seconds(pid) for role, pid in self._pids.items()}
+        print(json.dumps([*LOADS[load], seconds]), file=self._children[0].stdin, flush=True)
+        (sent, began), (delays, ended) = (json.loads(child.stdout.readline()) for child in self._children)
+        check(len(delays) == sent, f"{len(delays)} of {sent} messages arrived")
+        if load == "paced":
+            delays.sort()
+            return {"median delay, µs": delays[sent // 2], "99th percentile, µs": delays[sent * 99 // 100]}
+        used = {role: processor_seconds(pid) - before[role] for role, pid in self._pids.items()}
+        costs = {f"{role}'s processor, µs": 1e6 * time / sent for role, time in used.items()}
+        return {"messages a second": 1e6 * sent / (ended - began), **costs}
+
+
+def compare(language: str, load: str, pairs: list[Pair], options: argparse.Namespace) -> None:
+    runs: dict[Pair, list[dict[str, float]]] = {pair: [] for pair in pairs}
+    for turn in range(options.rounds):
+        for pair in pairs if turn % 2 else reversed(pairs):
+            runs[pair].append(pair.measure(load, options.seconds))
+    print(f"{language + ', ' + load:32}{'BlipMQ':>10}{PEERS[language]:>15}  ratio (above 1 is better)")
+    for figure in runs[pairs[0]][0]:
+        ours, theirs = (statistics.median(run[figure] for run in runs[pair]) for pair in pairs)
+        ratio = theirs / max(ours, 1e-9) if figure.endswith("µs") else ours / theirs
+        print(f"  {figure:30}{ours:10,.1f}{theirs:15,.1f}{ratio:7.2f}", flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--languages", nargs="+", choices=PEERS, default=list(PEERS))
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--seconds", type=float, default=0.8, help="the length of a turn")
+    parser.add_argument("--warm-up", type=float, default=12, help="seconds for the broker's compilers")
+    parser.add_argument("--qos", choices="01", default="1")
+    options = parser.parse_args()
+    if "node" in options.languages:
+        subprocess.run(["node_modules/.bin/tsc", "--noCheck"], cwd=ROOT / "clients/node", check=True)
+    with ExitStack() as stack:
+        folder, port = Path(stack.enter_context(tempfile.TemporaryDirectory())), str(reserve_port(stack))
+        valkey = Process(stack, folder, ["valkey-server", "--bind", HOST, "--port", port, "--save", ""], {})
+        valkey.start("Ready to accept")
+        broker = BrokerProcess(stack, folder / "broker")
+        broker.start()
+        sides = (broker, ["blipmq", broker.address, options.qos]), (valkey, ["redis", f"{HOST}:{port}", "0"])
+        for language in options.languages:
+            with ExitStack() as clients:
+                pairs = [Pair(clients, language, *side) for side in sides]
+                if language == options.languages[0]:
+                    pairs[0].measure("one at a time", options.warm_up)
+                for load in LOADS:
+                    # A blocking publisher has one message under way.
+                    if language != "python" or LOADS[load][0] == 1:
+                        for pair in pairs if load != "paced" else ():
+                            pair.measure(load, 2 * options.seconds)
+                        compare(language, load, pairs, options)
+
+
+if __name__ == "__main__":
+    main()
