@@ -210,9 +210,9 @@ public final class Bridge implements AutoCloseable {
   }
 
   /**
-   * Returns whether the local broker should get new subscribers. For a {@linkplain #mirror mirror},
-   * that is false until it has copied the retained values, and once it has been disconnected for
-   * ten seconds. For any other bridge, it is always true.
+   * Returns whether the local broker should get new subscribers. For a {@linkplain #mirror(BlipMQ,
+   * BridgeOptions) mirror}, that is false until it has copied the retained values, and once it has
+   * been disconnected for ten seconds. For any other bridge, it is always true.
    */
   public boolean isReady() {
     return mirror.map(Mirror::isReady).orElse(true);

@@ -12,7 +12,8 @@ import java.util.List;
  * @param name the name of the bridge: 1 to 64 letters, digits, {@code .}, {@code _} or {@code -}.
  *     It must differ from that of every other bridge to the same broker, because it names the
  *     groups on both sides and the MQTT session, and marks forwarded messages to prevent loops.
- *     Only {@linkplain Bridge#mirror mirrors} may share a name.
+ *     Only {@linkplain Bridge#mirror(io.blipmq.api.BlipMQ, BridgeOptions) mirrors} may share a
+ *     name.
  * @param remote the remote broker
  * @param out the patterns of topics to send to the remote broker
  * @param in the patterns of topics to receive from the remote broker
@@ -34,7 +35,8 @@ public record BridgeOptions(String name, Remote remote, List<String> out, List<S
   }
 
   /**
-   * Checks that these options suit a {@linkplain Bridge#mirror mirror}.
+   * Checks that these options suit a {@linkplain Bridge#mirror(io.blipmq.api.BlipMQ, BridgeOptions)
+   * mirror}.
    *
    * @throws BlipException.InvalidRequest if the remote broker is not a BlipMQ broker, if there is
    *     no usable {@code in} pattern, or if a topic matches both {@code in} and {@code out}

@@ -29,18 +29,23 @@ record Incoming(
   /** The creation time is by another clock, so it must leave a message time to cross. */
   private static final long MIN_LEFT_MILLIS = 1_000;
 
+  /**
+   * The source counts the TTL from a message's arrival, which can be this long after its creation.
+   */
+  private static final long MAX_TRAVEL_MILLIS = 2_000;
+
   Incoming(String topic, Message message, Object id, Runnable settled, Consumer<String> refused) {
     this(topic, message, id, settled, refused, deadlineNanos(message, message.ttlMillis()));
   }
 
   /**
    * Returns the deadline of a message that its source has just delivered. It has not expired there,
-   * so a creation time that says otherwise is ignored.
+   * so a creation time that is far too early is ignored.
    */
   static long deadlineNanos(Message message, long ttlMillis) {
     long left = ttlMillis == 0 ? NEVER_MILLIS : Math.min(ttlMillis, NEVER_MILLIS);
     long age = ttlMillis == 0 ? 0 : System.currentTimeMillis() - message.createdMillis();
-    if (age > 0 && age < left) {
+    if (age > 0 && age < left + MAX_TRAVEL_MILLIS) {
       left = Math.max(left - age, Math.min(left, MIN_LEFT_MILLIS));
     }
     return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left);
