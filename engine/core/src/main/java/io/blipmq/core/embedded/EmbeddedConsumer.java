@@ -196,19 +196,25 @@ final class EmbeddedConsumer extends ReceiveQueue
     Delivery found;
     lock.lock();
     try {
-      prefetchesAll =
-          options.priority().isEmpty()
-              && Math.max(
-                      options.maxProcessingTime().toSeconds(), options.ackDeadline().toSeconds())
-                  >= MIN_PROCESSING_SECONDS;
-      found = spin(1);
+      found = spinWithPrefetch();
     } finally {
-      prefetchesAll = false;
       passOn();
       lock.unlock();
       serve();
     }
     return onceRecorded(found);
+  }
+
+  @GuardedBy("lock")
+  private @Nullable Delivery spinWithPrefetch() {
+    long limitSeconds =
+        Math.max(options.maxProcessingTime().toSeconds(), options.ackDeadline().toSeconds());
+    prefetchesAll = options.priority().isEmpty() && limitSeconds >= MIN_PROCESSING_SECONDS;
+    try {
+      return spin(1);
+    } finally {
+      prefetchesAll = false;
+    }
   }
 
   private <T extends @Nullable Object> T onceRecorded(T taken) {
