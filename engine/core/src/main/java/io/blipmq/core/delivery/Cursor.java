@@ -460,6 +460,9 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
       return;
     }
     counters().countPassedOver(outcome);
+    if (outcome == Outcome.FILTERED && subscription.named() && !settled().contains(offset)) {
+      subscription.filter.countIfRejected(outcome, backlog().message(offset));
+    }
     end(offset, offset + 1, outcome);
   }
 

@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
+import io.blipmq.core.port.Outcome;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,8 @@ final class GroupFilter {
 
   /** Whether the only consumers are restored lease owners, whose filters were not stored. */
   private boolean unclaimed;
+
+  private long skipped;
 
   GroupFilter(MessageFilter stored) {
     this.current = stored;
@@ -30,6 +33,19 @@ final class GroupFilter {
 
   boolean test(Message message) {
     return current.isEmpty() || current.test(message);
+  }
+
+  /** Counts a message that ends undelivered, if this filter is the reason. */
+  void countIfRejected(Outcome outcome, @Nullable Message message) {
+    // A dead letter that was resent to another group has the same outcome.
+    if (outcome == Outcome.FILTERED && message != null && !test(message)) {
+      skipped++;
+    }
+  }
+
+  /** Returns how many messages this filter and earlier ones have skipped since the start. */
+  long skipped() {
+    return skipped;
   }
 
   /** Replaces the filter, whoever is attached. */

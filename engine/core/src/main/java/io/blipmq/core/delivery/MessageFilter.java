@@ -25,7 +25,6 @@ public final class MessageFilter implements Predicate<Message> {
           "\\s*+(?:(key|header\\.[^\\s=!^]+)\\s*+"
               + "(?:(==|!=|\\^=)\\s*+(?:'((?:[^']++|'')*+)'\\s*+(&&|$)?)?)?)?");
 
-  private static final int MAX_SHOWN = 100;
   private static final int MAX_QUOTED = 500;
 
   private final List<Condition> conditions;
@@ -98,7 +97,7 @@ public final class MessageFilter implements Predicate<Message> {
     return requiredPrefix;
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return conditions.isEmpty();
   }
 
@@ -114,7 +113,8 @@ public final class MessageFilter implements Predicate<Message> {
       return "no filter";
     }
     String text = String.join(" && ", conditions.stream().map(Condition::text).toList());
-    return "the filter " + (text.length() > MAX_SHOWN ? text.substring(0, MAX_SHOWN) + "…" : text);
+    return "the filter "
+        + (text.length() > MAX_QUOTED ? text.substring(0, MAX_QUOTED) + "…" : text);
   }
 
   private record Condition(@Nullable String header, String operator, String value) {

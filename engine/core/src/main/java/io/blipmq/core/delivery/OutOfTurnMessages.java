@@ -60,6 +60,7 @@ final class OutOfTurnMessages {
     Outcome ended = unacked == null ? DropRules.of(cursor, offset, message) : DropRules.of(unacked);
     if (ended != null) {
       cursor.counters().countPassedOver(ended);
+      cursor.subscription.filter.countIfRejected(ended, message);
       new RangeSettlement(cursor).discard(offset, offset + 1, ended);
       return false;
     }

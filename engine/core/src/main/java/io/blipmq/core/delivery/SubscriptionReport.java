@@ -17,6 +17,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads a subscription's figures, and the status of its messages. Any thread. */
 public record SubscriptionReport(Subscription subscription) {
+  /** Returns the filter that is in force. */
+  public MessageFilter filter() {
+    return subscription.lock.call(subscription.filter::current);
+  }
+
+  /** Returns how many messages a group's filters have skipped since the broker started. */
+  public long filteredOut() {
+    return subscription.lock.call(subscription.filter::skipped);
+  }
+
   /** Returns the failed messages that wait for another attempt. */
   public Retries retries() {
     return subscription.lock.call(

@@ -192,6 +192,7 @@ final class UnackedMessages {
     if (ended != null) {
       move(entry, EntryState.UNQUEUED);
       cursor.counters().countPassedOver(ended);
+      subscription.filter.countIfRejected(ended, entry.message);
       settle(entry, ended, false);
     }
     return ended != null;

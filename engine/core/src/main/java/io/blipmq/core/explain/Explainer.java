@@ -95,7 +95,9 @@ public final class Explainer {
       }
     }
     for (Subscription subscription : readers(found)) {
-      findings.add(new GroupExplainer(engine, subscription).explain().getFirst());
+      var group = new GroupExplainer(engine, subscription);
+      findings.add(group.explain().getFirst());
+      group.filter().ifPresent(findings::add);
     }
     return revision.apply(Report.of("topic", findings));
   }

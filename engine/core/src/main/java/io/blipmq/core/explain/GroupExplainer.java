@@ -5,6 +5,7 @@ import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.core.delivery.Progress;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.delivery.WorkerProcesses;
 import io.blipmq.core.registry.PendingDeadLetters;
 import java.time.Duration;
@@ -33,6 +34,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
           .ifPresent(limit -> found.add(withoutLinkToThisReport(limit)));
     }
     subscription.filterMismatch(MISMATCH_SHOWN).map(this::filterConflict).ifPresent(found::add);
+    filter().ifPresent(found::add);
     letters()
         .limit(MAX_LETTER_TOPICS)
         .map(new DeadLetterCheck(engine)::finding)
@@ -81,6 +83,29 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
         .map(topic ->
             new PendingDeadLetters.Count(topic, group, engine.deadLetters().count(topic, group)))
         .filter(count -> count.letters() > 0);
+  }
+
+  /** Describes a group's filter; empty if it has none, and none has skipped a message. */
+  Optional<Finding> filter() {
+    var report = new SubscriptionReport(subscription);
+    MessageFilter filter = report.filter();
+    long skipped = report.filteredOut();
+    if (!subscription.named() || (filter.isEmpty() && skipped == 0)) {
+      return Optional.empty();
+    }
+    String count = skipped == 0 ? "no messages" : Amounts.count(skipped, "message");
+    return Optional.of(
+        about(
+            new Finding(
+                "group-filter",
+                Severity.INFO,
+                Names.of(subscription) + " has filtered out " + count,
+                "It %s %s. The count begins when the broker starts."
+                    .formatted(filter.isEmpty() ? "now has" : "has", filter.describe()),
+                skipped == 0
+                    ? ""
+                    : "If the group needs them, correct the filter and seek back. Filters are"
+                        + " case-sensitive, and header names from HTTP requests are lowercase.")));
   }
 
   private Finding filterConflict(MessageFilter.Mismatch mismatch) {

@@ -1,0 +1,83 @@
+package io.blipmq.core.explain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.GroupSettings;
+import io.blipmq.core.Engine;
+import io.blipmq.core.JobsFixture;
+import io.blipmq.core.access.Completion;
+import io.blipmq.core.admin.LocalCaller;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** How a group's report counts the messages that the group will never receive. */
+final class SkippedMessagesTest extends JobsFixture {
+  private static final String EU = "key == 'eu'";
+
+  private List<Finding> findings() {
+    return engine.broker.explainer().group("t", "g").findings();
+  }
+
+  private Finding filter() {
+    return findings().stream()
+        .filter(one -> one.code().equals("group-filter"))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void useFilter(String text) {
+    engine.broker.access(LocalCaller.BROKER)
+        .putGroup("t", GROUP, Optional.of(text), GroupSettings.unchanged(), Completion.of(_ -> {}));
+    engine.settle();
+  }
+
+  private void publishKeys(String... keys) {
+    List.of(keys).forEach(key -> engine.publish("t", Engine.keyed(key, key)));
+  }
+
+  @Test
+  void showsTheFilterAndWhatItHasSkipped() {
+    useFilter(EU);
+    assertThat(filter().title()).endsWith("has filtered out no messages");
+    publishKeys("EU", "us", "eu");
+    worker.ackAll(worker.poll());
+
+    assertThat(findings().getFirst().code()).isEqualTo("group-up-to-date");
+    assertThat(filter().title()).endsWith("has filtered out 2 messages");
+    assertThat(filter().why()).startsWith("It has the filter key == 'eu'.");
+    assertThat(engine.broker.explainer().topic("t").findings()).contains(filter());
+    assertThat(engine.broker.explainer().broker().findings()).isEmpty();
+
+    useFilter("");
+    assertThat(filter().title()).endsWith("2 messages");
+    assertThat(filter().why()).startsWith("It now has no filter.");
+  }
+
+  @Test
+  void countsAMessageThatWaitedForItsKeyWhenTheFilterChanged() {
+    publishKeys("us", "us");
+    Engine.Got first = take();
+    var other = engine.reader("t", GROUP);
+    assertThat(other.poll()).isEmpty();
+    useFilter(EU);
+    worker.ack(first);
+
+    assertThat(worker.poll()).isEmpty();
+    assertThat(filter().title()).endsWith("has filtered out 1 message");
+  }
+
+  @Test
+  void doesNotCountAMessageAgainAfterARestart() {
+    useFilter(EU);
+    publishKeys("eu", "us", "us");
+    assertThat(worker.texts()).containsExactly("eu");
+    engine.settle();
+    engine = engine.restart();
+    worker = engine.reader("t", GROUP.withFilter(EU));
+    publishKeys("us");
+
+    assertThat(worker.texts()).containsExactly("eu");
+    assertThat(filter().title()).endsWith("has filtered out 1 message");
+  }
+}
