@@ -80,6 +80,13 @@ final class CursorCounters {
   void countDropped(DropReason reason, long messages) {
     dropped += messages;
     tell(reason, messages);
+    if (messages > 0
+        && subscription.named()
+        && !subscription.pattern().isEmpty()
+        && !subscription.services().journaled()
+        && !topic.hasDeadLetters()) {
+      subscription.failureLog().skipped(topic.name(), reason);
+    }
   }
 
   private void tell(DropReason reason, long messages) {

@@ -1,13 +1,15 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.spi.Logger;
+import io.blipmq.core.topic.DropReason;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 
 /**
- * Logs a subscription's dead letters, late acknowledgements and unrecorded leases: at most one line
- * of each kind in ten seconds, with the number of events suppressed since the previous line.
- * Guarded by the subscription's lock.
+ * Logs a subscription's dead letters, late acknowledgements, unrecorded leases and skipped
+ * messages: at most one line of each kind in ten seconds, with the number of events suppressed
+ * since the previous line. Guarded by the subscription's lock.
  */
 final class FailureLog {
   private static final Logger LOG = Logger.of(FailureLog.class);
@@ -17,6 +19,7 @@ final class FailureLog {
   private final Event deadLetters = new Event("dead_letter");
   private final Event lateAcks = new Event("late_acknowledgement");
   private final Event unrecordedLeases = new Event("lease_not_recorded");
+  private final Event skips = new Event("messages_skipped");
 
   FailureLog(Subscription subscription) {
     this.subscription = subscription;
@@ -55,6 +58,22 @@ final class FailureLog {
               topic,
               offset,
               leftOut));
+    }
+  }
+
+  /** Warns that a group without a journal has lost messages, which its consumers are not told. */
+  void skipped(String topic, DropReason reason) {
+    if (skips.admit() >= 0) {
+      subscription.lock.later(() ->
+          LOG.warn(
+              "event=messages_skipped group=\"{}\" topic=\"{}\" reason={} the group is too far"
+                  + " behind, and its statistics count the loss as dropped; {}",
+              subscription.name(),
+              topic,
+              reason.name().toLowerCase(Locale.ROOT),
+              reason == DropReason.RETENTION
+                  ? "add consumers, or raise the topic's retention"
+                  : "use a journal and QoS 1, or the overflow policy block"));
     }
   }
 
