@@ -3,6 +3,7 @@ package io.blipmq.cli.messages;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.shell.CommandException;
@@ -53,6 +54,12 @@ public final class PublishReport {
     }
     String durability = confirmation.durability().name().toLowerCase(Locale.ROOT);
     boolean hasOffset = confirmation.offset() != Confirmation.UNKNOWN_OFFSET;
+    // A delayed or QoS 0 message never has an offset, so its confirmation does not tell.
+    boolean duplicate =
+        !hasOffset
+            && !message.isDelayed()
+            && message.qos() == QoS.AT_LEAST_ONCE
+            && !message.headers().get(Message.DEDUP_ID).orElse("").isEmpty();
     if (blipmq.json()) {
       var line = new JsonWriter();
       line.beginObject().name("topic").value(topic).name("bytes").value(bytes);
@@ -60,8 +67,11 @@ public final class PublishReport {
       if (hasOffset) {
         line.name("offset").value(confirmation.offset());
       }
-      line.name("durability").value(durability).name("id").value(id).endObject();
-      line.writeLineTo(blipmq.shell().out());
+      line.name("durability").value(durability).name("id").value(id);
+      if (duplicate) {
+        line.name("duplicate").value(true);
+      }
+      line.endObject().writeLineTo(blipmq.shell().out());
     } else if (blipmq.talkative()) {
       String where =
           hasOffset
@@ -75,6 +85,9 @@ public final class PublishReport {
               + where
               + ", durability: "
               + durability);
+      if (duplicate) {
+        blipmq.tell("discarded as a duplicate: " + topic + " has already received this --dedup-id");
+      }
     }
   }
 

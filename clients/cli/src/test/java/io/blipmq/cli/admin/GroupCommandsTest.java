@@ -93,6 +93,24 @@ final class GroupCommandsTest {
   }
 
   @Test
+  void pubReportsADuplicateThatTheGroupDoesNotGet() throws InterruptedException {
+    assertThat(exit("pub orders first --dedup-id 1 --json")).isZero();
+    assertThat(exit("pub orders later --dedup-id 2 --delay 1h --json")).isZero();
+    assertThat(exit("pub orders quiet --dedup-id 1")).isZero();
+    assertThat(run.outText()).hasLineCount(2).doesNotContain("duplicate");
+    assertThat(run.errText()).isEmpty();
+
+    assertThat(exit("pub orders again --dedup-id 1 --json")).isZero();
+    assertThat(run.outText()).endsWith(",\"duplicate\":true}\n");
+    assertThat(exit("pub orders again --dedup-id 1 -v")).isZero();
+    assertThat(run.errText().lines())
+        .containsExactly(
+            "published 5 bytes to orders, durability: memory",
+            "discarded as a duplicate: orders has already received this --dedup-id");
+    assertThat(next(3)).containsExactly("first");
+  }
+
+  @Test
   void seekMakesNoGroup() {
     broker.topics().create("orders", TopicOptions.defaults());
 
