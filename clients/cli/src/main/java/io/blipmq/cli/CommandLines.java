@@ -84,6 +84,10 @@ final class CommandLines {
   /** These subcommands describe the others, so they need the whole tree. */
   private static final Set<String> DESCRIBE_ALL = Set.of("completion", "help");
 
+  /** The names that other tools have for {@code --addr}, or for a part of it. */
+  private static final Set<String> ADDRESS_OPTIONS =
+      Set.of("--host", "--hostname", "--port", "--server", "--broker", "--url");
+
   private CommandLines() {}
 
   /**
@@ -249,7 +253,7 @@ final class CommandLines {
           (isCommand ? "unknown command '" : "'")
               + word
               + (isCommand ? "'" : "' is an unexpected argument");
-      List<String> suggestions = unmatched.getSuggestions();
+      List<String> suggestions = suggestions(unmatched, word);
       if (unmatched.isUnknownOption() && !word.isEmpty()) {
         // Omit the option's value, which may be an API key.
         text = "unknown option '" + word.split("=", 2)[0] + "'";
@@ -275,6 +279,19 @@ final class CommandLines {
     boolean json = blipmq.json() || List.of(arguments).contains("--json");
     Failure.usage(text).print(blipmq.shell().err(), json);
     return ExitCode.USAGE;
+  }
+
+  /** Suggests what an unknown word means, or else words with a similar spelling. */
+  private static List<String> suggestions(UnmatchedArgumentException error, String word) {
+    if (ADDRESS_OPTIONS.contains(word.split("=", 2)[0])) {
+      return List.of("--addr HOST:PORT");
+    }
+    List<String> nested =
+        error.getCommandLine().getSubcommands().entrySet().stream()
+            .filter(parent -> parent.getValue().getSubcommands().containsKey(word))
+            .map(parent -> parent.getKey() + " " + word)
+            .toList();
+    return nested.isEmpty() ? error.getSuggestions() : nested;
   }
 
   private static int failure(Exception thrown, Blipmq blipmq) {

@@ -109,6 +109,21 @@ final class UsageTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "purge orders|unknown command 'purge'; did you mean topics purge?",
+        "verify|unknown command 'verify'; did you mean wal verify?",
+        "--host example sub a|unknown option '--host'; did you mean --addr HOST:PORT?",
+        "sub a --host=example|unknown option '--host'; did you mean --addr HOST:PORT?",
+        "pub a b --port 7900|unknown option '--port'; did you mean --addr HOST:PORT?",
+      })
+  void aWrongGuessLeadsToTheRightCommandOrOption(String arguments, String message) {
+    refused(arguments, message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
       value = {
         "explain --offset 3|--offset needs a topic",
         "explain orders --partition 1|--partition needs --offset",

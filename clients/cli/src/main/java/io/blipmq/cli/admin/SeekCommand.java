@@ -5,6 +5,8 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.SubscriptionStats;
+import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.Converters;
@@ -13,6 +15,7 @@ import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
@@ -64,7 +67,7 @@ public final class SeekCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if (dryRun) {
-      look();
+      preview();
       return ExitCode.OK;
     }
     try {
@@ -84,7 +87,7 @@ public final class SeekCommand implements Callable<Integer> {
       // Check first, because subscribing would create a missing group.
       if (!GroupOptions.exists(broker, group.pattern(), group.name())) {
         throw new BlipException.SubscriptionNotFound(
-            "there is no " + group + "; see: blipmq stats");
+            "there is no " + group + "; " + advice(broker));
       }
       try (Consumer consumer = broker.subscribe(group.pattern(), options)) {
         consumer.seek(to).join();
@@ -97,11 +100,26 @@ public final class SeekCommand implements Callable<Integer> {
     }
   }
 
+  /** A pattern's group is listed under each of its topics, but a seek moves it in all of them. */
+  private String advice(BlipMQ broker) {
+    List<SubscriptionStats> readers =
+        TopicName.isPattern(group.pattern())
+            ? List.of()
+            : broker.topics().describe(group.pattern()).subscriptions();
+    return readers.stream()
+        .filter(one -> one.name().equals(group.name()) && !one.pattern().isEmpty())
+        .map(one ->
+            "that group reads the pattern %s, so name the pattern to move it in all its topics"
+                .formatted(one.pattern()))
+        .findFirst()
+        .orElse("see: blipmq stats");
+  }
+
   private ObjectNode position() {
     return JsonNodeFactory.instance.objectNode().put("from", to.text());
   }
 
-  private void look() throws IOException {
+  private void preview() throws IOException {
     JsonNode found =
         blipmq.api().post(HttpApi.query(group.path("seek"), Map.of("dry_run", "true")), position());
     String from =

@@ -91,7 +91,9 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--messages",
       paramLabel = "N",
-      description = "Total number of messages. Default: 100000, or unlimited with --duration.")
+      description =
+          "Total number of messages, shared among the publishers."
+              + " Default: 100000, or unlimited with --duration.")
   private @Nullable Long messages;
 
   @Option(

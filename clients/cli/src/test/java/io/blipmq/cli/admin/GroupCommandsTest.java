@@ -111,6 +111,18 @@ final class GroupCommandsTest {
   }
 
   @Test
+  void seekOnATopicNamesThePatternThatItsGroupReads() throws InterruptedException {
+    broker.subscribe("store/#", BILLING).close();
+    broker.topic("store/a").publish("a");
+
+    assertThat(exit("seek store/a --group billing --to latest")).isEqualTo(ExitCode.FAILED);
+    assertThat(run.errText()).contains("that group reads the pattern store/#, so name the pattern");
+    assertThat(broker.topics().describe("store/a").subscriptions().getFirst().lag()).isOne();
+    assertThat(exit("seek store/# --group billing --to latest")).isZero();
+    assertThat(broker.topics().describe("store/a").subscriptions().getFirst().lag()).isZero();
+  }
+
+  @Test
   void seekMakesNoGroup() {
     broker.topics().create("orders", TopicOptions.defaults());
 
