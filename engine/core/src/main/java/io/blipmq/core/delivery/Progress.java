@@ -24,6 +24,10 @@ public record Progress(
     boolean polled,
     Recent recent) {
 
+  Progress withLag(long messages) {
+    return new Progress(consumers, messages, inFlight, alone, stuck, unasked, polled, recent);
+  }
+
   /**
    * How the last attempts ended; all zero if none has failed lately.
    *

@@ -17,6 +17,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads a subscription's figures, and the status of its messages. Any thread. */
 public record SubscriptionReport(Subscription subscription) {
+  /** Returns the progress; a group's lag leaves out the {@link ExpiredMessages}. */
+  public Progress progressWithoutExpired() {
+    return subscription.lock.call(() -> {
+      Progress all = subscription.progress();
+      if (all.lag() <= all.inFlight()
+          || !subscription.named()
+          || subscription.pattern().isEmpty()) {
+        return all;
+      }
+      long expired = new ExpiredMessages().count(subscription);
+      return all.withLag(Math.max(all.inFlight(), all.lag() - expired));
+    });
+  }
+
   /** Returns the filter that is in force. */
   public MessageFilter filter() {
     return subscription.lock.call(subscription.filter::current);

@@ -19,7 +19,8 @@
  *   leases           Leases, Lease, LeaseOwner, LeaseWaiter: for HTTP and Redis clients
  *   restarts         DeliveryRecorder, DeliveryGate, KeptLeases, LeaseClaim, CursorRecovery
  *   operations       JobControl, CursorSeek, RangeSettlement
- *   reports          SubscriptionReport, MessageLocator, ActiveJobs, WaitingMessages, StallTracker
+ *   reports          SubscriptionReport, MessageLocator, ActiveJobs, WaitingMessages, StallTracker,
+ *                    ExpiredMessages
  * </pre>
  *
  * <p>Four rules hold the package together:

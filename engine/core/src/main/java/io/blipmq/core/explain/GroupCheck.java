@@ -30,7 +30,7 @@ record GroupCheck(EngineView engine) implements Check {
   @Override
   public void run(Consumer<Finding> found) {
     for (Subscription subscription : engine.subscriptions()) {
-      Progress progress = subscription.progress();
+      Progress progress = new SubscriptionReport(subscription).progressWithoutExpired();
       if (progress.lag() == 0 || onlyKeepsMessages(subscription)) {
         continue;
       }

@@ -28,7 +28,8 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     List<Finding> found = new ArrayList<>();
     found.add(about(withoutLinkToThisReport(cause())));
     if (subscription.ownSettings().hasLimits()) {
-      new GroupObstacles(subscription, subscription.progress())
+      new GroupObstacles(
+              subscription, new SubscriptionReport(subscription).progressWithoutExpired())
           .limit()
           .filter(limit -> !limit.code().equals(found.getFirst().code()))
           .ifPresent(limit -> found.add(withoutLinkToThisReport(limit)));
@@ -144,7 +145,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
 
   /** Returns the main reason for the group's current state. */
   Finding cause() {
-    Progress progress = subscription.progress();
+    Progress progress = new SubscriptionReport(subscription).progressWithoutExpired();
     if (subscription.isPaused()) {
       return GroupCheck.paused(subscription, progress);
     }

@@ -7,6 +7,7 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.JobsFixture;
 import io.blipmq.core.access.Completion;
 import io.blipmq.core.admin.LocalCaller;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,9 @@ final class SkippedMessagesTest extends JobsFixture {
   }
 
   private void useFilter(String text) {
-    engine.broker.access(LocalCaller.BROKER)
+    engine
+        .broker
+        .access(LocalCaller.BROKER)
         .putGroup("t", GROUP, Optional.of(text), GroupSettings.unchanged(), Completion.of(_ -> {}));
     engine.settle();
   }
@@ -79,5 +82,30 @@ final class SkippedMessagesTest extends JobsFixture {
 
     assertThat(worker.texts()).containsExactly("eu");
     assertThat(filter().title()).endsWith("has filtered out 1 message");
+  }
+
+  @Test
+  void expiredMessagesBehindALiveOneAreNotWaiting() {
+    worker.close();
+    enqueue(job("lasts"));
+    enqueue(job("expires").ttlMillis(1_000));
+    enqueue(job("expires later").ttlMillis(3_600_000));
+    assertThat(findings().getFirst().why()).startsWith("3 messages are waiting");
+    engine.advance(Duration.ofMinutes(2));
+
+    assertThat(findings().getFirst().why()).startsWith("2 messages are waiting");
+    assertThat(engine.broker.explainer().broker().findings().getFirst().why())
+        .startsWith("2 messages are waiting");
+  }
+
+  @Test
+  void anExpiredMessageThatAWorkerHasReturnedIsNotWaiting() {
+    enqueue(job("expires").ttlMillis(5_000));
+    take();
+    worker.close();
+    engine.advance(Duration.ofMinutes(2));
+
+    assertThat(findings().getFirst().code()).isEqualTo("group-up-to-date");
+    assertThat(engine.broker.explainer().broker().findings()).isEmpty();
   }
 }
