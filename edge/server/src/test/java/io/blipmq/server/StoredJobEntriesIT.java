@@ -30,6 +30,7 @@ import tools.jackson.databind.JsonNode;
 final class StoredJobEntriesIT {
   private static final Path FOLDER = Path.of("src/test/resources/stored-state-2");
   private static final Path ANSWERS = Path.of(FOLDER + ".txt");
+  private static final Path RESENT = Path.of("src/test/resources/stored-purged-copy-1");
 
   @Test
   void purgedAndCanceledJobsAreRemembered(@TempDir Path temp)
@@ -45,6 +46,40 @@ final class StoredJobEntriesIT {
       assertThat(admin.jobStatus("jobs", answers.get(1), "").state()).isEqualTo(State.DONE);
       assertThat(admin.newestJob("jobs", "customer")).as("the invoice is older").isEmpty();
       assertThat(admin.jobStatus("jobs", answers.get(2), "").state()).isEqualTo(State.DROPPED);
+    }
+  }
+
+  /** This sample's text file holds the time of the kill, and the job's id. */
+  @Test
+  void aPurgedResentJobIsRemembered(@TempDir Path temp) throws IOException, InterruptedException {
+    if ("write".equals(System.getProperty("blipmq.fixture")) && !Files.exists(RESENT)) {
+      writeResent(temp.resolve("written"));
+    }
+    List<String> answers = Files.readAllLines(Path.of(RESENT + ".txt"));
+    SampleBroker.copySegments(RESENT, temp.resolve("copy"));
+    Instant start = Instant.parse(answers.getFirst()).plusSeconds(600);
+
+    try (var sample = new SampleBroker(temp.resolve("copy"), start, MqttConfig.defaults())) {
+      assertThat(
+              sample.broker.admin(LocalCaller.BROKER).jobStatus("jobs", answers.get(1), "").state())
+          .isEqualTo(State.DROPPED);
+    }
+  }
+
+  private static void writeResent(Path scratch) throws IOException, InterruptedException {
+    try (var sample = new SampleBroker(scratch, Instant.now(), MqttConfig.defaults())) {
+      String id = enqueue(sample, Message.builder("fails"));
+      JsonNode got = sample.http.call(200, "POST", "topics/jobs/receive?group=workers&wait=5s", "");
+      String receipt = got.findValuesAsString("receipt").getFirst();
+      sample.http.call(
+          200,
+          "POST",
+          "topics/jobs/nack",
+          "{\"dead_letter\":true,\"receipts\":[\"" + receipt + "\"]}");
+      sample.broker.admin(LocalCaller.BROKER).resendDeadLetters("jobs", "workers");
+      sample.broker.admin(LocalCaller.BROKER).purge("jobs", List.of());
+      SampleBroker.copySegments(scratch, RESENT);
+      Files.write(Path.of(RESENT + ".txt"), List.of(sample.now().toString(), id));
     }
   }
 

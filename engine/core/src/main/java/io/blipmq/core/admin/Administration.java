@@ -229,7 +229,7 @@ public final class Administration
     refuseOwnMessages(topic);
     if (deferred == null) {
       BrokerTopic jobs = registry.topics().require(topic);
-      new PurgedDelays(registry).beforePurge(jobs, Previews.purge(jobs, upTo).upTo());
+      new PurgedJobs(registry).beforePurge(jobs, Previews.purge(jobs, upTo).upTo());
     }
     Purge purge =
         registry.locked(() -> {

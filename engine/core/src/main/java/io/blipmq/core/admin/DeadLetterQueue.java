@@ -239,6 +239,7 @@ final class DeadLetterQueue {
     long[] count = {0};
     Consumer<Message> resend =
         letter -> {
+          new PurgedJobs(registry).forgetCopy(target, DeadLetters.jobId(letter), group);
           publish(target, DeadLetters.back(letter, group, registry.services().millis()), room);
           count[0]++;
         };

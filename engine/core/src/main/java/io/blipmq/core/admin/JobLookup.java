@@ -144,7 +144,7 @@ record JobLookup(
     if (new CanceledDelays(registry).contains(topic, id)) {
       return JobStatus.of(State.DROPPED).withDetail(Reasons.CANCELED);
     }
-    return new PurgedDelays(registry)
+    return new PurgedJobs(registry)
         .position(jobs, id)
         .filter(at -> at.offset() < jobs.partitions().get(at.partition()).purged())
         .map(at -> stored(jobs.partitions().get(at.partition()), at.offset(), null, group))
@@ -390,7 +390,18 @@ record JobLookup(
     return stored
         .filter(status -> !status.equals(RESENT))
         .or(() -> pendingLetter(group, jobs, jobId))
+        .or(() -> purgedCopy(group, jobs, jobId))
         .or(() -> stored);
+  }
+
+  /** A copy that a worker held during the purge may be done; any other was dropped. */
+  private Optional<JobStatus> purgedCopy(Subscription group, BrokerTopic jobs, String jobId) {
+    return new PurgedJobs(registry)
+        .positionOfCopy(jobs, jobId, group.name())
+        .filter(at -> at.offset() < jobs.partitions().get(at.partition()).purged())
+        .flatMap(
+            at -> inGroup(group, jobs.partitions().get(at.partition()), at.offset(), null, false))
+        .filter(status -> status.state() == State.DROPPED || status.state() == State.DONE);
   }
 
   /** A pending dead letter shows that a job is dead, even if the topic has lost all its copies. */

@@ -51,6 +51,10 @@ record RecentEntries(Registry registry, String name) {
     return recorded;
   }
 
+  void remove(String key) {
+    table().remove(key, Table.NOBODY);
+  }
+
   private Table table() {
     return registry.tables().table(name);
   }

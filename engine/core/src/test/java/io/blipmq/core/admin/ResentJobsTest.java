@@ -90,4 +90,43 @@ final class ResentJobsTest extends JobsFixture {
     run(() -> engine.broker.admin().delete("$dlq/t/g"));
     assertThat(states(id)).containsExactly(State.UNKNOWN);
   }
+
+  @Test
+  void aPurgeDropsAResentJobUnlessItsWorkerFinishesIt() {
+    String running = enqueue(job("running"));
+    String waiting = enqueue(job("waiting"));
+    reject(take());
+    reject(take());
+    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    Got held = take();
+    purgeAsClient();
+    assertThat(states(running, waiting)).containsExactly(State.RUNNING, State.DROPPED);
+    assertThat(status(waiting).detail()).isEqualTo("its topic was purged");
+
+    worker.ack(held);
+    engine.settle();
+    engine = engine.restart();
+    assertThat(states(running, waiting)).containsExactly(State.DONE, State.DROPPED);
+  }
+
+  @Test
+  void aPurgedCopyDoesNotDecideAJobThatIsResentAgain() {
+    String id = enqueue(job("a"));
+    reject(take());
+    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    reject(take());
+    run(() -> engine.broker.admin().seek("t", "g", new StartPosition.Offset(1)));
+    purgeAsClient();
+    assertThat(states(id)).containsExactly(State.DROPPED);
+
+    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    worker.ack(take());
+    purgeAsClient();
+    assertThat(states(id)).containsExactly(State.UNKNOWN);
+  }
+
+  /** Only a purge that may wait for the log reads the messages that it removes. */
+  private void purgeAsClient() {
+    run(() -> engine.broker.admin(LocalCaller.BROKER).purge("t", List.of()));
+  }
 }
