@@ -26,6 +26,8 @@ home=$stage/blipmq-$version
 rm -rf "$stage"
 mkdir -p "$home"/{bin,lib}
 cp "$root/distribution/launcher/"{blipmq,launcher.sh} "$home/bin"
+cp "$home/bin/blipmq" "$home/bin/blipmqd"
+cp "$home/bin/blipmq" "$home/bin/blipmq-cli"
 cp -r "$build/blipmq.jar" "$root/distribution/licenses" "$home"
 # The build's folder may have jars of earlier builds, too.
 for jar in $(manifest Class-Path); do

@@ -15,7 +15,9 @@ cp -r --link "$stage/blipmq-$version-$platform" "$files/usr/lib/blipmq"
 for entry in "$stage"/manual/*; do
   mv "$files/usr/lib/blipmq/${entry##*/}" "$files/usr/share/doc/blipmq"
 done
-ln -s ../lib/blipmq/bin/blipmq "$files/usr/bin/blipmq"
+for name in blipmq blipmqd blipmq-cli; do
+  ln -s "../lib/blipmq/bin/$name" "$files/usr/bin/$name"
+done
 cp "$root/distribution/debian/blipmq.toml" "$files/etc/blipmq"
 cp "$root/distribution/debian/blipmq.service" "$files/usr/lib/systemd/system"
 cp "$root/LICENSE" "$files/usr/share/doc/blipmq/copyright"

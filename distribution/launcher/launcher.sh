@@ -321,6 +321,7 @@ run() {
   esac
   # What the broker tells people to type.
   called=$0
+  [ "${called##*/}" != blipmqd ] || [ ! -x "${called%d}" ] || called=${called%d}
   [ "$called" != "$(command -v blipmq || true)" ] || called=blipmq
 
   aot=$(cache $role)

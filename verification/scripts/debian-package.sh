@@ -53,6 +53,9 @@ expect "the unit's rules for restarts" $'StartLimitIntervalSec=0\nRestart=on-fai
   "$(grep -E '^(StartLimit|Restart)' "$unit")"
 expect "the data folder" "blipmq 750" "$(chroot "$root" stat --format '%U %a' /var/lib/blipmq)"
 expect "the configuration" "root blipmq 640" "$(chroot "$root" stat --format '%U %G %a' /etc/blipmq/blipmq.toml)"
+inside /usr/bin/blipmq-cli version
+inside /usr/bin/blipmqd --help
+grep -q 'Usage: blipmq start' "$work/dpkg.err" || fail "blipmqd is not blipmq start"
 
 # The service's command as the unit has it; where it listens comes from this script.
 user=$(sed -n 's/^User=//p' "$unit")

@@ -64,6 +64,17 @@ for option in -Xshare:off "-javaagent:$work/agent.jar" -Dcom.sun.management.jmxr
   JAVA_TOOL_OPTIONS=$option "$launcher" --version >"$work/option.err" 2>&1 || fail "no start with $option"
 done
 
+# The other two names of the command, and the example configuration.
+cat >"$work/daemon" <<EOF
+#!/bin/sh
+cd "${launcher%/bin/blipmq}" && exec $(snippet docs/install.md bin/blipmqd | sed -n 1p)
+EOF
+chmod +x "$work/daemon"
+blipmq=$work/daemon start example
+"$launcher-cli" --addr "127.0.0.1:$port" pub chat hello
+expect blipmq-cli hello "$("$launcher-cli" --addr "127.0.0.1:$port" sub chat --from earliest --count 1)"
+stop example
+
 # The runtime trusts the authorities of the system that it runs on, and none of the build machine's.
 if [[ -d $work/root ]]; then
   security=$work/root/opt/$home/runtime/lib/security
