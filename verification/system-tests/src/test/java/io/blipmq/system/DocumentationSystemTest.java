@@ -162,7 +162,7 @@ final class DocumentationSystemTest {
 
   /** What the reader has: the command, and the files that the pages speak of. */
   private static void moveIn(Path home) throws Exception {
-    Files.createDirectories(home.resolve(".local/bin"));
+    Files.createDirectories(home);
     Path command = home.resolve("blipmq");
     // With -v, which prints what a terminal would show. After the command's name it costs less.
     String java =
