@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import java.io.IOException;
 import java.net.Socket;
@@ -179,6 +180,29 @@ final class ConsoleIncidentSystemTest {
       assertThat(metrics)
           .asString(StandardCharsets.UTF_8)
           .contains("blipmq_subscription_dead_letters{topic=\"mail\",subscription=\"mailer\"} 2\n");
+    }
+  }
+
+  @Test
+  void onAPhoneATopicsControlsTakeLessThanAThirdOfTheScreen() throws Exception {
+    checkLayout(console(390).go("topics/shop%2Forders%2F7").see("Offset"), "topic", 390);
+
+    String top = browser.run("document.querySelector('.beside').getBoundingClientRect().top");
+    assertThat(Double.parseDouble(top)).isLessThan(800 / 3.0);
+  }
+
+  @Test
+  void aGroupsPageShowsItsFilterAndWhatItHasSkipped() throws Exception {
+    var options = SubscribeOptions.group("pager").withFilter("key == 'critical'");
+    try (Consumer pager = broker.topic("alerts").subscribe(options)) {
+      for (String key : new String[] {"Critical", "minor", "critical"}) {
+        broker.topic("alerts").publish(Message.builder("alert").key(key).build());
+      }
+      pager.ack(pager.receive(LONG).orElseThrow());
+
+      ConsoleWindow window =
+          console(1280).go("groups/alerts/pager").see("Since the broker started");
+      checkLayout(window.see("filtered out 2 messages").see("key == 'critical'"), "filter", 1280);
     }
   }
 }

@@ -132,7 +132,7 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
       reload();
     },
     view: () => html`
-      <div class="filters" role="search">
+      <div class="filters message-search" role="search">
         ${app.about?.payloads === false ? '' : field(app, 'text', 'Text in the payload')}
         ${field(app, 'filter', "Filter: key == 'eu' && header.kind ^= 'order.'", { wide: true })}
         ${app.query.get('from') ? '' : field(app, 'at', 'Up to offset', { type: 'number' })}
