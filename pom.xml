@@ -129,6 +129,8 @@
     <!-- Each test has a time limit, and so has the JVM that runs a module's tests. -->
     <test.timeout.mode>disabled_on_debug</test.timeout.mode>
     <test.jvm.timeout.seconds>1500</test.jvm.timeout.seconds>
+    <!-- What tests print goes to target/*-reports. A failed test shows it: see verification/test-output. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- How many JVMs share the *IT and *SystemTest classes of a module. -->
     <test.forks>1</test.forks>
     <!-- Most tests end before the optimizing compiler pays off. A module that needs it empties this. -->
@@ -568,6 +570,9 @@
           <configuration>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
+            <additionalClasspathElements>
+              <element>${maven.multiModuleProjectDirectory}/target/test-classes</element>
+            </additionalClasspathElements>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <argLine>@{test.jvm.coverage} ${test.jvm}</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
@@ -587,6 +592,8 @@
                 junit.jupiter.execution.timeout.default = 60 s
                 junit.jupiter.execution.timeout.mode = ${test.timeout.mode}
                 junit.jupiter.execution.timeout.threaddump.enabled = true
+                junit.jupiter.extensions.autodetection.enabled = true
+                junit.jupiter.extensions.autodetection.include = io.blipmq.testkit.*
               </configurationParameters>
             </properties>
           </configuration>
@@ -598,6 +605,9 @@
           <configuration>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
+            <additionalClasspathElements>
+              <element>${maven.multiModuleProjectDirectory}/target/test-classes</element>
+            </additionalClasspathElements>
             <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             <argLine>@{test.jvm.coverage} ${test.jvm}</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
@@ -617,6 +627,8 @@
                 junit.jupiter.execution.timeout.default = 120 s
                 junit.jupiter.execution.timeout.mode = ${test.timeout.mode}
                 junit.jupiter.execution.timeout.threaddump.enabled = true
+                junit.jupiter.extensions.autodetection.enabled = true
+                junit.jupiter.extensions.autodetection.include = io.blipmq.testkit.*
               </configurationParameters>
             </properties>
           </configuration>
@@ -683,6 +695,46 @@
       </plugin>
       <plugin>
         <artifactId>maven-toolchains-plugin</artifactId>
+      </plugin>
+      <!-- The parent builds verification/test-output, because it comes before every module. -->
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <id>test-output</id>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
+            <configuration>
+              <compileSourceRoots>${project.basedir}/verification/test-output/src/test/java</compileSourceRoots>
+              <testRelease>${main.release}</testRelease>
+              <!-- It would warn that the parent has no main classes. -->
+              <useIncrementalCompilation>false</useIncrementalCompilation>
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <id>test-output</id>
+            <phase>process-test-classes</phase>
+            <goals>
+              <goal>testResources</goal>
+            </goals>
+            <configuration>
+              <resources>
+                <resource>
+                  <directory>verification/test-output/src/test/resources</directory>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
@@ -767,6 +819,18 @@
       </build>
     </profile>
     <profile>
+      <!-- Tests that are chosen with -Dtest print as they run. -->
+      <id>chosen-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+      </properties>
+    </profile>
+    <profile>
       <!-- The tests that take longest: clusters, kills, the console and the commands of the docs. -->
       <id>slow</id>
       <properties>
@@ -805,6 +869,7 @@
       <id>campaign</id>
       <properties>
         <blipmq.campaign>true</blipmq.campaign>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <test.excluded.tags/>
         <test.jvm.compiler/>
         <test.timeout.mode>disabled</test.timeout.mode>
