@@ -76,11 +76,12 @@ final class DocumentationSystemTest {
   @Timeout(value = 15, unit = TimeUnit.MINUTES) // each command has a limit of its own
   void everythingWorksOneAfterTheOther() throws Exception {
     for (String program :
-        List.of("bash", "curl", "jq", "mosquitto_sub", "openssl", "python3", "redis-cli")) {
+        List.of("bash", "curl", "jq", "mosquitto_sub", "node", "openssl", "python3", "redis-cli")) {
       assumeTrue(Programs.exists(program, "--version"), program + " is not installed");
     }
     Path home = Files.createDirectory(folder.resolve("home"));
     moveIn(home);
+    installNodePackage(home);
     try (Daemon daemon = Daemon.in(Files.createDirectory(folder.resolve("daemon"))).start()) {
       DocumentationReader reader = new DocumentationReader(home, daemon.port());
       assertAll(pages().stream().map(page -> () -> reader.follow(DocumentedPage.read(page))));
@@ -174,6 +175,19 @@ final class DocumentationSystemTest {
     Files.write(home.resolve("photo.jpg"), new byte[] {(byte) 0xff, (byte) 0xd8, 0, '\n'});
     Files.writeString(home.resolve("app.log"), "started\nready\n");
     damagedJournal(home.resolve("blipmq.wal"));
+  }
+
+  private static void installNodePackage(Path home) throws IOException {
+    Path source = ROOT.resolve("clients/node");
+    assumeTrue(Files.exists(source.resolve("node_modules")), "run npm ci in clients/node");
+    Path installed = Files.createDirectories(home.resolve("node_modules/blipmq"));
+    Files.copy(source.resolve("package.json"), installed.resolve("package.json"));
+    try (Terminal terminal = Terminal.open(installed, Map.of())) {
+      Terminal.Answer answer =
+          terminal.run(
+              "'%1$s/node_modules/.bin/tsc' -p '%1$s' --noCheck --outDir dist".formatted(source));
+      assertThat(answer.exitCode()).as(answer.text()).isZero();
+    }
   }
 
   /** Three messages; a group has settled the first, and the second cannot be read. */
