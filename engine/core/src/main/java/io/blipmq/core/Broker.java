@@ -110,7 +110,7 @@ public final class Broker implements AutoCloseable {
             timers.wheel(),
             state.map(one -> one),
             budget,
-            new PageBudget(budget, timers.wheel(), environment.nanos()),
+            new PageBudget(budget, timers.wheel(), environment),
             new AtomicReference<>(List.of()),
             new TrafficCounters(0, environment.nanos().getAsLong()),
             new ArrivalClock(environment.wall().millis()),

@@ -34,10 +34,19 @@ public final class Engine {
   }
 
   private Engine(BrokerConfig config, @Nullable MemoryLog log, ManualTime time) {
+    this(config, log, time, 0);
+  }
+
+  private Engine(BrokerConfig config, @Nullable MemoryLog log, ManualTime time, long heapBytes) {
     this.time = time;
     this.config = config;
     this.log = log;
-    this.broker = Broker.open(config, Optional.ofNullable(log), time.environment());
+    this.broker = Broker.open(config, Optional.ofNullable(log), time.environment().withHeapBytes(heapBytes));
+  }
+
+  /** Opens a broker that takes its heap to be of this size. */
+  public static Engine inHeap(long heapBytes, BrokerConfig config, MemoryLog log) {
+    return new Engine(config, log, new ManualTime(42), heapBytes);
   }
 
   public static BrokerConfig defaults() {

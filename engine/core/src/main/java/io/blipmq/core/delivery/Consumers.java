@@ -47,6 +47,7 @@ final class Consumers {
       }
       refuseOtherOrder(consumer);
       subscription.services().budget().take(Subscription.CONSUMER_BYTES);
+      subscription.services().pages().countConsumers(1);
       if (consumers.isEmpty()) {
         subscription.useDefaults(wanted);
       }
@@ -103,6 +104,7 @@ final class Consumers {
       subscription.stalls.left(consumers.isEmpty());
       subscription.polled(consumer.oneRequest);
       subscription.services().budget().release(Subscription.CONSUMER_BYTES);
+      subscription.services().pages().countConsumers(-1);
       subscription.dispatcher.stopWaiting(consumer.poller);
       subscription.services().timers().cancel(consumer.inFlight);
       consumer.leave();

@@ -18,6 +18,7 @@ import java.util.random.RandomGenerator;
  * @param limitDivisor shrinks the engine's fixed limits, so that a short simulation reaches them
  * @param stopped whether an application's test has stopped the clock, so that its threads may wait
  *     for messages while no timer runs
+ * @param heapBytes the maximum size of the heap; 0 to assume no room beyond the memory limit
  */
 // style: each component is one independent property of the clocks or the limits
 public record Environment(
@@ -27,7 +28,8 @@ public record Environment(
     boolean manual,
     boolean inStep,
     int limitDivisor,
-    boolean stopped) {
+    boolean stopped,
+    long heapBytes) {
 
   /** Creates an environment whose owner runs the timers while consumers wait. */
   public Environment(
@@ -37,7 +39,7 @@ public record Environment(
       boolean manual,
       boolean inStep,
       int limitDivisor) {
-    this(nanos, wall, random, manual, inStep, limitDivisor, false);
+    this(nanos, wall, random, manual, inStep, limitDivisor, false, 0);
   }
 
   /** Creates an environment with the usual limits. */
@@ -59,7 +61,7 @@ public record Environment(
   /** Returns the environment of an application's test, whose clocks move only when it says so. */
   public static Environment stopped(
       LongSupplier nanos, InstantSource wall, RandomGenerator random) {
-    return new Environment(nanos, wall, random, true, false, 1, true);
+    return new Environment(nanos, wall, random, true, false, 1, true, Runtime.getRuntime().maxMemory());
   }
 
   /** Returns the value to use for a fixed limit, which must be at least 2. */
@@ -70,7 +72,13 @@ public record Environment(
   /** Returns the environment with the machine's real clocks. */
   public static Environment system() {
     return new Environment(
-        System::nanoTime, InstantSource.system(), new SharedRandom(), false, true);
+        System::nanoTime, InstantSource.system(), new SharedRandom(), false, true)
+        .withHeapBytes(Runtime.getRuntime().maxMemory());
+  }
+
+  /** Returns a copy with another maximum size of the heap. */
+  public Environment withHeapBytes(long bytes) {
+    return new Environment(nanos, wall, random, manual, inStep, limitDivisor, stopped, bytes);
   }
 
   /** Delegates to the calling thread's {@link java.util.concurrent.ThreadLocalRandom}. */

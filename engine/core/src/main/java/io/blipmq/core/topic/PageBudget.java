@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.core.port.Environment;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.runtime.TimerWheel;
 import java.util.LinkedHashMap;
@@ -32,13 +33,16 @@ import org.jspecify.annotations.Nullable;
  *       of the room that is left;
  *   <li>subscriptions that only replace messages that they have settled.
  * </ol>
+ *
+ * <p>Turns only have to protect the heap. So once memory has been full for a second, which lets a
+ * crowd show its size, a queue goes on in any case if the heap has room for all of its readers.
  */
 public final class PageBudget extends Timeout {
   /** No reader waits because of fewer bytes than this, however small the limit is. */
   private static final long MIN_CROWDED_BYTES = 4 << 20;
 
   private static final long RETRY_NANOS = 20_000_000;
-  private static final long PATIENCE_NANOS = 30_000_000_000L;
+  private static final long PATIENCE_NANOS = 1_000_000_000L;
 
   /** Where readers stop, as fractions of the memory limit. */
   private static final double LARGE_MARK = 7 / 8.0;
@@ -48,10 +52,13 @@ public final class PageBudget extends Timeout {
   private static final double MAX_WAVE_MARK = 35 / 32.0;
   private static final double SETTLING_MARK = 19 / 16.0;
 
-  /** Where the first two queues stop once they have found no room for a long time. */
-  private static final double LARGE_OVERDUE_MARK = 1;
+  /** The share of the heap that readers may fill. Large arrays waste a part of the rest. */
+  private static final double HEAP_SHARE = 2 / 3.0;
 
-  private static final double SMALL_OVERDUE_MARK = 33 / 32.0;
+  private static final double SETTLING_HEAP_SHARE = HEAP_SHARE + 1 / 32.0;
+
+  /** The heap that a consumer's connection takes beside the counted memory. */
+  private static final long CONNECTION_BYTES = 4 << 10;
 
   /** A wave ends when no subscription has joined it for a while, or at an age. */
   private static final long WAVE_PAUSE_NANOS = 1_000_000_000;
@@ -65,14 +72,9 @@ public final class PageBudget extends Timeout {
 
     private long bytes;
     private final double mark;
-    private final double overdueMark;
 
-    /** When its readers last had room below the mark. */
-    private long roomNanos = Long.MIN_VALUE;
-
-    private Queue(double mark, double overdueMark) {
+    private Queue(double mark) {
       this.mark = mark;
-      this.overdueMark = overdueMark;
     }
   }
 
@@ -85,17 +87,19 @@ public final class PageBudget extends Timeout {
   private final MemoryBudget budget;
   private final TimerWheel timers;
   private final LongSupplier nanos;
+  private final long heapBytes;
+  private final LongAdder consumers = new LongAdder();
   private final AtomicLong used = new AtomicLong();
   private final LongAdder minimums = new LongAdder();
-  private final Queue large = new Queue(LARGE_MARK, LARGE_OVERDUE_MARK);
-  private final Queue small = new Queue(SMALL_MARK, SMALL_OVERDUE_MARK);
-  private final Queue settling = new Queue(SETTLING_MARK, SETTLING_MARK);
+  private final Queue large = new Queue(LARGE_MARK);
+  private final Queue small = new Queue(SMALL_MARK);
+  private final Queue settling = new Queue(SETTLING_MARK);
 
   // Guarded by this.
   private final SequencedSet<Queue> occupied = new LinkedHashSet<>();
   private boolean timed;
 
-  /** Whether memory was full at the last check, and since when. */
+  /** Whether memory has become full, and when. That ends only once no reader waits. */
   private boolean full;
 
   private long fullSinceNanos;
@@ -106,10 +110,11 @@ public final class PageBudget extends Timeout {
   private long waveBeganNanos;
   private long waveEndNanos = Long.MIN_VALUE;
 
-  public PageBudget(MemoryBudget budget, TimerWheel timers, LongSupplier nanos) {
+  public PageBudget(MemoryBudget budget, TimerWheel timers, Environment environment) {
     this.budget = budget;
     this.timers = timers;
-    this.nanos = nanos;
+    this.nanos = environment.nanos();
+    this.heapBytes = environment.heapBytes();
   }
 
   public long limitBytes() {
@@ -136,7 +141,12 @@ public final class PageBudget extends Timeout {
     minimums.add(bytes);
   }
 
-  /** Returns whether pages exceed their budget so far that all readers wait. */
+  /** Notes a change in the number of attached consumers. */
+  public void countConsumers(int change) {
+    consumers.add(change);
+  }
+
+  /** Returns whether pages exceed their budget so far that readers wait. */
   public boolean isExhausted() {
     return used.get() >= Math.max(2 * limitBytes(), MIN_CROWDED_BYTES);
   }
@@ -161,7 +171,7 @@ public final class PageBudget extends Timeout {
     long now = nanos.getAsLong();
     if (now >= waveEndNanos) {
       double mark = Math.min(MAX_WAVE_MARK, (usedShare(large) + MAX_WAVE_MARK) / 2);
-      wave = isFull() ? new Queue(mark, Math.max(mark, SMALL_OVERDUE_MARK)) : null;
+      wave = isFull() ? new Queue(mark) : null;
       waveBeganNanos = now;
     }
     waveEndNanos = Math.min(now + WAVE_PAUSE_NANOS, waveBeganNanos + MAX_WAVE_NANOS);
@@ -181,21 +191,25 @@ public final class PageBudget extends Timeout {
 
   /** Returns whether another page for a reader of this queue may take memory. */
   public synchronized boolean hasRoom(Queue queue) {
-    boolean wasFull = full;
-    full = isFull();
-    if (!full) {
+    if (!isFull()) {
+      full &= timed;
       return !isExhausted();
     }
     long now = nanos.getAsLong();
-    double share = usedShare(queue);
-    if (!wasFull) {
+    if (!full) {
+      full = true;
       fullSinceNanos = now;
     }
-    if (share < queue.mark) {
-      queue.roomNanos = now;
-    }
-    boolean overdue = now - Math.max(fullSinceNanos, queue.roomNanos) >= PATIENCE_NANOS;
-    return !isExhausted() && share < (overdue ? queue.overdueMark : queue.mark);
+    boolean overdue = now - fullSinceNanos >= PATIENCE_NANOS;
+    return (!isExhausted() && usedShare(queue) < queue.mark) || (overdue && fitsHeap(queue));
+  }
+
+  /** Settling readers take back what they have freed, so they need not all fit at once. */
+  private boolean fitsHeap(Queue queue) {
+    long taken = budget.usedBytes() + consumers.sum() * CONNECTION_BYTES;
+    return queue.equals(settling)
+        ? taken < heapBytes * SETTLING_HEAP_SHARE
+        : taken + settling.bytes + queue.bytes < heapBytes * HEAP_SHARE;
   }
 
   /** Returns whether there is room, and no reader of this queue waits for it. */

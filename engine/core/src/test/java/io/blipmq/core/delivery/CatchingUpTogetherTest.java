@@ -24,6 +24,9 @@ final class CatchingUpTogetherTest extends BacklogFixture {
   private static final int LARGE = 500_000;
   private static final Duration STEP = Duration.ofMillis(50);
 
+  /** By default, readers find no room in the heap beyond the limit. */
+  private long heapBytes;
+
   CatchingUpTogetherTest() {
     engine = Engine.on(BrokerConfig.defaults(LIMIT), new MemoryLog());
   }
@@ -96,12 +99,13 @@ final class CatchingUpTogetherTest extends BacklogFixture {
 
   @Test
   void theLastSessionsGetTheMarginIfNobodyAcknowledges() {
+    heapBytes = 2L * LIMIT;
     leaveMessages(33, 1, LARGE);
     List<Reader> sessions = returnAfterRestart(33);
-    receive(sessions, Duration.ofSeconds(20), LIMIT);
+    receive(sessions, Duration.ofMillis(900), LIMIT);
     assertThat(engine.broker.stats().inFlight()).isLessThan(33);
 
-    receive(sessions, Duration.ofSeconds(20), LIMIT + LIMIT / 8);
+    receive(sessions, Duration.ofSeconds(1), LIMIT + LIMIT / 8);
     assertThat(engine.broker.stats().inFlight()).isEqualTo(33);
   }
 
@@ -154,6 +158,55 @@ final class CatchingUpTogetherTest extends BacklogFixture {
     assertThat(consume(healthy, 1, 19)).isEqualTo(19);
   }
 
+  @ParameterizedTest(name = "{0} sessions, {1} ms apart, in a heap of {2} limits")
+  @CsvSource({"40, 0, 2", "40, 1500, 2", "100, 0, 5"})
+  void sessionsThatNeverAcknowledgeStopNobodyWhileTheHeapHasRoom(int count, int millis, int heap) {
+    heapBytes = (long) heap * LIMIT;
+    leaveBacklog("healthy", 10, LARGE);
+    leaveMessages(count, 1, LARGE);
+    returnAfterRestart(0);
+    List<Reader> stalled = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      stalled.add(engine.setReader("s" + i));
+      stalled.getLast().consumer.disableDeadline();
+      receive(stalled, Duration.ofMillis(millis), heapBytes);
+    }
+    Reader healthy = engine.setReader("healthy");
+    // A delivered message counts twice until its idle page is released.
+    receive(stalled, Duration.ofSeconds(4), 2L * (count + 5) * LARGE);
+    assertThat(engine.services().budget().usedBytes()).isLessThan(heapBytes * 2 / 3);
+
+    assertThat(consume(healthy, 1, 10)).isEqualTo(10);
+    assertThat(engine.broker.stats().inFlight()).isEqualTo(count);
+  }
+
+  @Test
+  void aFleetThatExceedsTheHeapLeavesRoomForPublishers() {
+    heapBytes = 2L * LIMIT;
+    leaveMessages(60, 1, LARGE);
+    receive(returnAfterRestart(60), Duration.ofSeconds(40), LIMIT);
+
+    engine.publish("other", Message.of(new byte[LARGE])).confirmed();
+  }
+
+  @Test
+  void sessionsThatStallOneByOneFillNeitherTheHeapNorTheRoomOfAReaderThatAcknowledges() {
+    heapBytes = 3L * LIMIT;
+    leaveBacklog("healthy", 20, LARGE);
+    leaveMessages(100, 1, LARGE);
+    returnAfterRestart(0);
+    Reader healthy = engine.setReader("healthy");
+    List<Got> held = healthy.poll(1);
+    List<Reader> stalled = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      stalled.add(engine.setReader("s" + i));
+      receive(stalled, Duration.ofMillis(500), heapBytes * 7 / 10);
+    }
+    healthy.ackAll(held);
+
+    assertThat(consume(healthy, 1, 19)).isEqualTo(19);
+  }
+
   private void leaveBacklog(String session, int messages, int bytes) {
     engine.setReader(session, session).close();
     for (int i = 0; i < messages; i++) {
@@ -189,7 +242,7 @@ final class CatchingUpTogetherTest extends BacklogFixture {
   private List<Reader> returnAfterRestart(int sessions) {
     log().checkpointDue(true);
     engine.advance(Duration.ofSeconds(10));
-    engine = Engine.on(engine.config, log().crashAfterCheckpoint());
+    engine = Engine.inHeap(heapBytes, engine.config, log().crashAfterCheckpoint());
     return IntStream.range(0, sessions).mapToObj(i -> engine.setReader("s" + i)).toList();
   }
 
