@@ -3,6 +3,8 @@ package io.blipmq.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogSnapshot;
@@ -24,7 +26,7 @@ import java.util.Random;
 /**
  * Flips a bit among the old records of a history's journal, and compares the brokers that start on
  * a damaged and an intact copy. The damaged one must start, change no message, keep the later
- * records, report any loss, and give no old message to a new topic.
+ * records, report any loss, also to a subscriber, and give no old message to a new topic.
  */
 record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random) {
   private static final int NEW_TOPICS = 4;
@@ -81,6 +83,9 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
             .partitions()
             .forEach(one -> messages.putAll(read(journal, one, one.firstKept(), one.visible())));
       }
+      if (!journal.damages().isEmpty()) {
+        broker.explainer().engine().topics().forEach(topic -> replay(broker, journal, topic));
+      }
       SimulationAge.apply(broker, random);
       for (int i = 0;
           i < NEW_TOPICS
@@ -95,6 +100,17 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
       return new Contents(messages, !journal.damages().isEmpty(), cutOff);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void replay(Broker broker, Journal journal, BrokerTopic topic) {
+    if (!broker.budget().isStateShort() && broker.budget().bytesUntilShort() > 0) {
+      var earliest = SubscribeOptions.unnamed().from(StartPosition.earliest());
+      if (!new SimulationPage(topic.name(), earliest).visit(broker, journal::stepReading)) {
+        assertThat(topic.partitions())
+            .as("a replay of %s without a gap", topic.name())
+            .allMatch(one -> one.countLost(one.firstKept(), one.visible()) == 0);
+      }
     }
   }
 

@@ -1,11 +1,19 @@
 package io.blipmq.journal;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.core.registry.MemoryReclaimer.Stage;
+import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -22,12 +30,29 @@ final class SimulationTest {
   private static final int MAX_FAILURES = Integer.getInteger("blipmq.failures", 100);
   private static final int PROGRESS = 1_000;
 
+  /** These need a journal of an older release, and a broker without a journal. */
+  private static final Set<Enum<?>> UNREACHABLE = Set.of(GapCause.OLDER_RELEASE, Stage.RESULTS);
+
+  /** How many histories have reached each rare path. */
+  private final Map<Enum<?>, Integer> reached = new ConcurrentHashMap<>();
+
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void keepsItsPromisesInRandomHistories() {
     forEachSeed(HISTORIES, seed -> run(SimulationPlan.random(seed), seed, -1));
+
+    List<Enum<?>> paths =
+        Stream.<Enum<?>>concat(Stream.of(GapCause.values()), Stream.of(Stage.values()))
+            .filter(path -> !UNREACHABLE.contains(path))
+            .toList();
+    System.out.println(
+        "histories by rare path: "
+            + paths.stream().map(path -> path + "=" + reached.getOrDefault(path, 0)).toList());
+    if (System.getProperty("blipmq.seed") == null && System.getProperty("blipmq.seeds") == null) {
+      assertThat(reached.keySet()).as("rare paths of the standard seeds").containsAll(paths);
+    }
   }
 
   /** The end at every operation of the disk, one after the other. */
@@ -73,6 +98,7 @@ final class SimulationTest {
           () ->
               SimulationThread.history(
                   () -> operations.set(new Simulation(plan, seed).run(endAfter))));
+      SimulationThread.current().reached().forEach(path -> reached.merge(path, 1, Integer::sum));
       return operations.get();
     } catch (RuntimeException | AssertionError e) {
       String where = endAfter < 0 ? "" : ", end after operation " + endAfter;

@@ -2,8 +2,10 @@ package io.blipmq.journal;
 
 import io.blipmq.core.port.Blocking;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
@@ -14,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs histories, one at a time. Where the engine would wait, this thread steps the log. */
 public final class SimulationThread extends ForkJoinWorkerThread implements Blocking.OnlyThread {
   private final Queue<Runnable> tasks = new ArrayDeque<>();
+  private final Set<Enum<?>> reached = new HashSet<>();
   private SimulationWorld world;
   private @Nullable Throwable survived;
 
@@ -40,6 +43,7 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
   public static void history(Runnable history) {
     SimulationThread thread = current();
     thread.survived = null;
+    thread.reached.clear();
     try {
       history.run();
     } catch (RuntimeException | AssertionError e) {
@@ -77,6 +81,16 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
   public void survived(Throwable failure) {
     SimulationTrace.say("failure: %s%n%s", failure, List.of(failure.getStackTrace()));
     survived = survived == null ? failure : survived;
+  }
+
+  @Override
+  public void reached(Enum<?> path) {
+    reached.add(path);
+  }
+
+  /** Returns the rare paths that the last history has reached. */
+  Set<Enum<?>> reached() {
+    return reached;
   }
 
   @Override

@@ -15,8 +15,8 @@ import java.util.random.RandomGenerator;
  * A page with a browser token, which replays every topic too slowly. It may lose messages, but gets
  * them in order and pins none; the other clients' promises must hold beside it.
  */
-final class SimulationVisitor {
-  private static final Caller PASSIVE =
+public final class SimulationVisitor {
+  public static final Caller PASSIVE =
       (Caller)
           Proxy.newProxyInstance(
               Caller.class.getClassLoader(),

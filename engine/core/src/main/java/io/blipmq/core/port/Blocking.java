@@ -19,6 +19,9 @@ public final class Blocking {
 
     /** Receives a failure that the engine has survived. */
     void survived(Throwable failure);
+
+    /** Receives a rare path that the engine has taken. */
+    void reached(Enum<?> path);
   }
 
   /** Prepares the current thread to wait for the log; see {@link LogThread#checkMayWait}. */
@@ -40,6 +43,13 @@ public final class Blocking {
   public static void survived(Throwable failure) {
     if (Thread.currentThread() instanceof OnlyThread thread) {
       thread.survived(failure);
+    }
+  }
+
+  /** Reports a rare path, so that a simulation can check that it reaches all of them. */
+  public static void reached(Enum<?> path) {
+    if (Thread.currentThread() instanceof OnlyThread thread) {
+      thread.reached(path);
     }
   }
 

@@ -3,6 +3,7 @@ package io.blipmq.core.registry;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.delivery.OfflineSession;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.registry.MemorySurvey.Backlog;
 import io.blipmq.core.registry.MemorySurvey.IdleMessages;
 import io.blipmq.core.topic.EngineServices;
@@ -83,6 +84,24 @@ public final class MemoryReclaimer implements Reclaimer {
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
+  }
+
+  /** The stages of a pass, in order. Several of them make up a {@link Step}. */
+  public enum Stage {
+    HISTORY,
+    DIVIDED_CHUNKS,
+    JOURNALED_RETENTION,
+    LATE_JOURNALED_BACKLOGS,
+    OFFLINE_SESSIONS,
+    OVERSIZED_BACKLOGS,
+    UNUSED,
+    LATE_QOS0_BACKLOGS,
+    OFFLINE_SESSIONS_WITH_QOS0,
+    RESULTS,
+    PASSIVE_READERS,
+    QOS0_RETENTION,
+    JOURNALED_BACKLOGS,
+    QOS0_BACKLOGS
   }
 
   private final Registry registry;
@@ -257,14 +276,14 @@ public final class MemoryReclaimer implements Reclaimer {
   }
 
   /** Work that is planned when its turn comes, and stops once memory is down to its goal. */
-  private record Stage(long goalBytes, Supplier<Work> plan) {}
+  private record Task(Stage stage, long goalBytes, Supplier<Work> plan) {}
 
   /** One survey, and the evictions that follow from it. */
   private final class Pass {
     final MemorySurvey survey =
         new MemorySurvey(registry.topics().all().iterator(), lags, maxBacklogs());
     final Map<Step, Holder> firstHolders = new EnumMap<>(Step.class);
-    private final Queue<Stage> stages = new ArrayDeque<>();
+    private final Queue<Task> tasks = new ArrayDeque<>();
     private final long goalBytes;
     private @Nullable Work work;
     private boolean evictedBacklog;
@@ -275,25 +294,25 @@ public final class MemoryReclaimer implements Reclaimer {
     /** Plans to bring memory a thirty-second below a mark. */
     Pass(long markBytes, boolean atLimit) {
       goalBytes = markBytes - passBytes();
-      add(() -> idle(Idle.HISTORY, Step.HISTORY, 0));
-      add(() -> each(survey.partitions(), MemoryEviction::divideBehindReaders));
-      add(() -> idle(Idle.JOURNALED, Step.JOURNALED, 0));
-      add(() -> backlogs(one -> one.isLate() && one.unread().journaled()));
-      add(() -> sessions(false));
+      add(Stage.HISTORY, () -> idle(Idle.HISTORY, Step.HISTORY, 0));
+      add(Stage.DIVIDED_CHUNKS, () -> each(survey.partitions(), MemoryEviction::divideBehindReaders));
+      add(Stage.JOURNALED_RETENTION, () -> idle(Idle.JOURNALED, Step.JOURNALED, 0));
+      add(Stage.LATE_JOURNALED_BACKLOGS, () -> backlogs(one -> one.isLate() && one.unread().journaled()));
+      add(Stage.OFFLINE_SESSIONS, () -> sessions(false));
       if (!atLimit) {
-        add(() -> backlogs(one -> one.isLate() && one.bytes() > budget.backlogShareBytes()));
+        add(Stage.OVERSIZED_BACKLOGS, () -> backlogs(one -> one.isLate() && one.bytes() > budget.backlogShareBytes()));
         return;
       }
-      add(() -> each(survey.partitions(), this::evictUnused));
-      add(() -> backlogs(one -> one.isLate() && !one.unread().journaled()));
-      add(() -> sessions(true));
-      add(() -> idle(Idle.RESULTS, Step.HISTORY, budget.limitBytes() / RESULT_DIVISOR));
-      add(() -> each(List.of(registry), Registry::reclaimFromPassiveReaders));
-      add(() -> idle(Idle.REQUESTED, Step.BACKLOG, 0));
+      add(Stage.UNUSED, () -> each(survey.partitions(), this::evictUnused));
+      add(Stage.LATE_QOS0_BACKLOGS, () -> backlogs(one -> one.isLate() && !one.unread().journaled()));
+      add(Stage.OFFLINE_SESSIONS_WITH_QOS0, () -> sessions(true));
+      add(Stage.RESULTS, () -> idle(Idle.RESULTS, Step.HISTORY, budget.limitBytes() / RESULT_DIVISOR));
+      add(Stage.PASSIVE_READERS, () -> each(List.of(registry), Registry::reclaimFromPassiveReaders));
+      add(Stage.QOS0_RETENTION, () -> idle(Idle.REQUESTED, Step.BACKLOG, 0));
       // No earlier survey may have seen a reader, if memory has filled at a stroke.
-      add(() -> backlogs(one -> one.unread().journaled()));
-      stages.add(
-          new Stage(
+      add(Stage.JOURNALED_BACKLOGS, () -> backlogs(one -> one.unread().journaled()));
+      tasks.add(
+ new Task(Stage.QOS0_BACKLOGS,
               markBytes,
               () ->
                   backlogs(
@@ -305,23 +324,26 @@ public final class MemoryReclaimer implements Reclaimer {
       return survey.isPartial() && evictedBacklog;
     }
 
-    private void add(Supplier<Work> plan) {
-      stages.add(new Stage(goalBytes, plan));
+    private void add(Stage stage, Supplier<Work> plan) {
+      tasks.add(new Task(stage, goalBytes, plan));
     }
 
     boolean advance() {
       if (survey.advance()) {
         return true;
       }
-      Stage stage = stages.peek();
-      if (stage == null || budget.usedBytes() <= stage.goalBytes()) {
+      Task task = tasks.peek();
+      long usedBytes = budget.usedBytes();
+      if (task == null || usedBytes <= task.goalBytes()) {
         return false;
       }
-      Work next = work == null ? stage.plan().get() : work;
+      Work next = work == null ? task.plan().get() : work;
       work = next;
       if (!next.advance()) {
-        stages.remove();
+        tasks.remove();
         work = null;
+      } else if (budget.usedBytes() < usedBytes || task.stage() == Stage.DIVIDED_CHUNKS) {
+        Blocking.reached(task.stage());
       }
       return true;
     }

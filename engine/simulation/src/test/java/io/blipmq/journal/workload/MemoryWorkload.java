@@ -4,15 +4,20 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.Retention;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.registry.MemoryStats.Holder;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MemoryEviction.Unread;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationTrace;
+import io.blipmq.journal.SimulationVisitor;
 import io.blipmq.journal.SimulationWorkload;
 import io.blipmq.journal.SimulationWorld;
 import java.time.Duration;
@@ -34,6 +39,8 @@ public final class MemoryWorkload implements SimulationWorkload {
   private static final int CAMERAS = 3;
   private static final int MAX_EVENTS = 20;
   private static final String SESSION = "memory-collector";
+  private static final String KEPT = "memory/kept";
+  private static final int MAX_PAGES = 20;
   private static final Duration LONGEST_PAUSE = Duration.ofMillis(11);
 
   private final SimulationWorld world;
@@ -59,12 +66,13 @@ public final class MemoryWorkload implements SimulationWorkload {
         4,
         () -> {
           stalled = stalled == null ? subscribe(Optional.empty(), "memory/camera/#") : stalled;
-          publishBursts("memory/camera/", CAMERAS);
+          publishBursts("memory/camera/", 1 + random.nextInt(CAMERAS));
         });
     actions.add(1, this::closeStalled);
     actions.add(3, this::sendEvent);
     actions.add(1, this::closeSession);
     actions.add(1, this::collect);
+    actions.add(2, this::squeeze);
   }
 
   @Override
@@ -168,6 +176,47 @@ public final class MemoryWorkload implements SimulationWorkload {
     return keys;
   }
 
+  /**
+   * Asks for all memory at once, beside holders that only the last stages reach: a retention, a
+   * session with an unread QoS 0 message, and pages with browser tokens.
+   */
+  private void squeeze() {
+    SimulationTrace.say("memory: everything has to give way");
+    if (!world.broker().hasTopic(KEPT)) {
+      var options = TopicOptions.defaults().withRetention(Retention.ofMessages(2));
+      world.broker().admin().create(KEPT, options);
+    }
+    QoS qos = random.nextBoolean() ? QoS.AT_MOST_ONCE : QoS.AT_LEAST_ONCE;
+    publish(KEPT, Message.builder("kept").qos(qos));
+    sendEvent();
+    closeSession();
+    publish("memory/event/0", Message.builder("").qos(qos));
+    MemoryBudget budget = world.broker().budget();
+    List<ConsumerState> pages = new ArrayList<>();
+    long shortage = 0;
+    try {
+      var visitor = world.broker().access(SimulationVisitor.PASSIVE);
+      var replay = SubscribeOptions.unnamed().from(StartPosition.earliest());
+      for (int i = random.nextInt(MAX_PAGES); i > 0 && !budget.isStateShort(); i--) {
+        pages.add(visitor.subscribe("memory/#", replay, () -> {}));
+      }
+      world.finishReads();
+      shortage = budget.ceilingBytes();
+      budget.take(shortage);
+      // Asking makes the world note the shortage, which excuses the losses of other clients.
+      world.hasRoom();
+      var reclaimer = world.broker().topic(KEPT).partitions().getFirst().services().reclaimer();
+      for (int passes = random.nextInt(4); passes > 0; passes--) {
+        reclaimer.relieve();
+      }
+      reclaimer.makeRoom(1);
+    } finally {
+      budget.release(shortage);
+      pages.forEach(world.broker()::unsubscribe);
+    }
+    world.advance(LONGEST_PAUSE);
+  }
+
   private void closeStalled() {
     if (stalled != null) {
       world.broker().unsubscribe(stalled);
@@ -212,6 +261,7 @@ public final class MemoryWorkload implements SimulationWorkload {
       world.check(owed.isEmpty(), "the session never got %s", owed);
     }
     closeSession();
+    world.deleteTopic(KEPT);
     world.broker().deleteGroup("", SESSION);
   }
 }

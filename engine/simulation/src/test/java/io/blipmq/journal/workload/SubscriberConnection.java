@@ -8,6 +8,7 @@ import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.delivery.Disposition;
+import io.blipmq.journal.GapCause;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.util.ArrayDeque;
@@ -155,6 +156,7 @@ final class SubscriberConnection implements SubscriberSink {
 
   @Override
   public void gap(Gap gap) {
+    GapCause.count(gap);
     model.gapSent();
     send(() -> model.gap(gap));
   }

@@ -56,6 +56,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
   private final List<SubscriberConnection> connections = new ArrayList<>();
   private int joined;
   private boolean hasLostUpstream;
+  private boolean provoked;
 
   /** Whether this broker has synced its start, for which only a real one waits by itself. */
   private boolean started;
@@ -82,6 +83,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
     actions.add(1, () -> purge(any(topics)));
     actions.add(1, () -> delete(any(topics)));
     actions.add(1, this::loseUpstream);
+    actions.always(1, this::provokeGaps);
     actions.always(2, this::join);
     actions.always(10, withAny(this::read));
     actions.always(4, withAny(SubscriberConnection::cut));
@@ -284,10 +286,21 @@ public final class SubscriberWorkload implements SimulationWorkload {
     if (kind <= 1 && joined % 2 == 1) {
       options = options.withFilter("header." + ModelMessage.ID + " ^= '1'");
     }
+    if (kind != 2 && random.nextInt(3) == 0) {
+      options = options.withCapacity(1 + random.nextInt(8));
+    }
     String name = "subscriber " + joined++;
     SimulationTrace.say(
         "%s follows %s from %s with filter %s", name, patterns, options.start(), options.filter());
     return new ModelSubscriber(name, patterns, options, world, published);
+  }
+
+  private void provokeGaps() {
+    start();
+    if (!provoked && world.broker().epochs().allowsBookmarks()) {
+      provoked = true;
+      new ProvokedGaps(world).check(() -> connections.forEach(one -> one.model.allowDoubt()));
+    }
   }
 
   private void read(SubscriberConnection connection) {
