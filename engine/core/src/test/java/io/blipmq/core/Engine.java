@@ -41,7 +41,8 @@ public final class Engine {
     this.time = time;
     this.config = config;
     this.log = log;
-    this.broker = Broker.open(config, Optional.ofNullable(log), time.environment().withHeapBytes(heapBytes));
+    this.broker =
+        Broker.open(config, Optional.ofNullable(log), time.environment().withHeapBytes(heapBytes));
   }
 
   /** Opens a broker that takes its heap to be of this size. */

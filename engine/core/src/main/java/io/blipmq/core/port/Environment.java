@@ -61,7 +61,8 @@ public record Environment(
   /** Returns the environment of an application's test, whose clocks move only when it says so. */
   public static Environment stopped(
       LongSupplier nanos, InstantSource wall, RandomGenerator random) {
-    return new Environment(nanos, wall, random, true, false, 1, true, Runtime.getRuntime().maxMemory());
+    return new Environment(
+        nanos, wall, random, true, false, 1, true, Runtime.getRuntime().maxMemory());
   }
 
   /** Returns the value to use for a fixed limit, which must be at least 2. */
@@ -72,7 +73,7 @@ public record Environment(
   /** Returns the environment with the machine's real clocks. */
   public static Environment system() {
     return new Environment(
-        System::nanoTime, InstantSource.system(), new SharedRandom(), false, true)
+            System::nanoTime, InstantSource.system(), new SharedRandom(), false, true)
         .withHeapBytes(Runtime.getRuntime().maxMemory());
   }
 

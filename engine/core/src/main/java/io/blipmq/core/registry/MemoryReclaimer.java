@@ -295,24 +295,37 @@ public final class MemoryReclaimer implements Reclaimer {
     Pass(long markBytes, boolean atLimit) {
       goalBytes = markBytes - passBytes();
       add(Stage.HISTORY, () -> idle(Idle.HISTORY, Step.HISTORY, 0));
-      add(Stage.DIVIDED_CHUNKS, () -> each(survey.partitions(), MemoryEviction::divideBehindReaders));
+      add(
+          Stage.DIVIDED_CHUNKS,
+          () -> each(survey.partitions(), MemoryEviction::divideBehindReaders));
       add(Stage.JOURNALED_RETENTION, () -> idle(Idle.JOURNALED, Step.JOURNALED, 0));
-      add(Stage.LATE_JOURNALED_BACKLOGS, () -> backlogs(one -> one.isLate() && one.unread().journaled()));
+      add(
+          Stage.LATE_JOURNALED_BACKLOGS,
+          () -> backlogs(one -> one.isLate() && one.unread().journaled()));
       add(Stage.OFFLINE_SESSIONS, () -> sessions(false));
       if (!atLimit) {
-        add(Stage.OVERSIZED_BACKLOGS, () -> backlogs(one -> one.isLate() && one.bytes() > budget.backlogShareBytes()));
+        add(
+            Stage.OVERSIZED_BACKLOGS,
+            () -> backlogs(one -> one.isLate() && one.bytes() > budget.backlogShareBytes()));
         return;
       }
       add(Stage.UNUSED, () -> each(survey.partitions(), this::evictUnused));
-      add(Stage.LATE_QOS0_BACKLOGS, () -> backlogs(one -> one.isLate() && !one.unread().journaled()));
+      add(
+          Stage.LATE_QOS0_BACKLOGS,
+          () -> backlogs(one -> one.isLate() && !one.unread().journaled()));
       add(Stage.OFFLINE_SESSIONS_WITH_QOS0, () -> sessions(true));
-      add(Stage.RESULTS, () -> idle(Idle.RESULTS, Step.HISTORY, budget.limitBytes() / RESULT_DIVISOR));
-      add(Stage.PASSIVE_READERS, () -> each(List.of(registry), Registry::reclaimFromPassiveReaders));
+      add(
+          Stage.RESULTS,
+          () -> idle(Idle.RESULTS, Step.HISTORY, budget.limitBytes() / RESULT_DIVISOR));
+      add(
+          Stage.PASSIVE_READERS,
+          () -> each(List.of(registry), Registry::reclaimFromPassiveReaders));
       add(Stage.QOS0_RETENTION, () -> idle(Idle.REQUESTED, Step.BACKLOG, 0));
       // No earlier survey may have seen a reader, if memory has filled at a stroke.
       add(Stage.JOURNALED_BACKLOGS, () -> backlogs(one -> one.unread().journaled()));
       tasks.add(
- new Task(Stage.QOS0_BACKLOGS,
+          new Task(
+              Stage.QOS0_BACKLOGS,
               markBytes,
               () ->
                   backlogs(
