@@ -15,7 +15,7 @@
   <name>BlipMQ system tests</name>
 
   <properties>
-    <test.forks>2</test.forks>
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>
@@ -130,7 +130,7 @@
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- The long classes of the package requests start first, so that both forks end together. -->
+          <!-- The long classes of the package requests start first, so that the forks end together. -->
           <runOrder>reversealphabetical</runOrder>
         </configuration>
       </plugin>

@@ -1,0 +1,116 @@
+package io.blipmq.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs tests of the Python and Node.js packages, which start today's broker themselves. */
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
+abstract class PackageSuites {
+  static final Path CLIENTS = Path.of("..", "..", "clients").toAbsolutePath().normalize();
+
+  @TempDir Path folder;
+  Path clients = CLIENTS;
+
+  /** Test modules of the Python package, and the module that their interpreter needs. */
+  enum Suite {
+    JOBS("sys", "test_jobs"),
+    CELERY("celery", "test_celery"),
+    CELERY_OPTIONS("celery", "test_celery_options"),
+    DJANGO("django.tasks", "test_django"),
+    APPLICATIONS(
+        "sys",
+        "test_applications test_http test_keeper test_pickles test_processes test_queues"
+            + " test_queue_permissions test_settlements test_follow test_pubsub");
+
+    private final String requirement;
+    private final String modules;
+
+    Suite(String requirement, String modules) {
+      this.requirement = requirement;
+      this.modules = modules;
+    }
+
+    /** Returns those of its modules that a folder of packages has. */
+    List<String> modulesIn(Path clients) {
+      return Stream.of(modules.split(" "))
+          .filter(name -> Files.exists(clients.resolve("python/tests/" + name + ".py")))
+          .toList();
+    }
+  }
+
+  void run(Suite suite) throws IOException, InterruptedException {
+    List<String> command =
+        new ArrayList<>(List.of(pythonWith(suite.requirement), "-m", "unittest"));
+    List<String> modules = suite.modulesIn(clients);
+    assertThat(modules).isNotEmpty();
+    command.addAll(modules);
+    expectSuccess(start("python/tests", "", command.toArray(String[]::new)));
+  }
+
+  void runNodeTests() throws IOException, InterruptedException {
+    assumeNode();
+    expectSuccess(start("node", "", "npm", "test"));
+  }
+
+  static void assumeNode() {
+    assumeTrue(
+        Programs.runs("npm", "--version") && Files.exists(CLIENTS.resolve("node/node_modules")),
+        "run npm ci in clients/node");
+  }
+
+  /** Returns a Python 3.10 or newer that has a module, or skips the test. */
+  static String pythonWith(String module) {
+    String check = "import sys, " + module + "; assert sys.version_info >= (3, 10)";
+    String python =
+        Stream.of("celery-python", "web-python", "python3")
+            .filter(name -> Programs.runs(name, "-c", check))
+            .findFirst()
+            .orElse("");
+    assumeTrue(!python.isEmpty(), "no Python 3.10 with the module " + module);
+    return python;
+  }
+
+  Process start(String in, String address, String... command) throws IOException {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    Path launcher =
+        Files.writeString(
+            folder.resolve("launcher"),
+            "#!/bin/sh\nexec '%s' -Xmx256m -XX:+UseSerialGC '%s' -jar '%s' \"$@\"\n"
+                .formatted(java, String.join("' '", QuickStart.daemonFlags()), Daemon.jar()));
+    assertThat(launcher.toFile().setExecutable(true)).isTrue();
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .directory(clients.resolve(in).toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(folder.resolve("output").toFile());
+    builder.environment().keySet().removeIf(name -> name.startsWith("BLIPMQ_"));
+    builder.environment().put("BLIPMQ_LAUNCHER", launcher.toString());
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().put("PYTHONPATH", clients.resolve("python/src").toString());
+    builder.environment().put("PYTHONDONTWRITEBYTECODE", "1");
+    if (!address.isEmpty()) {
+      builder.environment().put("BLIPMQ_ADDR", address);
+    }
+    return builder.start();
+  }
+
+  void expectSuccess(Process process) throws IOException, InterruptedException {
+    try {
+      int exitCode = process.waitFor();
+      assertThat(exitCode).as(Files.readString(folder.resolve("output"))).isZero();
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+    }
+  }
+}
