@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.explain.Finding;
@@ -198,6 +199,24 @@ final class RedisStreamsIT {
         app.call("XADD s MAXLEN 1 * n 4");
         assertThat(app.call("XLEN s")).isEqualTo(allowed ? "2" : "4");
       }
+    }
+  }
+
+  @Test
+  void readingAnEntryAtQos0StoresNothing() throws IOException {
+    try (var running = RunningGateway.start();
+        var client = new Client(running)) {
+      client.call("XGROUP CREATE s g 0 MKSTREAM");
+      var marks = running.broker().table("redis/delivered").entries().values();
+      List<Message> before = List.copyOf(marks);
+
+      publish(running, Message.builder("brief").qos(QoS.AT_MOST_ONCE).build());
+      assertThat(client.call(READ.formatted("ann"))).contains("brief");
+      assertThat(List.copyOf(marks)).isEqualTo(before);
+
+      client.call("XADD s * n 1");
+      client.call(READ.formatted("ann"));
+      assertThat(List.copyOf(marks)).isNotEqualTo(before);
     }
   }
 

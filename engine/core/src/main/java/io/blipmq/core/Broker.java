@@ -643,6 +643,7 @@ public final class Broker implements AutoCloseable {
     if (registry.end(
         new BlipException.ShuttingDown("the broker is shutting down; connect again later"))) {
       jumps.round();
+      subscriptions.all().forEach(subscription -> subscription.journal().stopped());
       services.unwritten().writeAll();
       lastCheckpoint();
       timers.close();

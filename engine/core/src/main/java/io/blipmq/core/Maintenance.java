@@ -162,6 +162,7 @@ final class Maintenance extends Timeout {
     topic.maintain(pressure);
     topic.evictOlderThan(historyAgeMillis);
     topic.note();
+    topic.partitions().forEach(partition -> partition.unloggedTail().round());
     HistoryPacker packing = packer;
     if (packing != null) {
       topic.partitions().forEach(partition -> partition.packHistory(packing));

@@ -10,6 +10,7 @@ import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
 import io.blipmq.journal.workload.StreamWorkload;
 import io.blipmq.journal.workload.SubscriberWorkload;
+import io.blipmq.journal.workload.UnloggedWorkload;
 import io.blipmq.journal.workload.ValueCopyWorkload;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,9 +57,12 @@ public final class SimulationClients {
     if (random.nextInt(40) == 0) {
       add(new SparseWorkload(world, random));
     }
-    if (random.nextInt(6) == 0) {
+    int extra = random.nextInt(6);
+    if (extra == 0) {
       add(new ExpiringValueWorkload(world, random));
       add(new ValueCopyWorkload(world, random));
+    } else if (extra == 1) {
+      add(new UnloggedWorkload(world, random));
     }
   }
 

@@ -115,6 +115,8 @@ public final class TopicLog {
 
   /** Settles an offset for every reader of the topic. The caller must check the permission. */
   public void discard(long offset) {
+    // The caller records this offset as deleted, so a restart should not assign it again.
+    partition.unloggedTail().close();
     for (Subscription reader : Set.copyOf(registry.subscriptions().reading(topic().name()))) {
       reader.positions().discard(partition, offset, offset + 1);
     }

@@ -425,7 +425,7 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
       if (deadLetters) {
         settledTo = settled().floor();
       }
-      subscription.journal().changed(this);
+      subscription.journal().settled(this, from);
     } else if (to > position && from < parts().recoveredEnd) {
       // Without a journal, only these ranges tell whyUnwanted() to skip the offsets.
       settled().add(0, position);
@@ -517,7 +517,7 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
 
   @Override
   public LogRecord nextRecord() {
-    return inspect(cursor -> ledger().nextRecord());
+    return inspect(subscription.journal()::nextRecord);
   }
 
   @Override
@@ -616,6 +616,11 @@ public final class Cursor extends PartitionReader implements SettlementRecorder.
   @Override
   protected void purged() {
     subscription.lock.run(() -> new RangeSettlement(this).passOverPurged());
+  }
+
+  @Override
+  protected void recordDeferred() {
+    subscription.journal().recordDeferred(this);
   }
 
   @Override

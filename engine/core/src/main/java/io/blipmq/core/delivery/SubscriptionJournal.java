@@ -1,12 +1,15 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Durability;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.delivery.outcome.SettlementRecorder;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.runtime.DeferringLock;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.UnloggedTail;
 import io.blipmq.core.topic.table.Table;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -72,6 +75,51 @@ public final class SubscriptionJournal {
   void changed(Cursor cursor) {
     if (recorder != null) {
       recorder.changed(cursor);
+    }
+  }
+
+  /** Records that a cursor has settled offsets from this one on, unless the log knows none. */
+  void settled(Cursor cursor, long from) {
+    if (recorder != null && !tail(cursor).defer(cursor, from)) {
+      recorder.changed(cursor);
+    }
+  }
+
+  /** Records the settlements that a cursor has deferred. Any thread; never waits for the lock. */
+  void recordDeferred(Cursor cursor) {
+    lock.leave(() -> {
+      if (cursor.equals(cursors.of(cursor.partition()))) {
+        changed(cursor);
+      }
+    });
+  }
+
+  /** Returns a cursor's next record, and defers the settlements in the {@link UnloggedTail}. */
+  LogRecord nextRecord(Cursor cursor) {
+    long end = tail(cursor).start();
+    LogRecord record = cursor.ledger().nextRecord(end);
+    if (cursor.settled().end() > end) {
+      settled(cursor, end);
+    }
+    return record;
+  }
+
+  private static LogRecord wholeRecord(Cursor cursor) {
+    return cursor.ledger().wholeRecord(tail(cursor).start());
+  }
+
+  private static UnloggedTail tail(Cursor cursor) {
+    return cursor.partition().unloggedTail();
+  }
+
+  /** Appends the deferred settlements at a clean stop, which waits for no further round. */
+  public void stopped() {
+    for (Cursor cursor :
+        lock.call(() -> cursors.all().stream().filter(Cursor::hasDeferred).toList())) {
+      tail(cursor).close();
+      MessageLog log = subscription.services().log().orElseThrow();
+      lock.run(
+          () -> cursor.visit(one -> log.append(wholeRecord(one), Durability.MEMORY, Table.NOBODY)));
     }
   }
 
@@ -151,7 +199,7 @@ public final class SubscriptionJournal {
 
   /** Appends the settled offsets of each cursor to a checkpoint. */
   public void checkpoint(Consumer<LogRecord> log) {
-    lock.run(() -> cursors.visitAll(cursor -> log.accept(cursor.ledger().wholeRecord())));
+    lock.run(() -> cursors.visitAll(cursor -> log.accept(wholeRecord(cursor))));
   }
 
   /** Returns a writer of attempts for a checkpoint; see {@link AttemptStore#checkpoint}. */

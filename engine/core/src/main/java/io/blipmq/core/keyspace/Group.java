@@ -191,6 +191,13 @@ public final class Group {
       shown.forEach(lease -> entries.add(new Entry(pending.id(lease), lease.message())));
       if (noAck) {
         leases.acknowledge(shown);
+      } else {
+        // An entry at QoS 0 is settled on delivery, so no XACK needs the mark.
+        shown.stream()
+            .filter(Lease::needsSettling)
+            .mapToLong(Lease::offset)
+            .max()
+            .ifPresent(last -> delivered.raise(last + 1));
       }
     }
     entries.stream()
@@ -201,7 +208,6 @@ public final class Group {
           lastDelivered = before == null || last.isAfter(before) ? last : before;
           if (!noAck) {
             consumer.activeMillis = consumer.seenMillis;
-            delivered.raise(last.sequence() + 1);
           }
         });
     return entries;

@@ -205,6 +205,9 @@ public final class HistoryEviction {
           evicting = Math.max(evicting, before);
           return Optional.of(record(before, currentMarks().toList(before)));
         });
+    if (record.isPresent()) {
+      partition.unloggedTail().close();
+    }
     record.ifPresent(eviction ->
         partition
             .services()

@@ -49,6 +49,7 @@ public final class Partition {
   private final WaitingReaders waitingReaders = new WaitingReaders();
   private final ChunkChain chain;
   private final List<PartitionReader> readers = new ArrayList<>(1);
+  private final UnloggedTail tail = new UnloggedTail(this, readers);
   private final History history;
   private final Backpressure backpressure;
   private final PartitionMemory memory;
@@ -166,6 +167,10 @@ public final class Partition {
 
   public PartitionArrivals arrivals() {
     return arrivals;
+  }
+
+  public UnloggedTail unloggedTail() {
+    return tail;
   }
 
   public PartitionRecovery recovery() {
@@ -609,6 +614,7 @@ public final class Partition {
     } finally {
       lock.unlock();
     }
+    tail.close();
     all.forEach(PartitionReader::purged);
     maintain(MemoryPressure.NONE);
   }
@@ -757,6 +763,7 @@ public final class Partition {
   /** Appends a record of what has been read, or settled in the case of dead letters. */
   public void checkpointRead(Consumer<LogRecord> log) {
     eviction.checkpoint(log);
+    tail.close();
   }
 
   // ---- automatic deletion, for the one partition of an implicit topic

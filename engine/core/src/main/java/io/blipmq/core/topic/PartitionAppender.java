@@ -34,7 +34,8 @@ import java.util.concurrent.locks.ReentrantLock;
  * only a write shows whether the disk has room.
  *
  * <p>After a restart, a partition continues beyond every offset that the journal or a group's
- * position names. Only offsets of QoS 0 messages that no group has settled can be assigned again.
+ * position names. Only offsets of QoS 0 messages that no group has recorded can be assigned again;
+ * see {@link UnloggedTail}.
  */
 final class PartitionAppender {
   /** Negative result codes, returned instead of a publication's first offset. */
@@ -225,6 +226,7 @@ final class PartitionAppender {
     List<Message> messages = publication.messages();
     boolean journal = services.journaled() && messages.get(0).qos() == QoS.AT_LEAST_ONCE;
     if (journal) {
+      partition.unloggedTail().beginClosing();
       partition.recovery().recordRestart();
     }
     if (stamps != null) {
@@ -295,6 +297,7 @@ final class PartitionAppender {
       partition.appended();
       listener.confirmed(partition.index(), outcome, publication.count(), Durability.MEMORY);
     } else if (outcome == PENDING) {
+      partition.unloggedTail().finishClosing();
       endAnswered();
     } else if (outcome == WAITING) {
       // Check again: a reader may have made room just before this publisher was queued.
@@ -480,6 +483,7 @@ final class PartitionAppender {
   /** Counts memory-only messages and makes them visible. */
   private void stored(int messages, long arrival) {
     partition.arrivals().unlogged(arrival, messages);
+    partition.unloggedTail().add(chain.next() - messages);
     chain.counted(messages, true);
     chain.published(messages);
     showAnswered();

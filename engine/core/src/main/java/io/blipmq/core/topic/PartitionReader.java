@@ -19,6 +19,9 @@ public abstract class PartitionReader {
   /** Whether this reader has stopped reading. Only the partition changes it. */
   volatile boolean gone;
 
+  /** Whether it has put off a record until the {@link UnloggedTail} closes. */
+  volatile boolean deferred;
+
   /**
    * Whether it is one of the {@link OrderedReaders}, and whether it is idle; guarded by the
    * partition's lock.
@@ -53,6 +56,14 @@ public abstract class PartitionReader {
   protected abstract void purged();
 
   protected abstract void topicDeleted();
+
+  /** Called when the {@link UnloggedTail} has closed, if this reader has deferred a record. */
+  protected void recordDeferred() {}
+
+  /** Whether it has put off a record until the {@link UnloggedTail} closes. Any thread. */
+  public final boolean hasDeferred() {
+    return deferred;
+  }
 
   /**
    * The chunk that it reads next, which stays in memory with its successors; null if it reads from

@@ -77,6 +77,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         log.accept(stamps.state());
       }
     });
+    partition.unloggedTail().close();
   }
 
   private LogRecord.PartitionState state() {

@@ -2,6 +2,7 @@ package io.blipmq.core.delivery.outcome;
 
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.SettledRanges;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,11 @@ public final class SettledOffsets {
 
   public long floor() {
     return all.floor();
+  }
+
+  /** Returns the offset after the last settled one. */
+  public long end() {
+    return all.end();
   }
 
   public boolean contains(long offset) {
@@ -118,23 +124,43 @@ public final class SettledOffsets {
     since = null;
   }
 
-  /** Returns the next journal record, and from then on treats its ranges as recorded. */
-  LogRecord.Settle next(int subscription, int topic, int partition) {
-    if (wholeDue) {
+  /**
+   * Returns the next journal record, and from then on treats its ranges as recorded. The offsets
+   * from {@code end} on are left for a later record.
+   */
+  LogRecord.Settle next(int subscription, int topic, int partition, long end) {
+    boolean whole = wholeDue;
+    List<Long> ranges = List.of();
+    if (whole) {
       wholeDue = all.size() == 0;
-      return whole(subscription, topic, partition);
-    }
-    List<Long> more = List.of();
-    if (since != null) {
+      ranges = all.toList();
+    } else if (since != null) {
       since.add(0, all.floor());
-      more = since.toList();
+      ranges = since.toList();
       since = null;
     }
-    return new LogRecord.Settle(subscription, topic, partition, false, all.floor(), more);
+    for (int i = ranges.size() - 2; i >= 0 && ranges.get(i + 1) > end; i -= 2) {
+      add(Math.max(ranges.get(i), end), ranges.get(i + 1));
+    }
+    return new LogRecord.Settle(
+        subscription, topic, partition, whole, Math.min(all.floor(), end), before(end, ranges));
   }
 
-  /** Returns a record with all settled ranges, regardless of what has been recorded. */
-  LogRecord.Settle whole(int subscription, int topic, int partition) {
-    return new LogRecord.Settle(subscription, topic, partition, all.floor(), all.toList());
+  /** Returns a record with all settled offsets before {@code end}, whether recorded or not. */
+  LogRecord.Settle whole(int subscription, int topic, int partition, long end) {
+    return new LogRecord.Settle(
+        subscription, topic, partition, Math.min(all.floor(), end), before(end, all.toList()));
+  }
+
+  private static List<Long> before(long end, List<Long> ranges) {
+    if (ranges.isEmpty() || ranges.getLast() <= end) {
+      return ranges;
+    }
+    List<Long> cut = new ArrayList<>();
+    for (int i = 0; i < ranges.size() && ranges.get(i) < end; i += 2) {
+      cut.add(ranges.get(i));
+      cut.add(Math.min(ranges.get(i + 1), end));
+    }
+    return cut;
   }
 }

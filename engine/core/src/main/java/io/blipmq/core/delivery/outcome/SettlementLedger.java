@@ -113,14 +113,14 @@ public final class SettlementLedger {
     return end;
   }
 
-  /** Returns a record of all settled offsets, for a checkpoint. */
-  public LogRecord wholeRecord() {
-    return offsets.whole(subscription, topic, partition).with(outcomes.all());
+  /** Returns a record of all settled offsets before {@code end}, for a checkpoint. */
+  public LogRecord wholeRecord(long end) {
+    return offsets.whole(subscription, topic, partition, end).with(outcomes.all());
   }
 
-  /** Returns the next settlement record for the journal. */
-  public LogRecord nextRecord() {
-    return offsets.next(subscription, topic, partition).with(outcomes.next());
+  /** Returns the next settlement record for the journal, with the offsets before {@code end}. */
+  public LogRecord nextRecord(long end) {
+    return offsets.next(subscription, topic, partition, end).with(outcomes.next());
   }
 
   /** Repeats the contents of the last record in the next one. */

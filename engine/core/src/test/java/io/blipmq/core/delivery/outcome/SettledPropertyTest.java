@@ -69,10 +69,10 @@ class SettledPropertyTest {
     } else if (dice < 80) {
       store();
     } else if (dice < 86) {
-      settledOffsets.next(1, 1, 0);
+      settledOffsets.next(1, 1, 0, Long.MAX_VALUE);
       settledOffsets.wholeIsDue();
     } else if (dice < 92) {
-      log.add(settledOffsets.whole(1, 1, 0));
+      log.add(settledOffsets.whole(1, 1, 0, Long.MAX_VALUE));
     } else if (dice < 96) {
       moveTo(random.nextInt(OFFSETS));
     } else {
@@ -87,9 +87,9 @@ class SettledPropertyTest {
   }
 
   private void store() {
-    LogRecord.Settle record = settledOffsets.next(1, 1, 0);
+    LogRecord.Settle record = settledOffsets.next(1, 1, 0, Long.MAX_VALUE);
     assertThat(record.ranges().size())
-        .isLessThanOrEqualTo(settledOffsets.whole(1, 1, 0).ranges().size());
+        .isLessThanOrEqualTo(settledOffsets.whole(1, 1, 0, Long.MAX_VALUE).ranges().size());
     differences += record.whole() ? 0 : 1;
     log.add(record);
   }
