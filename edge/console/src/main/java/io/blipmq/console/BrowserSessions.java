@@ -3,6 +3,7 @@ package io.blipmq.console;
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.TokenSecret;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.LoginCookie;
@@ -88,6 +89,11 @@ final class BrowserSessions implements Authenticator {
   @Override
   public Principal anonymous() {
     return keys.anonymous();
+  }
+
+  @Override
+  public Optional<TokenSecret> tokenSecret() {
+    return keys.tokenSecret();
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
 import io.blipmq.core.topic.ResultTokens;
 import io.blipmq.gateway.connection.auth.Token;
+import io.blipmq.gateway.connection.auth.TokenSecret;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.OptionalLong;
  */
 final class TokenTarget implements Target {
   private static final byte[] SECRET = "the secret of the fuzz target".getBytes(UTF_8);
+  private static final TokenSecret SHARED = TokenSecret.of("shared".repeat(6)).orElseThrow();
   private static final String DIGEST = "digest";
   private static final long CREATED_MILLIS = 1_800_000_000_000L;
 
@@ -55,6 +57,10 @@ final class TokenTarget implements Target {
       }
       Checks.that(!token.isSignedAs(signed, SECRET, "other"), "a token belongs to one key");
       Checks.same(Token.redact("?token=" + signed + "&"), "?token=[token]&", "a log has no token");
+      String shared = token.signShared(SHARED, DIGEST);
+      Checks.same(Token.parse(shared), Token.parse(signed), "both versions have the same claims");
+      Checks.that(!token.isSharedAs(text, SHARED, DIGEST), "no shared token was issued");
+      Checks.same(Token.redact(shared), "[token]", "a log has no shared token");
     });
     return parsed.isPresent();
   }

@@ -3,6 +3,7 @@ package io.blipmq.server.config;
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.TokenSecret;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -23,6 +24,7 @@ public final class ApiKeys {
   private final List<Owned> keys = new ArrayList<>();
   private final Principal anonymous;
   private final boolean users;
+  private final Optional<TokenSecret> tokenSecret;
 
   /** A key's digest and its principal. */
   private record Owned(Digest digest, Principal owner) {}
@@ -72,8 +74,10 @@ public final class ApiKeys {
    * @param full keys that permit everything; they are named key-1, key-2 and so on
    * @param entries further keys with their permissions
    * @param users whether there are users, which makes a login necessary even without keys
+   * @param tokenSecret empty for none
    */
-  ApiKeys(List<String> full, List<KeyEntry> entries, boolean users) {
+  ApiKeys(List<String> full, List<KeyEntry> entries, boolean users, String tokenSecret) {
+    this.tokenSecret = TokenSecret.of(tokenSecret);
     this.users = users;
     for (int i = 0; i < full.size(); i++) {
       keys.add(
@@ -104,6 +108,11 @@ public final class ApiKeys {
   /** Returns whether clients must log in. */
   public boolean required() {
     return users || !keys.isEmpty();
+  }
+
+  /** Returns the secret with which these keys issue tokens for several brokers, if there is one. */
+  public Optional<TokenSecret> tokenSecret() {
+    return tokenSecret;
   }
 
   public int count() {
@@ -169,6 +178,6 @@ public final class ApiKeys {
 
   @Override
   public String toString() {
-    return keys.size() + " API keys";
+    return keys.size() + " API keys" + (tokenSecret.isPresent() ? " and a token secret" : "");
   }
 }

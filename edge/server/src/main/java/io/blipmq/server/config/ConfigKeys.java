@@ -379,6 +379,13 @@ final class ConfigKeys {
           Path.of(""),
           "An ACL file in mosquitto's format, for the password file's users and anonymous"
               + " clients.");
+  static final ConfigKey<String> AUTH_TOKEN_SECRET =
+      key(
+          "auth.token_secret",
+          KeyType.tokenSecret(),
+          "",
+          "Signs browser tokens so that [other brokers](edges.md#tokens) with this secret accept"
+              + " them.");
 
   static final ConfigKey<LogLevel> LOG_LEVEL =
       key("log.level", oneOf(LogLevel.class), LogLevel.INFO, "The lowest level that is logged.");

@@ -389,7 +389,12 @@ final class ConfigLoader {
           "this file and an entry of auth.keys both define what anonymous clients may"
               + " do; remove that entry");
     }
-    return new ApiKeys(full, get(AUTH_KEYS), userSources().demandLogin());
+    String secret = get(ConfigKeys.AUTH_TOKEN_SECRET);
+    var keys = new ApiKeys(full, get(AUTH_KEYS), userSources().demandLogin(), secret);
+    if (!secret.isEmpty() && keys.find(secret).isPresent()) {
+      problem(ConfigKeys.AUTH_TOKEN_SECRET, "it is also an API key; use another random text");
+    }
+    return keys;
   }
 
   private UserList.Sources userSources() {

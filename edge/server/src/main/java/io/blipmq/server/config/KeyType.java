@@ -2,6 +2,7 @@ package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
+import io.blipmq.gateway.connection.auth.TokenSecret;
 import io.blipmq.gateway.connection.config.AddressRange;
 import java.math.BigInteger;
 import java.nio.file.InvalidPathException;
@@ -216,6 +217,17 @@ record KeyType<T>(
         text -> Optional.of(split(text)).filter(KeyType::allSecrets),
         list -> list.isEmpty() ? "[]" : "[" + list.size() + " not shown]",
         true);
+  }
+
+  /** The text of a {@link TokenSecret}; empty for none. */
+  static KeyType<String> tokenSecret() {
+    KeyType<String> plain =
+        text(
+            "a random string of at least " + TokenSecret.MIN_BYTES + " bytes",
+            text ->
+                Optional.of(ApiKeys.stripped(text)).filter(one -> TokenSecret.of(one).isPresent()),
+            text -> text.isEmpty() ? "" : "not shown");
+    return new KeyType<>(plain.expected, plain.ofFile, plain.ofText, plain.show, true);
   }
 
   private static <T> KeyType<T> text(

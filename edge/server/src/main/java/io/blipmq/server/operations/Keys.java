@@ -10,6 +10,7 @@ import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.TokenSecret;
 import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.server.config.ApiKeys;
 import io.blipmq.wire.JsonWriter;
@@ -96,6 +97,11 @@ public final class Keys implements Authenticator {
   @Override
   public Users users() {
     return users;
+  }
+
+  @Override
+  public Optional<TokenSecret> tokenSecret() {
+    return configured.tokenSecret();
   }
 
   @Override

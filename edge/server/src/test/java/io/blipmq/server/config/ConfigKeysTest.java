@@ -43,6 +43,7 @@ final class ConfigKeysTest {
           Map.entry(
               "auth.users", "[\"name=n;password_hash=" + Passwords.ANNA.split(":", 2)[1] + "\"]"),
           Map.entry("auth.password_file", "\"src/test/resources/only-a-comment.txt\""),
+          Map.entry("auth.token_secret", "\"exactly-thirty-two-bytes-of-text\""),
           Map.entry("auth.acl_file", "\"src/test/resources/only-a-comment.txt\""),
           Map.entry("mqtt.queue_qos0_messages", "true"),
           Map.entry("mqtt.pace_shared_subscriptions", "false"),

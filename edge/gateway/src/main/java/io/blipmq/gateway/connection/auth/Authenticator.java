@@ -49,6 +49,11 @@ public interface Authenticator {
     return Optional.empty();
   }
 
+  /** Returns the secret for tokens that other brokers accept too; empty if there is none. */
+  default Optional<TokenSecret> tokenSecret() {
+    return Optional.empty();
+  }
+
   /** Returns the users who can log in with a password. */
   default Users users() {
     return Users.NONE;

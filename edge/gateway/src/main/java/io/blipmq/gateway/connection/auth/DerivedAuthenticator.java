@@ -36,6 +36,11 @@ record DerivedAuthenticator(
   }
 
   @Override
+  public Optional<TokenSecret> tokenSecret() {
+    return keys.tokenSecret();
+  }
+
+  @Override
   public Optional<String> keyDigest(String name) {
     return keys.keyDigest(name);
   }

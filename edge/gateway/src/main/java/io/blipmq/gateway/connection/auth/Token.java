@@ -18,6 +18,9 @@ import javax.crypto.spec.SecretKeySpec;
  * with the same name does not revive a token. Its key is the {@link BrokerSecret}, so a holder
  * cannot use a token to guess a weak API key offline.
  *
+ * <p>Version 2, {@code bmqt2.CLAIMS.SIGNATURE}, differs only in its key, which is the {@link
+ * TokenSecret}. The signature covers the version.
+ *
  * @param issuer the name of the principal that requested it
  */
 public record Token(String issuer, long expiresMillis, List<String> topics) {
@@ -25,19 +28,27 @@ public record Token(String issuer, long expiresMillis, List<String> topics) {
   public static final int MAX_LENGTH = 3_000;
 
   private static final String PREFIX = "bmqt1.";
+  private static final String SHARED_PREFIX = "bmqt2.";
   private static final String SEPARATOR = "\0";
   private static final String ALGORITHM = "HmacSHA256";
-  private static final Pattern IN_TEXT = Pattern.compile(Pattern.quote(PREFIX) + "[\\w.-]+");
+  private static final Pattern IN_TEXT = Pattern.compile("bmqt[12]\\.[\\w.-]+");
   private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
 
   /** Returns whether a credential is meant as a token, valid or not. */
   public static boolean isToken(String credential) {
-    return credential.startsWith(PREFIX);
+    return credential.startsWith(PREFIX) || isShared(credential);
+  }
+
+  /** Returns whether a credential is meant as a token of version 2, valid or not. */
+  public static boolean isShared(String credential) {
+    return credential.startsWith(SHARED_PREFIX);
   }
 
   /** Removes tokens from a text that is about to be logged. */
   public static String redact(String text) {
-    return text.contains(PREFIX) ? IN_TEXT.matcher(text).replaceAll("[token]") : text;
+    return text.contains(PREFIX) || text.contains(SHARED_PREFIX)
+        ? IN_TEXT.matcher(text).replaceAll("[token]")
+        : text;
   }
 
   /** Reads the claims without checking the signature; empty if the text is malformed. */
@@ -60,10 +71,19 @@ public record Token(String issuer, long expiresMillis, List<String> topics) {
     }
   }
 
-  /** Returns the signed text. */
+  /** Returns the signed text of version 2. */
+  public String signShared(TokenSecret secret, String keyDigest) {
+    return sign(SHARED_PREFIX, secret.bytes(), keyDigest);
+  }
+
+  /** Returns the signed text of version 1. */
   public String sign(byte[] secret, String keyDigest) {
+    return sign(PREFIX, secret, keyDigest);
+  }
+
+  private String sign(String prefix, byte[] secret, String keyDigest) {
     String claims = issuer + SEPARATOR + expiresMillis + SEPARATOR + String.join(SEPARATOR, topics);
-    String signed = PREFIX + BASE64.encodeToString(utf8(claims)) + ".";
+    String signed = prefix + BASE64.encodeToString(utf8(claims)) + ".";
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
       mac.init(new SecretKeySpec(secret, ALGORITHM));
@@ -76,6 +96,11 @@ public record Token(String issuer, long expiresMillis, List<String> topics) {
   /** Returns whether {@link #sign} gives exactly this text. Compares in constant time. */
   public boolean isSignedAs(String text, byte[] secret, String keyDigest) {
     return MessageDigest.isEqual(utf8(sign(secret, keyDigest)), utf8(text));
+  }
+
+  /** Like {@link #isSignedAs}, for {@link #signShared}. */
+  public boolean isSharedAs(String text, TokenSecret secret, String keyDigest) {
+    return MessageDigest.isEqual(utf8(signShared(secret, keyDigest)), utf8(text));
   }
 
   private static byte[] utf8(String text) {

@@ -10,6 +10,7 @@ import io.blipmq.gateway.connection.auth.BrokerSecret;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Token;
+import io.blipmq.gateway.connection.auth.TokenSecret;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -20,11 +21,20 @@ public record Tokens(GatewayServices services) {
   public static final int MAX_TOPICS = 32;
   public static final Duration MAX_TTL = Duration.ofDays(7);
 
+  /**
+   * How far the clock of another broker may be ahead when it issues a token for the longest time.
+   */
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
+
   /** The issuer's name if a program has embedded the broker. No key or user can have it. */
   private static final String PROGRAM = "embedded:program";
 
   /** A principal that can issue tokens; an anonymous one has an empty digest. */
-  private record Issuer(Permissions permissions, String keyDigest) {}
+  private record Issuer(Permissions permissions, String keyDigest) {
+    boolean hasKey() {
+      return !keyDigest.isEmpty();
+    }
+  }
 
   /** Throws {@link BlipException.NotPermitted} unless the client may issue tokens at all. */
   public void checkIssuer(Access access) {
@@ -51,7 +61,12 @@ public record Tokens(GatewayServices services) {
     topics.forEach(access::subscribe);
     String name = access.principal().name();
     Issuer issuer = issuer(name).orElseThrow(() -> mayNotIssue(access.principal()));
-    return sign(services.broker(), new Token(name, expiresMillis, topics), issuer.keyDigest());
+    Token token = new Token(name, expiresMillis, topics);
+    Optional<TokenSecret> shared = services.authenticator().tokenSecret();
+    return checkLength(
+        shared.isPresent() && issuer.hasKey()
+            ? token.signShared(shared.get(), issuer.keyDigest())
+            : token.sign(secret(), issuer.keyDigest()));
   }
 
   /** Like {@link #issue(Access, List, long)}, for a lifetime from now. */
@@ -62,7 +77,8 @@ public record Tokens(GatewayServices services) {
   /** Returns a token for the program that embeds the broker, which needs no key. */
   public static String issueAsProgram(Broker broker, List<String> topics, Duration ttl) {
     checkTopics(topics);
-    return sign(broker, new Token(PROGRAM, expiry(broker, ttl), topics), "");
+    return checkLength(
+        new Token(PROGRAM, expiry(broker, ttl), topics).sign(BrokerSecret.of(broker), ""));
   }
 
   private static void checkTopics(List<String> topics) {
@@ -90,8 +106,7 @@ public record Tokens(GatewayServices services) {
     return broker.clock().millis() + ttl.toMillis();
   }
 
-  private static String sign(Broker broker, Token token, String keyDigest) {
-    String text = token.sign(BrokerSecret.of(broker), keyDigest);
+  private static String checkLength(String text) {
     if (text.length() > Token.MAX_LENGTH) {
       throw new BlipException.InvalidRequest(
           "the token would have %d characters, and the limit is %d; name fewer topics, or use a pattern"
@@ -108,10 +123,7 @@ public record Tokens(GatewayServices services) {
    */
   public Principal verify(String text) {
     Token token = Token.parse(text).orElseThrow(this::invalid);
-    Issuer issuer =
-        issuer(token.issuer())
-            .filter(found -> token.isSignedAs(text, secret(), found.keyDigest()))
-            .orElseThrow(this::invalid);
+    Issuer issuer = Token.isShared(text) ? verifyShared(token, text) : verifyOwn(token, text);
     if (services.broker().clock().millis() >= token.expiresMillis()) {
       throw refused("the token expired at " + Instant.ofEpochMilli(token.expiresMillis()));
     }
@@ -120,6 +132,39 @@ public record Tokens(GatewayServices services) {
     }
     Permissions reading = Permissions.of(List.of(), token.topics(), false);
     return new Principal(token.issuer(), reading, false, true, token.expiresMillis());
+  }
+
+  private Issuer verifyOwn(Token token, String text) {
+    return issuer(token.issuer())
+        .filter(found -> token.isSignedAs(text, secret(), found.keyDigest()))
+        .orElseThrow(this::invalid);
+  }
+
+  /** Another broker may have signed this token, so the rules for issuing one apply again. */
+  private Issuer verifyShared(Token token, String text) {
+    TokenSecret secret =
+        services
+            .authenticator()
+            .tokenSecret()
+            .orElseThrow(() ->
+                invalid("the token is for several brokers, but this one has no auth.token_secret"));
+    Issuer issuer =
+        issuer(token.issuer())
+            .filter(found -> found.hasKey() && token.isSharedAs(text, secret, found.keyDigest()))
+            .orElseThrow(() ->
+                invalid(
+                    "the token was altered, or this broker lacks its API key or has"
+                        + " another auth.token_secret"));
+    if (token.expiresMillis() > expiry(services.broker(), MAX_TTL) + MAX_CLOCK_SKEW.toMillis()) {
+      throw refused(
+          "the token lasts more than " + MAX_TTL.toDays() + " days by this broker's clock");
+    }
+    try {
+      checkTopics(token.topics());
+    } catch (BlipException e) {
+      throw refused("the token's topics are not valid: " + e.getMessage());
+    }
+    return issuer;
   }
 
   private Optional<Issuer> issuer(String name) {
@@ -139,8 +184,12 @@ public record Tokens(GatewayServices services) {
   }
 
   private BlipException invalid() {
+    return invalid("the token was altered, comes from another broker, or its API key was revoked");
+  }
+
+  private BlipException invalid(String reason) {
     services.stats().countAuthenticationFailure();
-    return refused("the token was altered, comes from another broker, or its API key was revoked");
+    return refused(reason);
   }
 
   private static BlipException refused(String reason) {
