@@ -18,7 +18,7 @@ source "$repository/verification/scripts/manual.sh"
 
 archive=$(readlink -f "${1:-$repository/distribution/target/release}"/blipmq-*-linux-*.tar.gz)
 guides=("${@:2}")
-((${#guides[@]} > 0)) || guides=(install production devices proxies cluster)
+((${#guides[@]} > 0)) || guides=(install production devices proxies cluster edges)
 PATH=/usr/local/bin:$PATH:/usr/sbin
 export no_proxy='*'
 # Short-lived brokers never repay the optimizing compiler.
@@ -34,10 +34,10 @@ done
 rm -rf /usr/local/bin/blipmq /etc/blipmq /var/lib/blipmq
 mkdir /etc/blipmq
 
-# This script runs on 10.0.0.4; `on n1 COMMAND` runs on 10.0.0.1, and likewise n2, n3 and n5.
+# This script runs on 10.0.0.4; `on n1 COMMAND` runs on 10.0.0.1, and likewise n2, n3, n5 and n6.
 ip link add name switch up type bridge
 ip address add 10.0.0.4/24 dev switch
-for i in 1 2 3 5; do
+for i in 1 2 3 5 6; do
   ip netns add "n$i"
   ip link add name "port$i" up master switch type veth peer name eth0 netns "n$i"
   ip -n "n$i" address add "10.0.0.$i/24" dev eth0
