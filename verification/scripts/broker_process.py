@@ -8,7 +8,8 @@ import subprocess
 import sys
 import time
 from collections.abc import Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, closing, suppress
+from http.client import HTTPConnection
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -93,6 +94,20 @@ class BrokerProcess(Process):
         }
         command = [str(launcher), "start", "--config", str(folder / "blipmq.toml")]
         super().__init__(stack, folder, command, {**place, **settings})
+
+    def passes(self, path: str) -> bool:
+        """Returns whether a check on the metrics port, such as /readyz, answers 200."""
+        with suppress(OSError), closing(HTTPConnection(HOST, self.metrics_port, timeout=10)) as connection:
+            connection.request("GET", path)
+            return connection.getresponse().status == 200
+        return False
+
+    def await_ready(self) -> None:
+        deadline = time.monotonic() + START_SECONDS
+        while not self.passes("/readyz"):
+            if self.process.poll() is not None or time.monotonic() > deadline:
+                raise RuntimeError(f"{self.folder.name} is not ready: {self.log.read_text()[-500:]}")
+            time.sleep(0.2)
 
 
 def form_cluster(stack: ExitStack, nodes: Sequence[BrokerProcess]) -> None:
