@@ -76,7 +76,10 @@ record SimulationPlan(
   }
 
   BrokerConfig broker() {
-    return Configs.with(BrokerConfig.defaults(memoryBytes), "historyMessages", 50)
+    BrokerConfig defaults = BrokerConfig.defaults(memoryBytes);
+    return Configs.with(defaults, "historyMessages", 50)
+        .withSubscriptions(
+            Configs.with(defaults.subscriptions(), "recordsQos0Offsets", steps % 2 == 0))
         .withDedupWindow(SimulationWorld.DEDUP_WINDOW);
   }
 }

@@ -344,6 +344,13 @@ final class ConfigKeys {
           0,
           "The maximum number of dead letters per topic and group; the oldest are dropped. 0 means"
               + " no limit.");
+  static final ConfigKey<Boolean> RECORD_QOS0_OFFSETS =
+      key(
+          "delivery.record_qos0_offsets",
+          truth(),
+          true,
+          "If false, no group writes a record for each QoS 0 message, and a crash"
+              + " [reuses their offsets](journal.md#reused-offsets).");
 
   static final ConfigKey<List<String>> ALLOWED_API_KEYS =
       key(

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
+// style: maps every key to its setting, so it grows with the table of keys
 /** Merges the layers of configuration, and checks the rules that involve several keys. */
 final class ConfigLoader {
   private static final long MIN_MEMORY = 1 << 20;
@@ -358,7 +359,8 @@ final class ConfigLoader {
                     millis(RETRY_BACKOFF_MAX_MS),
                     get(DEAD_LETTERS) == DeadLetterPolicy.TOPIC,
                     get(ConfigKeys.MAX_LOST_WORKERS),
-                    get(ConfigKeys.NEW_GROUPS_START) == GroupStart.LATEST),
+                    get(ConfigKeys.NEW_GROUPS_START) == GroupStart.LATEST,
+                    get(ConfigKeys.RECORD_QOS0_OFFSETS)),
                 get(ConfigKeys.HISTORY_IN_MEMORY) ? get(TOPIC_CAPACITY) : BrokerConfig.NO_HISTORY,
                 Duration.ofMillis(get(HISTORY_AGE_MS)),
                 get(MAX_DEAD_LETTERS),

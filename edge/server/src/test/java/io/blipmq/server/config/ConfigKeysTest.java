@@ -36,6 +36,7 @@ final class ConfigKeysTest {
           Map.entry("queues.memory_limit_bytes", "2097152"),
           Map.entry("queues.auto_create_topics", "false"),
           Map.entry("queues.history_in_memory", "false"),
+          Map.entry("delivery.record_qos0_offsets", "false"),
           Map.entry("queues.evict_unread_topics", "true"),
           Map.entry("delivery.dead_letters", "\"discard\""),
           Map.entry("auth.allowed_api_keys", "[\"k\"]"),

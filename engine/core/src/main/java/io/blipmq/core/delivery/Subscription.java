@@ -344,7 +344,7 @@ public final class Subscription {
       for (Partition partition : topic.partitions()) {
         if (ended == null && (partitions.isEmpty() || partitions.contains(partition.index()))) {
           Cursor cursor = cursors.add(partition, start);
-          journal.changed(cursor);
+          journal.added(cursor);
           partition.follow(cursor, settings.holdsPublishersBack());
           cursor.followed();
           dispatcher.add(cursor);

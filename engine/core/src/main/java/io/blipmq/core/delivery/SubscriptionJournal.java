@@ -2,6 +2,7 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.api.TopicName;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.delivery.outcome.SettlementRecorder;
 import io.blipmq.core.port.LogRecord;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * replays them. The public methods take the subscription's lock, and the others require it.
  */
 public final class SubscriptionJournal {
+  private static final String BRIDGE_GROUP_PREFIX = "bridge-";
+
   private final Subscription subscription;
   private final DeferringLock lock;
   private final Cursors cursors;
@@ -76,6 +79,28 @@ public final class SubscriptionJournal {
     if (recorder != null) {
       recorder.changed(cursor);
     }
+  }
+
+  /** Records a new cursor's position. */
+  void added(Cursor cursor) {
+    if (subscription.services().journaled()
+        && subscription.settings().recordsQos0Offsets()
+        && mayResumeByOffset()) {
+      tail(cursor).disable(lock::later);
+    }
+    changed(cursor);
+  }
+
+  /**
+   * Whether a client may store the offsets that it gets. Bridges and sets of filters, such as MQTT
+   * sessions, do not. A pattern without a group resumes by bookmark.
+   */
+  private boolean mayResumeByOffset() {
+    String pattern = subscription.pattern();
+    return !pattern.isEmpty()
+        && (subscription.named()
+            ? !subscription.name().startsWith(BRIDGE_GROUP_PREFIX)
+            : !TopicName.isPattern(pattern));
   }
 
   /** Records that a cursor has settled offsets from this one on, unless the log knows none. */

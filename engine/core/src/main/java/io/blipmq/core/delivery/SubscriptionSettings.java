@@ -15,6 +15,8 @@ import java.util.Optional;
  * @param deadLetters whether a message that is given up becomes a dead letter, or is discarded
  * @param maxLostWorkers workers that one message may kill before it is given up; 0 for no limit
  * @param newGroupsAtLatest whether a new group that names no position starts at the latest message
+ * @param recordsQos0Offsets whether groups record each QoS 0 message that they pass, where a client
+ *     may remember its offset
  */
 public record SubscriptionSettings(
     int capacity,
@@ -25,12 +27,13 @@ public record SubscriptionSettings(
     Duration retryBackoffMax,
     boolean deadLetters,
     int maxLostWorkers,
-    boolean newGroupsAtLatest) {
+    boolean newGroupsAtLatest,
+    boolean recordsQos0Offsets) {
   /** The default number of workers that one message may kill before it is given up on. */
   public static final int DEFAULT_MAX_LOST_WORKERS = 3;
 
-  /** Creates settings with the defaults for lost workers and new groups. */
-  // style: takes all of the record's components except the last two
+  /** Creates settings with the defaults for lost workers, new groups and QoS 0. */
+  // style: takes all of the record's components except the last three
   public SubscriptionSettings(
       int capacity,
       OverflowPolicy overflow,
@@ -48,7 +51,8 @@ public record SubscriptionSettings(
         retryBackoffMax,
         deadLetters,
         DEFAULT_MAX_LOST_WORKERS,
-        false);
+        false,
+        true);
   }
 
   /** Returns these settings with the capacity and the overflow policy of a consumer. */
@@ -71,7 +75,8 @@ public record SubscriptionSettings(
         retryBackoffMax,
         deadLetters,
         maxLostWorkers,
-        newGroupsAtLatest);
+        newGroupsAtLatest,
+        recordsQos0Offsets);
   }
 
   /** Returns these settings, overridden by those that were set on a group. */
@@ -85,7 +90,8 @@ public record SubscriptionSettings(
         own.retryBackoffMax().orElse(retryBackoffMax),
         deadLetters,
         own.maxLostWorkers().orElse(maxLostWorkers),
-        newGroupsAtLatest);
+        newGroupsAtLatest,
+        recordsQos0Offsets);
   }
 
   /** Returns these settings with a different start position for new groups. */
@@ -99,7 +105,8 @@ public record SubscriptionSettings(
         retryBackoffMax,
         deadLetters,
         maxLostWorkers,
-        latest);
+        latest,
+        recordsQos0Offsets);
   }
 
   /** Whether publishers wait or fail while the subscription is full. */

@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /**
  * The QoS 0 messages at the end of a partition whose offsets no record names. Any thread, without
@@ -11,6 +12,9 @@ import java.util.List;
  * <i>defers</i> that, and its records stop at the tail's start. Once the log learns of a later
  * offset, a restart would take the deferred ones for lost messages. So whatever writes such a
  * record closes the tail, and the groups then record what they have deferred.
+ *
+ * <p>The erased offsets are assigned again, which would mislead a client that stores offsets. So
+ * such a reader disables the tail.
  *
  * <p>A group sets its flags and then reads {@code start}, and a closer does the reverse. So either
  * the group does not defer, or the closer tells it.
@@ -24,6 +28,9 @@ public final class UnloggedTail {
   private final Partition partition;
   private final List<PartitionReader> readers;
   private volatile long start = NONE;
+
+  /** Set under the lock. */
+  private volatile boolean disabled;
 
   /** Whether any reader has deferred a record. */
   private volatile boolean deferred;
@@ -43,7 +50,7 @@ public final class UnloggedTail {
 
   /** Adds messages that are about to become visible. Requires the lock. */
   void add(long firstOffset) {
-    if (start == NONE) {
+    if (!disabled && start == NONE) {
       start = firstOffset;
     }
   }
@@ -69,6 +76,21 @@ public final class UnloggedTail {
       partition.runLocked(this::beginClosing);
     }
     finishClosing();
+  }
+
+  /**
+   * Closes the tail, and keeps it empty until the broker restarts.
+   *
+   * @param later runs a task once the caller holds no subscription's lock
+   */
+  public void disable(Executor later) {
+    if (!disabled) {
+      partition.runLocked(() -> {
+        beginClosing();
+        disabled = true;
+      });
+      later.execute(this::finishClosing);
+    }
   }
 
   /** Closes the tail if it is long. Called once a second. */

@@ -7,17 +7,48 @@ import io.blipmq.api.Position;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.JobsFixture;
+import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.registry.RecordedFuture;
+import io.blipmq.testkit.Configs;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Groups pass QoS 0 messages without a record, and a restart still shows what happened. */
 final class UnloggedTailTest extends JobsFixture {
+  @BeforeEach
+  void letEveryGroupDefer() {
+    BrokerConfig defaults = Engine.defaults();
+    var settings = Configs.with(defaults.subscriptions(), "recordsQos0Offsets", false);
+    engine = Engine.on(defaults.withSubscriptions(settings), new MemoryLog());
+    worker = engine.reader("t", GROUP);
+  }
+
+  @Test
+  void byDefaultBridgesAndSessionsDeferUntilAReaderMayStoreOffsets() {
+    for (SubscribeOptions options : List.of(GROUP, SubscribeOptions.unnamed())) {
+      engine = Engine.journaled();
+      worker = engine.reader("t", SubscribeOptions.group("bridge-shop"));
+      Engine.Reader session = engine.setReader("session", "t");
+      engine.reader("#", SubscribeOptions.unnamed());
+      int before = records().size();
+      pass(5);
+      assertThat(session.poll()).hasSize(5);
+      assertThat(records()).hasSize(before);
+
+      engine.reader("t", options).close();
+      assertThat(engine.restart().publish("t", "next").confirmed().offset()).isEqualTo(5);
+      pass(2);
+      assertThat(engine.restart().publish("t", "next").confirmed().offset()).isEqualTo(7);
+    }
+  }
+
   @Test
   void noKindOfGroupWritesARecordForAMessage() {
     List<Engine.Reader> readers =

@@ -16,12 +16,12 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * Two groups read a topic whose messages mostly have QoS 0, so they defer their records. Once the
+ * Two bridges read a topic whose messages mostly have QoS 0, so they defer their records. Once the
  * journal has a later message, no restart may move them back before the messages that they passed.
  */
 public final class UnloggedWorkload implements SimulationWorkload {
   private static final String TOPIC = "unlogged";
-  private static final List<String> GROUPS = List.of("first", "second");
+  private static final List<String> GROUPS = List.of("bridge-a", "bridge-b");
 
   private final SimulationWorld world;
   private final Random random;
