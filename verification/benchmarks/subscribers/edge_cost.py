@@ -118,6 +118,7 @@ def measure(load: Load, leader: BrokerProcess, edges: list[BrokerProcess], secon
             for broker, earlier in before.items()
         ]
     check(leader.passes("/leaderz"), "the leader has changed")
+    print(f"{time.strftime('%T')} {load}: leader {used[0]:.1f}, edges {sum(used[1:]):.1f}", file=sys.stderr)
     return used[0], sum(used[1:])
 
 

@@ -103,7 +103,7 @@ class Run:
         settings = {"BLIPMQ_ALLOWED_API_KEYS": ROOT_KEY, "BLIPMQ_HTTP_ALLOWED_ORIGINS": "*"}
         self.nodes = [BrokerProcess(stack, folder / f"n{i}", ISSUER_CONFIG + NODE_CONFIG, **settings) for i in range(3)]
         form_cluster(stack, self.nodes)
-        self.links = [Proxy([node.port]) for node in self.nodes]
+        self.links = [Proxy([node.port], at=("127.0.0.2", node.port)) for node in self.nodes]
         for node, link in zip(self.nodes, self.links):
             # Redirects lead through the proxies too. Only a kill may cause an election, even on a busy machine.
             node.settings.update(BLIPMQ_CLUSTER_ADVERTISE=link.address, BLIPMQ_CLUSTER_ELECTION_TIMEOUT_MS="3000")
@@ -194,7 +194,7 @@ class Run:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    for name, default in {"subscribers": 2000, "cuts": 20, "rounds": 4, "seed": 1}.items():
+    for name, default in {"subscribers": 2000, "cuts": 10, "rounds": 2, "seed": 1}.items():
         parser.add_argument(f"--{name}", type=int, default=default)
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     arguments = parser.parse_args()

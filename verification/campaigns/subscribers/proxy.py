@@ -20,11 +20,13 @@ class Proxy:
     A connection is cut once the broker has sent more than `max_bytes` on it.
     """
 
-    def __init__(self, ports: Sequence[int], refusal: bytes = b"", max_bytes: int | None = None) -> None:
+    def __init__(
+        self, ports: Sequence[int], refusal: bytes = b"", max_bytes: int | None = None, at: tuple[str, int] = (HOST, 0)
+    ) -> None:
         self._ports, self._refusal = ports, refusal
         self._max_bytes = max_bytes or math.inf
-        self._listener = socket.create_server((HOST, 0))
-        self.address = f"{HOST}:{self._listener.getsockname()[1]}"
+        self._listener = socket.create_server(at)
+        self.address = f"{at[0]}:{self._listener.getsockname()[1]}"
         # Each connection has the event that was current when it began.
         self._cut = threading.Event()
         threading.Thread(target=self._accept, daemon=True).start()
