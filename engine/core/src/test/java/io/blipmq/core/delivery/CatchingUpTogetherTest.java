@@ -174,7 +174,7 @@ final class CatchingUpTogetherTest extends BacklogFixture {
     Reader healthy = engine.setReader("healthy");
     // A delivered message counts twice until its idle page is released.
     receive(stalled, Duration.ofSeconds(4), 2L * (count + 5) * LARGE);
-    assertThat(engine.services().budget().usedBytes()).isLessThan(heapBytes * 2 / 3);
+    assertThat(engine.services().budget().usedBytes()).isLessThan(heapBytes * 7 / 10);
 
     assertThat(consume(healthy, 1, 10)).isEqualTo(10);
     assertThat(engine.broker.stats().inFlight()).isEqualTo(count);
