@@ -95,9 +95,7 @@ public final class Explainer {
       }
     }
     for (Subscription subscription : readers(found)) {
-      var group = new GroupExplainer(engine, subscription);
-      findings.add(group.explain().getFirst());
-      group.filter().ifPresent(findings::add);
+      findings.add(new GroupExplainer(engine, subscription).summary());
     }
     return revision.apply(Report.of("topic", findings));
   }

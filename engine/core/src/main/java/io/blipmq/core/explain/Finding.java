@@ -41,6 +41,12 @@ public record Finding(
     return new Finding(code, severity, title, why, remedy, actions, topic, group);
   }
 
+  /** Returns a copy with more sentences of evidence. */
+  Finding withEvidence(String more) {
+    String all = why.isEmpty() ? more : why + " " + more;
+    return new Finding(code, severity, title, all, remedy, actions, topic, group);
+  }
+
   /** Returns a copy with these actions. */
   public Finding with(Action... helps) {
     return new Finding(code, severity, title, why, remedy, List.of(helps), topic, group);

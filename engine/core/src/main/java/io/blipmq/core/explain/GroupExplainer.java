@@ -64,6 +64,12 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
     return found;
   }
 
+  /** Returns the main cause with the filter, because a topic's report has one finding per group. */
+  Finding summary() {
+    Finding cause = about(withoutLinkToThisReport(cause()));
+    return filter().map(one -> cause.withEvidence(one.title() + ". " + one.why())).orElse(cause);
+  }
+
   private Finding withoutProgress(long consumers) {
     return new Finding(
         "consumer-without-progress",
@@ -87,7 +93,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
   }
 
   /** Describes a group's filter; empty if it has none, and none has skipped a message. */
-  Optional<Finding> filter() {
+  private Optional<Finding> filter() {
     var report = new SubscriptionReport(subscription);
     MessageFilter filter = report.filter();
     long skipped = report.filteredOut();

@@ -49,7 +49,9 @@ final class SkippedMessagesTest extends JobsFixture {
     assertThat(findings().getFirst().code()).isEqualTo("group-up-to-date");
     assertThat(filter().title()).endsWith("has filtered out 2 messages");
     assertThat(filter().why()).startsWith("It has the filter key == 'eu'.");
-    assertThat(engine.broker.explainer().topic("t").findings()).contains(filter());
+    List<Finding> ofTopic = engine.broker.explainer().topic("t").findings();
+    assertThat(ofTopic).extracting(Finding::code).containsExactly("group-up-to-date");
+    assertThat(ofTopic.getFirst().why()).contains("filtered out 2 messages", EU);
     assertThat(engine.broker.explainer().broker().findings()).isEmpty();
 
     useFilter("");
