@@ -55,6 +55,35 @@ final class TestClockTest {
   }
 
   @Test
+  void aValueLeavesTheFilterWhileTheClockIsStopped() throws InterruptedException {
+    broker.topic("flag").publish(Message.builder("on").key("eu").retained().build());
+    var options = SubscribeOptions.unnamed().withRemovals().withFilter("key == 'eu'");
+    try (Consumer flags = broker.subscribe("flag", options)) {
+      assertThat(flags.receive().text()).isEqualTo("on");
+      CompletableFuture<String> next = flags.receiveAsync().thenApply(Delivery::text);
+
+      broker.topic("flag").publish(Message.builder("on").key("us").retained().build());
+
+      assertThat(next).succeedsWithin(Duration.ofSeconds(20)).isEqualTo("");
+    }
+  }
+
+  @Test
+  void anExpiredValueIsRemovedWhenTheClockMoves() throws InterruptedException {
+    broker
+        .topic("flag")
+        .publish(Message.builder("on").ttl(Duration.ofMinutes(1)).retained().build());
+    try (Consumer flags = broker.subscribe("flag", SubscribeOptions.unnamed().withRemovals())) {
+      assertThat(flags.receive().text()).isEqualTo("on");
+      CompletableFuture<String> next = flags.receiveAsync().thenApply(Delivery::text);
+
+      clock.advance(Duration.ofMinutes(2));
+
+      assertThat(next).succeedsWithin(Duration.ofSeconds(20)).isEqualTo("");
+    }
+  }
+
+  @Test
   void aFailedMessageComesAgainAfterItsBackoff() throws InterruptedException {
     broker.topic("orders").publish("two hats");
     var options = SubscribeOptions.group("billing").withRetryBackoff(Duration.ofSeconds(5));

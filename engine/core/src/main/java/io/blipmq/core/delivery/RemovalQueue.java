@@ -3,6 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.Objects;
@@ -108,6 +109,10 @@ public final class RemovalQueue extends Timeout {
       entries.add(entry);
     }
     signalAfter(0);
+    if (subscription.services().environment().stopped()) {
+      // No timer runs until the application's test moves its clock.
+      LibraryThreads.dispatch(ready);
+    }
   }
 
   /** Returns the oldest removal if it is due; it stays until {@link #remove}. */
