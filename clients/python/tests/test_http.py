@@ -2,7 +2,9 @@
 
 import http.client
 import socket
+import ssl
 import unittest
+from unittest import mock
 
 from blipmq._http import Connection
 
@@ -51,5 +53,15 @@ class HttpTest(unittest.TestCase):
         self.addCleanup(connection.close)
         with server:
             server.sendall(b"HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
+        connection.request("POST", "/path", bytes(2 << 20))
+        self.assertEqual(connection.getresponse().status, 413)
+
+    def test_the_refusal_is_also_read_when_tls_reports_the_cut(self):
+        connection = Connection("broker")
+        connection.sock, server = socket.socketpair()
+        self.addCleanup(connection.close)
+        with server:
+            server.sendall(b"HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n")
+        connection.sock = mock.Mock(wraps=connection.sock, **{"sendall.side_effect": ssl.SSLEOFError})
         connection.request("POST", "/path", bytes(2 << 20))
         self.assertEqual(connection.getresponse().status, 413)

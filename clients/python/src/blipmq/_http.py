@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import http.client
 import re
+import ssl
 from typing import Any
 
 # The head of a successful response that has a length and leaves the connection open.
@@ -47,7 +48,7 @@ class Connection(http.client.HTTPConnection):
         request = b"".join(parts)
         try:
             self.send(request)
-        except (BrokenPipeError, ConnectionResetError):
+        except (BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
             # The broker cuts a slow upload short after refusing it. Its response says why.
             if len(request) < _LARGE_BYTES:
                 raise
