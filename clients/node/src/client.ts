@@ -289,13 +289,13 @@ export class Client {
    */
   async *events(topic: string, reader: EventReader, signal: AbortSignal): AsyncGenerator<StreamEvent[], void> {
     const target = path(['topics', topic, 'messages'], reader.query);
-    const { unref } = reader.options;
+    const { unref, isAwaited } = reader.options;
     let redirects = 0;
     while (!signal.aborted) {
       const node = this.nodes.current;
       try {
-        // A program waits for the first connection, so a silent node must soon give way to the next.
-        const silence = reader.hasOpened ? SILENCE_MILLIS : ANSWER_MILLIS;
+        // While a call waits for the first connection, a silent node must soon give way to the next.
+        const silence = isAwaited && !reader.hasOpened ? ANSWER_MILLIS : SILENCE_MILLIS;
         const sending = { headers: reader.requestHeaders, signal, direct: true, silence, unref };
         const response = await this.#open(node, 'GET', target, undefined, sending);
         redirects = 0;

@@ -45,6 +45,8 @@ export interface StreamOptions {
   removals?: boolean;
   /** Also yields `synced`. */
   marks?: boolean;
+  /** Whether a call with a timeout waits for the first connection. */
+  isAwaited?: boolean;
   /** Lets the process exit while the stream is open. */
   unref?: boolean;
 }

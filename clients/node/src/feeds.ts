@@ -86,7 +86,7 @@ export class StreamFeed extends Feed {
 
   constructor(client: Client, topic: string, options: StreamOptions) {
     super();
-    this.#reader = new EventReader({ ...options, marks: true });
+    this.#reader = new EventReader({ ...options, marks: true, isAwaited: true });
     this.#read(client, topic).catch((error: unknown) => this.fail(error));
   }
 

@@ -68,7 +68,7 @@ export class Requester {
   }
 
   async #read(): Promise<void> {
-    this.#reader = new EventReader({ filter: `header.${CORRELATION_DATA} ^= '${this.#id}'`, unref: true });
+    this.#reader = new EventReader({ filter: `header.${CORRELATION_DATA} ^= '${this.#id}'`, unref: true, isAwaited: true });
     for await (const batch of this.#client.events(this.#inbox, this.#reader, this.#stop.signal)) {
       if (!this.#isSubscribed) for (const { send } of this.#waiting.values()) send();
       this.#isSubscribed = true;

@@ -1,6 +1,7 @@
 // Publish, subscribe, request and reply through `connect`.
 
 import assert from 'node:assert/strict';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import net from 'node:net';
 import { after, before, describe, test } from 'node:test';
@@ -112,6 +113,19 @@ describe('connect', { concurrency: 4 }, () => {
       assert.deepEqual(data, { certain: false });
       break;
     }
+  });
+
+  brokerTest('a follower waits longer than a consumer for its first answer', async ({ broker, topic, client, store }) => {
+    await store(['a']);
+    const timeouts = [];
+    const record = ({ request }) => request.path.includes(topic) && timeouts.push(request.timeout);
+    subscribe('http.client.request.start', record);
+    await broker.subscribe(topic);
+    const follower = new Topic(topic, { client }).follow('earliest');
+    await follower.next();
+    await follower.return();
+    unsubscribe('http.client.request.start', record);
+    assert.deepEqual([timeouts[0], timeouts.at(-1)], [10_000, 60_000]);
   });
 
   brokerTest('a stalled loop holds little and then gets everything', async ({ run, store }) => {

@@ -6,6 +6,7 @@ import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from unittest import mock
 
 import blipmq
 from blipmq import Closed, Queue, Refused, Topic, Unavailable
@@ -134,6 +135,16 @@ class PubSubTest(BrokerTest):
         topic = Topic(self.name, blipmq.Client(self.proxy(refusals=1).address))
         self.run_async(lambda _: anext(topic.afollow(on_gap=on_gap)))
         self.assertEqual(gaps, [False, False])
+
+    def test_a_follower_waits_longer_than_a_consumer_for_its_first_answer(self):
+        self.store("a")
+        with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+            address = self.broker.address.replace("127.0.0.1", "localhost")
+            self.connect(address).subscribe(self.name)
+            with Topic(self.name, blipmq.Client(address)).follow("earliest") as follower:
+                next(follower)
+        timeouts = [call.args[1] for call in connect.call_args_list if call.args[0][0] == "localhost"]
+        self.assertEqual((timeouts[0], timeouts[-1]), (10, 60))
 
     def test_a_stalled_loop_holds_little_and_then_gets_everything(self):
         async def stall(blip):
@@ -282,6 +293,26 @@ class PubSubTest(BrokerTest):
                 await blip.request(f"{self.name}/nobody", "", timeout=0.05)
 
         self.run_async(ask)
+
+    def test_a_handler_outlasts_the_cancellation_of_a_future_that_it_awaits(self):
+        async def listen(blip):
+            seen, cancelled = [], asyncio.Future()
+            cancelled.cancel()
+
+            async def handle(message):
+                seen.append(message.text)
+                if message.text == "a":
+                    await cancelled
+                asyncio.current_task().cancel()
+                await asyncio.Future()
+
+            news = await blip.subscribe(self.name, handle)
+            self.store("abc")
+            await news.wait()
+            self.assertEqual(seen, ["a", "b"] if hasattr(asyncio.Task, "cancelling") else ["a"])
+
+        with self.assertLogs("blipmq"):
+            self.run_async(listen)
 
     def test_a_cancelled_receive_loses_no_message(self):
         async def cancel(blip):

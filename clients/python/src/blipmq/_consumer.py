@@ -44,6 +44,13 @@ def _until(condition: Callable[[], object], deadline: float = math.inf) -> Waits
         yield left
 
 
+def _ends_task(error: BaseException) -> bool:
+    """Awaiting a cancelled future is an ordinary failure. Python 3.10 cannot tell it from the task's cancellation."""
+    if isinstance(error, asyncio.CancelledError):
+        return bool(getattr(asyncio.current_task(), "cancelling", lambda: True)())
+    return not isinstance(error, Exception)
+
+
 def check_handler(handler: object, *, may_be_async: bool) -> None:
     if not callable(handler) or inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
         raise TypeError(f"the handler is {handler!r}; pass a function without yield")
@@ -390,15 +397,15 @@ class AsyncConsumer(_BaseConsumer, AsyncIterator[Delivery]):
         try:
             if (result := handler(message)) is not None and inspect.isawaitable(result):
                 await result
-        except Exception as error:  # noqa: BLE001 - it fails only this message
+        except BaseException as error:
+            if _ends_task(error):
+                log.warning("the consumer of %s has stopped, because its handler ended with %r", self.topic, error)
+                if message._settle:
+                    message._finish(error)
+                raise
             if pause := self._handler_failed(message, error, retries):
                 await asyncio.sleep(pause)
                 await self._handle(handler, message, retries + 1)
-        except BaseException as error:
-            log.warning("the consumer of %s has stopped, because its handler ended with %r", self.topic, error)
-            if message._settle:
-                message._finish(error)
-            raise
         else:
             message.ack()
 

@@ -117,6 +117,8 @@ class EventStream:
         self._starts_at_latest = self._removals = False
         #: The last failure that was more than a redirect.
         self.failure: BlipError | None = None
+        #: Whether a call with a timeout waits for the first connection.
+        self.is_awaited = False
         self._redirects = 0
         # Whether the last response had bookmarks; None before the first.
         self._had_bookmarks: bool | None = None
@@ -221,8 +223,8 @@ class EventStream:
 
     @property
     def _opening_seconds(self) -> float:
-        """A program waits for the first connection, so a silent node must soon give way to the next."""
-        return ANSWER_SECONDS if self._had_bookmarks is None else SILENCE_SECONDS
+        """While a call waits for the first connection, a silent node must soon give way to the next."""
+        return ANSWER_SECONDS if self.is_awaited and self._had_bookmarks is None else SILENCE_SECONDS
 
     @property
     def _pause_seconds(self) -> float:

@@ -82,6 +82,7 @@ class _StreamFeed(Feed):
     def __init__(self, stream: EventStream) -> None:
         super().__init__()
         self._stream = stream
+        stream.is_awaited = True
 
     @property
     def failure(self) -> Exception | None:

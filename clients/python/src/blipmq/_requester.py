@@ -100,6 +100,7 @@ class Requester:
         if self._stream is None:
             own = f"header.{CORRELATION_DATA} ^= '{self._id}'"
             self._stream = EventStream.of_topic(transport_of(self._publisher.client), self._inbox, filter=own)
+            self._stream.is_awaited = True
             self._subscribed = threading.Event()
             threading.Thread(target=self._read, args=(self._stream,), name="blipmq-replies", daemon=True).start()
         return self._stream
