@@ -46,6 +46,11 @@ class Pair:
             self._pids[role] = child.pid
             self._children.append(child)
 
+    def warm_up(self, messages: float) -> None:
+        """The compilers of Java and Node.js count calls, so a fixed time is too short on a busy machine."""
+        while messages > 0:
+            messages -= self.measure("one at a time", 1)["messages a second"]
+
     def measure(self, load: str, seconds: float) -> dict[str, float]:
         before = {role: processor_seconds(pid) for role, pid in self._pids.items()}
         print(json.dumps([*LOADS[load], seconds]), file=self._children[0].stdin, flush=True)
@@ -76,7 +81,7 @@ def main() -> None:
     parser.add_argument("--languages", nargs="+", choices=PEERS, default=list(PEERS))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=0.8, help="the length of a turn")
-    parser.add_argument("--warm-up", type=float, default=12, help="seconds for the broker's compilers")
+    parser.add_argument("--warm-messages", type=int, default=20_000, help="single publishes before measuring")
     parser.add_argument("--qos", choices="01", default="1")
     options = parser.parse_args()
     if "node" in options.languages:
@@ -91,8 +96,8 @@ def main() -> None:
         for language in options.languages:
             with ExitStack() as clients:
                 pairs = [Pair(clients, language, *side) for side in sides]
-                if language == options.languages[0]:
-                    pairs[0].measure("one at a time", options.warm_up)
+                for pair in pairs:
+                    pair.warm_up(options.warm_messages)
                 for load in LOADS:
                     # A blocking publisher has one message under way.
                     if language != "python" or LOADS[load][0] == 1:
