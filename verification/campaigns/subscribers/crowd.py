@@ -100,9 +100,14 @@ class Crowd(threading.Thread):
         super().__init__(daemon=True)
         self._streams = [Stream(number, view) for number, view in enumerate(views)]
         self._port, self._token = port, token
+        self._loop = asyncio.new_event_loop()
 
     def run(self) -> None:
-        asyncio.run(self._follow())
+        self._loop.run_until_complete(self._follow())
+
+    def catch_up(self) -> None:
+        """Waits until the streams have handled the bytes that have arrived."""
+        asyncio.run_coroutine_threadsafe(asyncio.sleep(0.01), self._loop).result()
 
     async def _follow(self) -> None:
         await asyncio.gather(*(stream.follow(self._port, self._token) for stream in self._streams))

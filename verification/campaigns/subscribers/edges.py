@@ -45,11 +45,14 @@ TOKEN_SECONDS = 15
 
 
 class SlowPublisher(Publisher):
-    """Publishes a few lines a second, at both QoS levels, because thousands get each of them."""
+    """Publishes a few lines a second, at both QoS levels, and no faster than the crowd reads them."""
+
+    crowd: Crowd
 
     def run(self) -> None:
         choose = self._random.choice
         while not self.stopping.wait(0.3):
+            self.crowd.catch_up()
             line = {"payload": str(self.confirmed), "qos": choose([0, 1, 1]), "headers": {}}
             self._client.publish(choose(LINE_TOPICS), [line])
             self.confirmed += 1
@@ -89,6 +92,7 @@ class Run:
         # The cluster issues the streams' token, and an edge those of the page.
         self.crowd = Crowd(self.views[1:], port, Client(addresses, api_key=WEB_KEY).token(PATTERN, ttl=86_400))
         self.crowd.start()
+        self.publisher.crowd = self.crowd
         (folder / "page").mkdir()
         self.page_log, self.page_rest = stack.enter_context((folder / "page/log").open("w+")), ""
         self.page_link = Proxy([port], BAD_GATEWAY)
@@ -127,6 +131,7 @@ class Run:
 
     def await_all(self, condition: Callable[[View], object], what: str) -> None:
         def behind() -> list[View]:
+            self.crowd.catch_up()
             self.read_page()
             for view in self.views:
                 check(not view.fault, view.fault)
