@@ -135,16 +135,25 @@ final class RemoteBroker
 
   @Override
   public Optional<Boolean> announce(String name, String instance, boolean again) {
+    Tags tags = Tags.NONE.with("name", name).with("instance", instance);
+    return callIfKnown(ANNOUNCE, again ? tags.with("again", "true") : tags, "shared")
+        .map(Boolean::valueOf);
+  }
+
+  @Override
+  public Optional<String> brokerId() {
+    return callIfKnown(BROKER_ID, Tags.NONE, "id");
+  }
+
+  /** Returns one tag of the answer; empty if the broker does not know the operation. */
+  private Optional<String> callIfKnown(String operation, Tags arguments, String tag) {
     // The oldest brokers end the connection at a CALL.
     if (!admin.resolvesNonces()) {
       return Optional.empty();
     }
-    Tags tags = Tags.NONE.with("name", name).with("instance", instance);
     try {
-      Tags answer =
-          clientSession.call(ANNOUNCE, again ? tags.with("again", "true") : tags).getFirst();
-      return answer.text("shared").map(Boolean::valueOf);
-    } catch (BlipException.InvalidRequest e) {
+      return clientSession.call(operation, arguments).getFirst().text(tag);
+    } catch (BlipException.InvalidRequest | BlipException.NotPermitted e) {
       return Optional.empty();
     }
   }

@@ -123,11 +123,16 @@ final class BridgeLossSystemTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aLostGroupFetchesOnlyTheMessagesThatNeverCrossed(boolean replaced) throws Exception {
+  void onlyAReplacedBrokerHasItsStoredMessagesFetched(boolean replaced) throws Exception {
     var got = follow(local, "down/#");
     try (Bridge bridge = connected(local)) {
       hub.publish("down/a", Message.builder("crossed").retained());
+      long nextYear = System.currentTimeMillis() + Duration.ofDays(365).toMillis();
       expect(got, "crossed");
+      if (replaced) {
+        hub.publish("down/a", Message.builder("fast clock").createdMillis(nextYear));
+        expect(got, "fast clock");
+      }
       hub.cutOff(bridge);
       assertThat(bridge.warnings()).isEmpty();
       if (replaced) {
@@ -136,11 +141,13 @@ final class BridgeLossSystemTest {
         hub.broker.topics().deleteGroup("down/#", "bridge-b");
       }
       letPass(1);
-      hub.publish("down/b", Message.builder("stored"));
+      hub.publish("down/a", Message.builder("stored"));
       hub.link.heal();
-      expect(got, "stored");
+      // Outgoing messages wait until the bridge has subscribed again.
+      local.topic("up/a").publish("back");
+      assertThat(bridge.flush(LONG)).isTrue();
       hub.publish("down/a", Message.builder("slow clock").createdMillis(1));
-      expect(got, "slow clock");
+      expect(got, replaced ? new String[] {"stored", "slow clock"} : new String[] {"slow clock"});
       assertThat(bridge.warnings()).containsOnlyKeys("group-lost");
       assertThat(((RetainedSource<?>) local.admin()).retained("#", "", 9)).hasSize(1);
     }
@@ -167,6 +174,21 @@ final class BridgeLossSystemTest {
         assertThat(hub.broker.admin().explain().findings())
             .anyMatch(finding -> finding.code().equals("bridge-name-shared"));
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOutgoingBridgeTellsAReplacementFromARestart(boolean replaced, @TempDir Path folder)
+      throws Exception {
+    var storage = replaced ? EmbeddedOptions.inMemory() : EmbeddedOptions.journaled(folder);
+    try (var far = new LinkedBroker(storage, BrokerSettings.defaults());
+        Bridge bridge = Bridge.start(local, far.bridge(List.of("up/#"), List.of()))) {
+      await().until(() -> bridge.stats().connected());
+      far.restart();
+      local.topic("up/a").publish("back");
+      assertThat(bridge.flush(LONG)).isTrue();
+      assertThat(bridge.warnings().containsKey("broker-replaced")).isEqualTo(replaced);
     }
   }
 

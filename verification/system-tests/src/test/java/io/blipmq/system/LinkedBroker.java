@@ -72,8 +72,12 @@ final class LinkedBroker implements AutoCloseable {
 
   /** Without a journal, this replaces the broker with an empty one. */
   void restart() {
+    restart(storage);
+  }
+
+  void restart(EmbeddedOptions from) {
     broker.close();
-    broker = BlipMQ.open(storage, settings);
+    broker = BlipMQ.open(from, settings);
   }
 
   void publish(String topic, Message.Builder message) throws InterruptedException {

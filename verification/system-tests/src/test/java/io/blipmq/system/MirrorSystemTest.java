@@ -137,6 +137,29 @@ final class MirrorSystemTest {
   }
 
   @Test
+  void aSourceThatIsRestoredFromABackupIsAGapAndResetsTheValues(@TempDir Path folder)
+      throws Exception {
+    var storage = EmbeddedOptions.journaled(folder.resolve("live"));
+    try (var hub = new LinkedBroker(storage, BrokerSettings.defaults());
+        Bridge bridge = Bridge.mirror(edge.broker, hub.bridge(List.of(), List.of("a/#")))) {
+      await().until(bridge::isReady);
+      var got = follow(edge.broker, "a/#");
+      hub.publish("a/flag", Message.builder("saved").retained());
+      hub.broker.admin().backup(folder.resolve("backup"));
+      hub.publish("a/flag", Message.builder("changed").retained());
+      hub.publish("a/added", Message.builder("added").retained());
+      expect(got, "saved", "changed", "added");
+      hub.cutOff(bridge);
+      hub.restart(EmbeddedOptions.journaled(folder.resolve("backup")));
+      hub.publish("a/flag", Message.builder("reused offset"));
+      hub.link.heal();
+      expectValues(Map.of("a/flag", "saved"));
+      await().untilAsserted(() -> assertThat(got).contains("saved", "reused offset"));
+      assertThat(got).startsWith("gap").containsOnlyOnce("reused offset");
+    }
+  }
+
+  @Test
   void aRefusedMessageIsAGapForItsTopicAndLeavesNoOldValue() throws Exception {
     source.publish("a/big", value("old"));
     try (Bridge bridge = mirror(edge.broker)) {

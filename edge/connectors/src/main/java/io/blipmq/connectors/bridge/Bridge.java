@@ -336,9 +336,7 @@ public final class Bridge implements AutoCloseable {
     }
     remoteGroups.create(remote);
     remoteGroups.recover(remote);
-    if (!fetched.isEmpty()) {
-      ConnectionLoop.client(remote).beforeResubscribing(() -> remoteGroups.recover(remote));
-    }
+    ConnectionLoop.client(remote).beforeResubscribing(() -> remoteGroups.recover(remote));
     sendRetained(sink, link);
     remoteGroups.fetchRetained(
         remote,

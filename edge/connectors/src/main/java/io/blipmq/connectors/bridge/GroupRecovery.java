@@ -21,8 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Creates the group of an {@code in} pattern again if the remote BlipMQ has lost it. Any thread.
  *
- * <p>That broker may be a new one, or may still have messages that have crossed. Its offsets cannot
- * tell them apart, so the bridge remembers the latest creation time that it has received, and skips
+ * <p>On the same broker, an operator has discarded the backlog, so nothing is fetched. Another
+ * broker may have old messages, or copies of those that have crossed. Its offsets cannot
+ * tell them from the missed ones, so the bridge remembers the latest creation time that it has received, and skips
  * the stored messages up to that time. A group that started at the time would also skip new
  * messages, from a publisher whose clock is behind.
  */
@@ -52,7 +53,8 @@ final class GroupRecovery {
   /** Notes a delivery, and returns false if it may have crossed before the group was lost. */
   boolean admit(Delivery delivery) {
     long created = delivery.message().createdMillis();
-    latestMillis.accumulateAndGet(created, Math::max);
+    // One publisher whose clock is ahead must not make all stored messages look old.
+    latestMillis.accumulateAndGet(Math.min(created, System.currentTimeMillis()), Math::max);
     History old = history;
     return created > old.crossedMillis()
         || delivery.offset()
@@ -72,28 +74,37 @@ final class GroupRecovery {
   }
 
   /** Call this before a consumer joins, which would create the group at the latest message. */
-  void check(BlipMQ remote) {
+  void check(BlipMQ remote, boolean replaced) {
     try {
       var ignored = remote.topics().groupSettings(pattern, group.group().orElseThrow());
     } catch (BlipException.SubscriptionNotFound | BlipException.TopicNotFound e) {
-      recover(remote);
+      if (replaced) {
+        recover(remote);
+      } else {
+        report("The bridge continues with new messages; earlier ones");
+      }
     } catch (BlipException.InvalidRequest | BlipException.NotPermitted e) {
       // The broker is too old to say, or will refuse the consumer too.
     }
   }
 
-  private void recover(BlipMQ remote) {
-    long crossed = latestMillis.get();
+  private void report(String outcome) {
     warnings.raise(
         "group-lost",
         "The other broker no longer had the bridge's group of "
             + pattern
-            + ", so it was replaced, or the group was deleted. The bridge fetches the stored"
-            + " messages that were created after "
-            + Instant.ofEpochMilli(crossed)
-            + "; others are lost, and retained values may differ. Publish the current values"
-            + " again.",
+            + ", so it was replaced, or the group was deleted. "
+            + outcome
+            + " are lost, and retained values may differ. Publish the current values again.",
         Duration.ofDays(1));
+  }
+
+  private void recover(BlipMQ remote) {
+    long crossed = latestMillis.get();
+    report(
+        "The bridge fetches the stored messages that were created after "
+            + Instant.ofEpochMilli(crossed)
+            + "; others");
     SubscribeOptions probe =
         SubscribeOptions.unnamed()
             .withPrefetch(0)

@@ -34,6 +34,9 @@ final class RemoteGroups {
   /** Holds the random text that identifies the bridge's connections. Version 1. */
   private static final String TOKEN_NOTE = "token-1";
 
+  /** Holds the remote broker's id at the last connection. Version 1. */
+  private static final String BROKER_NOTE = "broker-1";
+
   /** A clock that shows an earlier time has never been set. */
   private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
 
@@ -46,6 +49,7 @@ final class RemoteGroups {
   private final List<String> patterns;
   private final SubscribeOptions group;
   private final BridgeState state;
+  private final Warnings warnings;
   private final Map<String, GroupRecovery> recoveries = new HashMap<>();
   private volatile boolean late;
   private volatile long startedNanos;
@@ -60,6 +64,7 @@ final class RemoteGroups {
     this.patterns = patterns;
     this.group = group.withPrefetch(0);
     this.state = state;
+    this.warnings = warnings;
     patterns.forEach(one -> recoveries.put(one, new GroupRecovery(one, group, state, warnings)));
   }
 
@@ -112,9 +117,28 @@ final class RemoteGroups {
     recoveries.values().forEach(GroupRecovery::store);
   }
 
-  /** Creates the groups that the remote broker has lost. */
+  /** Reports lost groups and a replaced broker, and creates the groups on such a broker. */
   void recover(BlipMQ remote) {
-    recoveries.values().forEach(recovery -> recovery.check(remote));
+    recover(remote, ConnectionLoop.client(remote).brokerId().orElse(""));
+  }
+
+  /** The id is empty for an older broker, which never counts as replaced. */
+  void recover(BlipMQ remote, String id) {
+    String before = state.get(BROKER_NOTE);
+    boolean replaced = !id.isEmpty() && !before.isEmpty() && !id.equals(before);
+    recoveries.values().forEach(recovery -> recovery.check(remote, replaced));
+    if (replaced && patterns.isEmpty()) {
+      warnings.raise(
+          "broker-replaced",
+          "The other broker was replaced, or has restarted without a journal, so it lacks the"
+              + " messages and retained values that the bridge sent before. Publish the current"
+              + " values again.",
+          Duration.ofDays(1));
+    }
+    // This comes last, so that the next connection finishes an interrupted recovery.
+    if (!id.equals(before)) {
+      state.put(BROKER_NOTE, id);
+    }
   }
 
   /**

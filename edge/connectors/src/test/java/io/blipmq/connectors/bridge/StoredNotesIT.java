@@ -126,7 +126,7 @@ final class StoredNotesIT {
         far.topic("down/a")
             .publish(Message.builder("" + i).createdMillis(1767225600000L + i).build());
       }
-      recovery.check(far);
+      recovery.check(far, true);
       try (Consumer consumer = far.subscribe("down/#", group)) {
         assertThat(consumer.receiveBatch(3, LONG))
             .filteredOn(recovery::admit)
@@ -136,6 +136,17 @@ final class StoredNotesIT {
     }
     recovery.store();
     assertThat(state.get("received-1 down/#")).isEqualTo("1767225600001");
+  }
+
+  @Test
+  void onlyAnotherIdThanTheStoredOneIsAReplacement() throws Exception {
+    for (String id : List.of("0123456789abcdef", "", "other")) {
+      loadSample(4);
+      var warnings = new Warnings("b");
+      new RemoteGroups("b", List.of(), SubscribeOptions.group("bridge-b"), state, warnings)
+          .recover(local, id);
+      assertThat(warnings.current().containsKey("broker-replaced")).isEqualTo(id.equals("other"));
+    }
   }
 
   @Test

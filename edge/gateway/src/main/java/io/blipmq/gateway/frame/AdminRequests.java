@@ -20,6 +20,7 @@ import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.StreamConnection;
+import io.blipmq.gateway.connection.auth.BrokerSecret;
 import io.blipmq.gateway.connection.token.Tokens;
 import io.blipmq.wire.AdminCalls;
 import io.blipmq.wire.ClientFrame;
@@ -120,6 +121,13 @@ final class AdminRequests {
     if (call.operation().equals(BridgeClient.ANNOUNCE)) {
       ServerFrameEncoder.encode(
           outbound.buffer(), correlationId, announce(call.arguments().knowing()));
+      return;
+    }
+    if (call.operation().equals(BridgeClient.BROKER_ID)) {
+      call.arguments().knowing();
+      Tags row = Tags.NONE.with("id", BrokerSecret.brokerId(connection.services().broker()));
+      ServerFrameEncoder.encode(
+          outbound.buffer(), correlationId, new ServerFrame.Result(true, List.of(row)));
       return;
     }
     if (call.operation().equals(ConnectionClaims.OPERATION)) {

@@ -16,6 +16,15 @@ public interface BridgeClient<O, C> {
   /** The operation of the native protocol behind {@link #announce}. */
   String ANNOUNCE = "bridge.announce";
 
+  /** The operation of the native protocol behind {@link #brokerId}. */
+  String BROKER_ID = "broker.id";
+
+  /**
+   * Returns a text that lasts as long as the broker's data, and is the same on every node; empty if
+   * the broker is too old to say.
+   */
+  Optional<String> brokerId();
+
   /**
    * Opens one subscriber without a group for all patterns, so that their messages stay in order.
    */
