@@ -54,7 +54,7 @@ final class Mirror {
 
   void start() {
     // A subscriber that resumes while the source is away must not wait for this notice.
-    patterns.forEach(writer::reportLoss);
+    writer.reportLoss(patterns);
     loop.start(this::follow, () -> false);
   }
 
@@ -69,7 +69,7 @@ final class Mirror {
       if (synced) {
         missed(Gap.possible("the subscription had ended"));
       } else {
-        patterns.forEach(writer::reportLoss);
+        writer.reportLoss(patterns);
       }
       copyValues(consumer);
       loop.established();
@@ -139,6 +139,6 @@ final class Mirror {
             + ". If this happens without a restart or a failover, give the source's topics a longer"
             + " history.",
         Duration.ofMinutes(10));
-    patterns.forEach(writer::reportLoss);
+    writer.reportLoss(patterns);
   }
 }

@@ -87,9 +87,9 @@ final class MirrorWriter {
     return delivery.isRetained() || delivery.headers().getOrNull(BrokerTables.WAS_RETAINED) != null;
   }
 
-  /** Gives the local subscribers of a pattern a gap. Any thread. */
-  void reportLoss(String pattern) {
-    host.reportLoss(pattern);
+  /** Gives the local subscribers of the patterns one gap. Any thread. */
+  void reportLoss(List<String> patterns) {
+    host.reportLoss(patterns.toArray(String[]::new));
   }
 
   /** Returns a new set of the matching topics that have a value, or are owed one. */
@@ -225,7 +225,7 @@ final class MirrorWriter {
     }
     drops.add(delivery.topic(), refusal.reason());
     counters.refused().increment();
-    reportLoss(delivery.topic());
+    host.reportLoss(delivery.topic());
     if (refusal.isFull() && changesValue(delivery) && owedBytes < MAX_OWED_BYTES) {
       owed.put(delivery.topic(), delivery);
       owedBytes += delivery.message().memoryBytes();

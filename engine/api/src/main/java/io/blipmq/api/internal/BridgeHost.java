@@ -7,10 +7,10 @@ package io.blipmq.api.internal;
  */
 public interface BridgeHost<M> {
   /**
-   * Reports that messages for a topic or pattern may have been lost on their way to this broker.
-   * Each subscriber that could have read them gets a gap, now or when it resumes.
+   * Reports that messages for topics or patterns may have been lost on their way to this broker.
+   * Each subscriber that could have read them gets one gap, now or when it resumes.
    */
-  void reportLoss(String pattern);
+  void reportLoss(String... patterns);
 
   /** Removes a retained value, without a message and without waiting for the journal. */
   void removeRetained(String topic);

@@ -297,9 +297,9 @@ public final class Administration
   }
 
   @Override
-  public void reportLoss(String pattern) {
+  public void reportLoss(String... patterns) {
     caller.checkManage();
-    registry.topics().epochs().reportLoss(pattern);
+    registry.topics().epochs().reportLoss(patterns);
   }
 
   @Override

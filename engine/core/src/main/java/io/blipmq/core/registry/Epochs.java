@@ -150,14 +150,17 @@ public final class Epochs {
 
   // ---- removals
 
-  /** Gives a gap to the subscribers of a topic or pattern, including those that resume later. */
-  public void reportLoss(String pattern) {
+  /** Gives one gap to each subscriber of topics or patterns, including those that resume later. */
+  public void reportLoss(String... patterns) {
     var ignored =
         registry.locked(() -> {
-          readers(pattern).forEach(UpstreamLoss::tell);
+          Stream.of(patterns).flatMap(this::readers).distinct().forEach(UpstreamLoss::tell);
           // The number comes last: a bookmark cannot pass it while the gap is untold.
           synchronized (this) {
-            removed.addLoss(pattern, clock.next());
+            long arrival = clock.next();
+            for (String pattern : patterns) {
+              removed.addLoss(pattern, arrival);
+            }
           }
           return true;
         });
