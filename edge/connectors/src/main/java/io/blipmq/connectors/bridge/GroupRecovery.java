@@ -22,9 +22,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * Creates the group of an {@code in} pattern again if the remote BlipMQ has lost it. Any thread.
  *
  * <p>On the same broker, an operator has discarded the backlog, so nothing is fetched. Another
- * broker may have old messages, or copies of those that have crossed. Its offsets cannot
- * tell them from the missed ones, so the bridge remembers the latest creation time that it has received, and skips
- * the stored messages up to that time. A group that started at the time would also skip new
+ * broker may have old messages, or copies of those that have crossed. Its offsets cannot tell them
+ * from the missed ones, so the bridge remembers the latest creation time that it has received, and
+ * skips the stored messages up to that time. A group that started at the time would also skip new
  * messages, from a publisher whose clock is behind.
  */
 final class GroupRecovery {
