@@ -193,6 +193,17 @@ final class BridgeLossSystemTest {
   }
 
   @Test
+  void aFlushReportsAMessageThatExpiredInTheBacklog() throws Exception {
+    connected(local).close();
+    local.topic("up/a").publish(Message.builder("brief").ttlMillis(1).build());
+    letPass(50);
+    try (Bridge bridge = Bridge.start(local, options)) {
+      assertThat(bridge.flush(LONG)).isFalse();
+      assertThat(bridge.warnings().get("message-skipped")).contains("up/a expired");
+    }
+  }
+
+  @Test
   void anMqttBridgeReportsThatItsSessionWasTakenOver() {
     try (BlipMQ twin = BlipMQ.open();
         Bridge one = Bridge.start(local, outgoing(true));

@@ -97,7 +97,7 @@ public final class Bridge implements AutoCloseable {
     this.fetched = mirrors || session.isPresent() ? List.of() : inbound.subscribed();
     this.remoteGroups = new RemoteGroups(options.name(), fetched, group, state, warnings);
     this.nameWatch = new NameWatch(options.name(), warnings);
-    this.flusher = new Flusher(local, options, group, sent, closed);
+    this.flusher = new Flusher(local, options, group, sent, closed, warnings);
     this.loop = new ConnectionLoop(options.name(), MAX_RECONNECT_WAIT);
     if (mirrors && options.remote() instanceof Remote.Blip(var source)) {
       var writer = new MirrorWriter(options.name(), local, state, drops, received);

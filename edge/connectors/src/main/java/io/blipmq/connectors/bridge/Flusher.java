@@ -26,6 +26,7 @@ final class Flusher {
   private final SubscribeOptions observer;
   private final Forwarder.Counters sent;
   private final Future<?> closed;
+  private final Warnings warnings;
 
   /** The losses that the last complete flush has reported. */
   private volatile Losses reported = new Losses(0, Map.of());
@@ -49,12 +50,14 @@ final class Flusher {
       BridgeOptions options,
       SubscribeOptions group,
       Forwarder.Counters sent,
-      Future<?> closed) {
+      Future<?> closed,
+      Warnings warnings) {
     this.local = local;
     this.options = options;
     this.observer = group.withPrefetch(0);
     this.sent = sent;
     this.closed = closed;
+    this.warnings = warnings;
   }
 
   /**
@@ -94,6 +97,18 @@ final class Flusher {
         .distinct()
         .forEach(topic -> skipped.put(topic, skipped(topic)));
     skipped.values().removeIf(count -> count == 0);
+    skipped.forEach((topic, count) -> {
+      if (!count.equals(before.skipped().get(topic))) {
+        warnings.raise(
+            "message-skipped",
+            "Messages on "
+                + topic
+                + " expired or were dropped while they waited for the bridge. Skipped so far: "
+                + count
+                + ". Use a longer TTL or a higher limit for messages that must outlast an outage.",
+            Duration.ofHours(1));
+      }
+    });
     Losses now = new Losses(sent.refused().sum(), skipped);
     reported = now;
     return now.hasNoneSince(before);
