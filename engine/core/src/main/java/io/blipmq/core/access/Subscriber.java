@@ -173,6 +173,9 @@ public final class Subscriber {
   }
 
   private void resume(Bookmark given) {
+    if (registry.topics().epochs().mayBeOfAnotherMirror(given.epoch())) {
+      state.doubtGaps();
+    }
     ArrivalMark place = given.place();
     Epochs.Resumption worst =
         request.patterns.stream()

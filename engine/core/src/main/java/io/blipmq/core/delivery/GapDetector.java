@@ -38,6 +38,7 @@ final class GapDetector {
   private @Nullable Map<Cursor, Missed> holes;
 
   private @Nullable Gap untold;
+  private boolean doubted;
 
   GapDetector(Subscription subscription, Runnable signal) {
     this.subscription = subscription;
@@ -200,6 +201,10 @@ final class GapDetector {
     }
   }
 
+  void doubt() {
+    doubted = true;
+  }
+
   boolean hasUntold() {
     return untold != null;
   }
@@ -209,6 +214,6 @@ final class GapDetector {
     assert subscription.lock.isHeld();
     Gap gap = untold;
     untold = null;
-    return gap;
+    return gap != null && doubted ? Gap.possible(gap.reason()) : gap;
   }
 }

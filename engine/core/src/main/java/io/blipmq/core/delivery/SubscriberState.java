@@ -131,6 +131,11 @@ public final class SubscriberState {
     }
   }
 
+  /** Makes every gap a possible one, because another broker may have delivered the messages. */
+  public void doubtGaps() {
+    subscription.lock.run(gaps::doubt);
+  }
+
   /**
    * Moves the cursors from the latest message back to a bookmark.
    *

@@ -71,6 +71,9 @@ public final class Epochs {
   /** Whether a subscriber may hold a bookmark of this run or an earlier one. */
   private volatile boolean inUse;
 
+  /** Whether a mirror feeds this broker. Each mirror reports a loss when it starts. */
+  private boolean mirrored;
+
   /** Whether this run has stored its entry. */
   private boolean stored;
 
@@ -148,6 +151,11 @@ public final class Epochs {
         : new Resumption(mark, found.missed(), found.reason());
   }
 
+  /** Returns whether a bookmark may be from another broker that mirrors the same messages. */
+  public synchronized boolean mayBeOfAnotherMirror(long epoch) {
+    return mirrored && !known.contains(epoch);
+  }
+
   // ---- removals
 
   /** Gives one gap to each subscriber of topics or patterns, including those that resume later. */
@@ -157,6 +165,7 @@ public final class Epochs {
           Stream.of(patterns).flatMap(this::readers).distinct().forEach(UpstreamLoss::tell);
           // The number comes last: a bookmark cannot pass it while the gap is untold.
           synchronized (this) {
+            mirrored = true;
             long arrival = clock.next();
             for (String pattern : patterns) {
               removed.addLoss(pattern, arrival);

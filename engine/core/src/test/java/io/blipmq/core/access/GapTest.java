@@ -51,6 +51,21 @@ final class GapTest extends BacklogFixture {
     return Message.builder(text).ttlMillis(1_000).createdMillis(engine.services().millis()).build();
   }
 
+  @ParameterizedTest(name = "a mirror: {0}")
+  @ValueSource(booleans = {false, true})
+  void aMirrorCannotKnowWhatAnotherBrokerHasDelivered(boolean mirror) {
+    Page page = new Page(unnamed(), "o/#");
+    assertThat(page.connect(Engine.inMemory()).read()).isEmpty();
+    page.cut();
+    if (mirror) {
+      engine.broker.admin().reportLoss("o/#");
+    }
+    keep("o/a", 2);
+    publish("o/a", 0, 5);
+    engine.settle();
+    assertThat(page.connect(engine).read()).containsExactly(mirror ? "GAP?" : "GAP", "3", "4");
+  }
+
   @ParameterizedTest(name = "away: {0}")
   @ValueSource(booleans = {false, true})
   void retention(boolean away) {
