@@ -193,6 +193,21 @@ final class BridgeLossSystemTest {
   }
 
   @Test
+  void aFlushKeepsItsTimeoutWhileTheLocalBrokerStalls() throws Exception {
+    try (var near = LinkedBroker.inMemory(BrokerSettings.defaults());
+        BlipMQ client = BlipMQ.connect(near.address());
+        Bridge bridge = Bridge.start(client, outgoing(false))) {
+      assertThat(bridge.flush(LONG)).isTrue();
+      near.link.goDown();
+      try {
+        assertThat(bridge.flush(Duration.ZERO)).isFalse();
+      } finally {
+        near.link.heal();
+      }
+    }
+  }
+
+  @Test
   void aFlushReportsAMessageThatExpiredInTheBacklog() throws Exception {
     connected(local).close();
     local.topic("up/a").publish(Message.builder("brief").ttlMillis(1).build());

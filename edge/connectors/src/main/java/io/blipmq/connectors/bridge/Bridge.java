@@ -225,7 +225,7 @@ public final class Bridge implements AutoCloseable {
    * @return true if they have all crossed. False if the time ran out or the bridge was closed
    *     first; the rest then stays in the local broker. Also false, once, after a message was
    *     refused, was dropped or has expired.
-   * @throws BlipException if the local broker is closed or unreachable
+   * @throws BlipException if the local broker is closed
    */
   public boolean flush(Duration timeout) throws InterruptedException {
     loop.hurry();

@@ -10,8 +10,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -20,6 +24,9 @@ import java.util.stream.Stream;
 /** Watches the local groups of the {@code out} patterns, for {@link Bridge#flush}. Any thread. */
 final class Flusher {
   private static final long MAX_PAUSE_MILLIS = 50;
+
+  /** Lets a flush with a short timeout find that nothing is waiting. */
+  private static final long GRACE_NANOS = 1_000_000_000;
 
   private final BlipMQ local;
   private final BridgeOptions options;
@@ -73,6 +80,25 @@ final class Flusher {
         System.nanoTime()
             + Math.clamp(TimeUnit.NANOSECONDS.convert(timeout), 0, Long.MAX_VALUE / 2);
     Losses before = reported;
+    // Calls to a stalled broker have no timeout, so another thread makes them.
+    var crossing = new FutureTask<>(() -> awaitCrossing(stages, deadlineNanos));
+    Thread.ofPlatform().daemon().name("blipmq-bridge-flush").start(crossing);
+    try {
+      return crossing
+          .get(deadlineNanos - System.nanoTime() + GRACE_NANOS, TimeUnit.NANOSECONDS)
+          .map(skipped -> reportLosses(before, skipped))
+          .orElse(false);
+    } catch (TimeoutException e) {
+      return false;
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    }
+  }
+
+  /** Returns how many messages the groups have skipped by topic; empty after a timeout. */
+  private Optional<Map<String, Long>> awaitCrossing(
+      Supplier<List<Supplier<BooleanSupplier>>> stages, long deadlineNanos)
+      throws InterruptedException {
     Map<Partition, Long> ends = new HashMap<>();
     List<Consumer> groups = new ArrayList<>();
     try {
@@ -81,14 +107,14 @@ final class Flusher {
       Predicate<Position> passed =
           at -> at.committed() >= Math.min(at.end(), ends.getOrDefault(new Partition(at), 0L));
       if (!await(() -> positions(groups).allMatch(passed), deadlineNanos)) {
-        return false;
+        return Optional.empty();
       }
     } finally {
       groups.forEach(Consumer::close);
     }
     for (Supplier<BooleanSupplier> stage : stages.get()) {
       if (!await(stage.get(), deadlineNanos)) {
-        return false;
+        return Optional.empty();
       }
     }
     Map<String, Long> skipped = new HashMap<>();
@@ -97,6 +123,11 @@ final class Flusher {
         .distinct()
         .forEach(topic -> skipped.put(topic, skipped(topic)));
     skipped.values().removeIf(count -> count == 0);
+    return Optional.of(skipped);
+  }
+
+  /** Returns whether nothing was lost since an earlier report. */
+  private boolean reportLosses(Losses before, Map<String, Long> skipped) {
     skipped.forEach((topic, count) -> {
       if (!count.equals(before.skipped().get(topic))) {
         warnings.raise(
