@@ -33,15 +33,20 @@ final class ExecutorTasksTest {
     tasks.submit(() -> {}, refused::complete);
   }
 
+  /** Takes the two steps of {@link Listening#close}, without its pause between them. */
+  private static boolean stopsWaiting(ExecutorTasks tasks) {
+    return tasks.runOrFindStuck() && !tasks.revive();
+  }
+
   @Test
   void aBusyExecutorIsNotStuckForAnyOtherThread() throws Exception {
     var tasks = new ExecutorTasks(task -> pool.execute(task));
     tasks.submit(() -> {}, refused::complete);
     queueBehindOtherWork(tasks);
 
-    assertThat(tasks.runOrFindStuck()).isFalse();
+    assertThat(stopsWaiting(tasks)).isFalse();
     try (ExecutorService another = Executors.newSingleThreadExecutor()) {
-      assertThat(another.submit(tasks::runOrFindStuck).get()).isFalse();
+      assertThat(another.submit(() -> stopsWaiting(tasks)).get()).isFalse();
     }
   }
 
@@ -51,7 +56,8 @@ final class ExecutorTasksTest {
     queueBehindOtherWork(tasks);
     pool.shutdown();
 
-    var stuck = CompletableFuture.supplyAsync(tasks::runOrFindStuck, Thread.ofPlatform()::start);
+    var stuck =
+        CompletableFuture.supplyAsync(() -> stopsWaiting(tasks), Thread.ofPlatform()::start);
 
     assertThat(stuck.get()).isFalse();
   }
