@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Measures the Java code that the guides show, beside Guava, Vert.x, SubmissionPublisher and jnats.
 
 Each row has a JVM of its own, which measures its first second and warms up. The rows then take turns. Prints a

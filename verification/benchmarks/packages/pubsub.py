@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Measures publish to handler, in turns: the packages on BlipMQ, and redis-py and ioredis on Valkey.
 
 The publisher and the subscriber are separate processes. A message is 100 bytes of text, and holds the
