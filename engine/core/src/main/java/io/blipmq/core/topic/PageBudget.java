@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Turns only have to protect the heap. So once memory has been full for a second, which lets a
  * crowd show its size, a queue goes on in any case if the heap has room for all of its readers.
+ * That can keep publishers out, so the rest of a larger crowd first gets time to take its turns.
  */
 public final class PageBudget extends Timeout {
   /** No reader waits because of fewer bytes than this, however small the limit is. */
@@ -43,6 +44,7 @@ public final class PageBudget extends Timeout {
 
   private static final long RETRY_NANOS = 20_000_000;
   private static final long PATIENCE_NANOS = 1_000_000_000L;
+  private static final long LAST_TURNS_NANOS = 30_000_000_000L;
 
   /** Where readers stop, as fractions of the memory limit. */
   private static final double LARGE_MARK = 7 / 8.0;
@@ -72,6 +74,9 @@ public final class PageBudget extends Timeout {
 
     private long bytes;
     private final double mark;
+
+    /** Until when its readers keep taking turns, because they were too many for the heap. */
+    private long turnsUntilNanos = Long.MIN_VALUE;
 
     private Queue(double mark) {
       this.mark = mark;
@@ -200,7 +205,10 @@ public final class PageBudget extends Timeout {
       full = true;
       fullSinceNanos = now;
     }
-    boolean overdue = now - fullSinceNanos >= PATIENCE_NANOS;
+    if (!queue.equals(settling) && minimums.sum() + queue.bytes >= heapBytes * HEAP_SHARE) {
+      queue.turnsUntilNanos = now + LAST_TURNS_NANOS;
+    }
+    boolean overdue = now - fullSinceNanos >= PATIENCE_NANOS && now >= queue.turnsUntilNanos;
     return (!isExhausted() && usedShare(queue) < queue.mark) || (overdue && fitsHeap(queue));
   }
 

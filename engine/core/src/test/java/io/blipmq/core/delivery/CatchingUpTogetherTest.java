@@ -190,6 +190,21 @@ final class CatchingUpTogetherTest extends BacklogFixture {
   }
 
   @Test
+  void theRestOfAFleetThatTakesTurnsLeavesRoomForPublishers() {
+    heapBytes = 2L * LIMIT;
+    leaveMessages(60, 1, LARGE);
+    List<Reader> sessions = returnAfterRestart(60);
+    receive(sessions, Duration.ofSeconds(5), LIMIT);
+    sessions.subList(0, 20).forEach(Reader::close);
+
+    receive(sessions.subList(20, 60), Duration.ofSeconds(20), LIMIT);
+    engine.publish("other", Message.of(new byte[LARGE])).confirmed();
+
+    receive(sessions.subList(20, 60), Duration.ofSeconds(15), heapBytes);
+    assertThat(engine.broker.stats().inFlight()).as("once the turns have stalled").isEqualTo(40);
+  }
+
+  @Test
   void sessionsThatStallOneByOneFillNeitherTheHeapNorTheRoomOfAReaderThatAcknowledges() {
     heapBytes = 3L * LIMIT;
     leaveBacklog("healthy", 20, LARGE);
