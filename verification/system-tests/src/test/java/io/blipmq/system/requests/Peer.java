@@ -26,10 +26,21 @@ final class Peer implements AutoCloseable {
     if (stalling) {
       peer.socket.setReceiveBufferSize(SMALL_BUFFER_BYTES);
     }
-    peer.socket.setTcpNoDelay(true);
-    peer.socket.setSoTimeout(TIMEOUT_MILLIS);
-    peer.socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-    return peer;
+    return peer.open(port);
+  }
+
+  /** Binds first, because connections to different listeners can otherwise share an address. */
+  static Peer connectFromOwnPort(int port) throws IOException {
+    var peer = new Peer();
+    peer.socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    return peer.open(port);
+  }
+
+  private Peer open(int port) throws IOException {
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+    return this;
   }
 
   void send(String bytes) throws IOException {

@@ -84,7 +84,7 @@ final class SmallBroker extends DaemonProcess {
 
   String send(String... words) throws IOException {
     if (http == null) {
-      http = Peer.connect(port(), false);
+      http = Peer.connectFromOwnPort(port());
     }
     http.clear();
     String request = HttpDialect.request(List.of(words), Key.ADMIN);
