@@ -60,6 +60,7 @@ eventually checks_through_every_node
 # n5 reaches one follower. What it sends to the leader is lost, as behind a firewall.
 ip -n n5 neighbour add "10.0.0.$leader" lladdr 02:00:00:00:00:01 dev eth0
 eventually on n5 blipmq pub remote relayed --addr "10.0.0.$((leader % 3 + 1)):7878"
+ip -n n5 neighbour delete "10.0.0.$leader" dev eth0
 
 kill -KILL "${node_pids[leader]}"
 wait "${node_pids[leader]}" 2>/dev/null || true
