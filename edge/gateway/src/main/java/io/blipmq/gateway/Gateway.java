@@ -64,7 +64,7 @@ public final class Gateway implements AutoCloseable {
    */
   private static final int BACKLOG = 65_535;
 
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final Duration LAST_WRITES = Duration.ofSeconds(2);
   private static final Duration READING_PATIENCE = Duration.ofSeconds(10);
 
@@ -454,7 +454,7 @@ public final class Gateway implements AutoCloseable {
       if (System.nanoTime() - deadline >= 0 || Thread.currentThread().isInterrupted()) {
         return false;
       }
-      LockSupport.parkNanos(LOOK_NANOS);
+      LockSupport.parkNanos(POLL_NANOS);
     }
     return true;
   }

@@ -84,7 +84,7 @@ final class Tls {
 
   /** Creates the TLS handler for an outgoing connection to another node. */
   SslHandler clientHandler(ByteBufAllocator allocator, InetSocketAddress node) {
-    lookForChanges();
+    checkForChanges();
     return Objects.requireNonNull(loaded.client())
         .newHandler(allocator, node.getHostString(), node.getPort());
   }
@@ -96,13 +96,13 @@ final class Tls {
 
   /** Creates the TLS handler for an incoming connection from another node. */
   SslHandler handler(ByteBufAllocator allocator) {
-    lookForChanges();
+    checkForChanges();
     return withHandshakeLimit(context().newHandler(allocator));
   }
 
   /** Creates the TLS handler for a client's connection. */
   SslHandler handler(Channel channel, BufferMemory memory) {
-    lookForChanges();
+    checkForChanges();
     return withHandshakeLimit(
         new CountedTlsHandler(context().newEngine(channel.alloc()), memory, channel));
   }
@@ -112,7 +112,7 @@ final class Tls {
     return handler;
   }
 
-  private void lookForChanges() {
+  private void checkForChanges() {
     List<FileTime> times = times(config);
     if (!times.equals(loaded.times())) {
       reloadUnlessJustFailed(times);

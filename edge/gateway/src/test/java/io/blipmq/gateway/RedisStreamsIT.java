@@ -157,7 +157,7 @@ final class RedisStreamsIT {
       assertThat(client.call(READ.formatted("ann"))).contains("2-1");
       budget.release(others);
       client.call("DEL s");
-      await().until(() -> budget.stateBytes() < 4_096);
+      await().until(() -> budget.state().usedBytes() < 4_096);
     }
   }
 

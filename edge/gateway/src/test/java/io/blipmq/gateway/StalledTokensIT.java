@@ -88,10 +88,10 @@ final class StalledTokensIT {
   void itIsDisconnectedWhenItsSubscriptionTakesMemoryFromPublishers(Reader reader) {
     follow(reader, token);
     publish().expect(200);
-    long others = broker.budget().overdraftBytes();
-    broker.budget().takeState(others);
+    long others = broker.budget().state().overdraftBytes();
+    broker.budget().state().take(others);
     server.advance(Duration.ofSeconds(1));
-    broker.budget().takeState(-others);
+    broker.budget().state().take(-others);
 
     assertThat(broker.readers("u/a")).isEmpty();
     while (page.read() >= 0) {}

@@ -73,7 +73,7 @@ final class UnrecordedLeaseTest {
       await().pollDelay(Duration.ZERO).until(() -> fetch.take(1, _ -> true) == 1);
       assertThat(warnings).isEmpty();
 
-      broker.budget().takeState(broker.budget().stateLimitBytes());
+      broker.budget().state().take(broker.budget().state().limitBytes());
       assertThat(fetch.take(3, _ -> true)).isEqualTo(3);
       nanos.addAndGet(Duration.ofSeconds(10).toNanos());
       assertThat(fetch.take(1, _ -> true)).isOne();

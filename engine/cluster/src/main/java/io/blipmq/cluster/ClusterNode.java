@@ -196,7 +196,7 @@ public final class ClusterNode implements AutoCloseable {
 
   void start() {
     threads.start("blipmq-node", this::run);
-    threads.start("blipmq-cluster", this::look);
+    threads.start("blipmq-cluster", this::supervise);
   }
 
   // --- one engine after the other ---------------------------------------------------------------
@@ -432,10 +432,10 @@ public final class ClusterNode implements AutoCloseable {
 
   // --- the others -------------------------------------------------------------------------------
 
-  private void look() {
+  private void supervise() {
     while (!monitor.until(() -> closing, ROUND_NANOS)) {
       try {
-        lookOnce();
+        checkHealth();
       } catch (RuntimeException e) {
         // The replicator may be closed at any time.
         if (participation != null) {
@@ -448,12 +448,12 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  private void lookOnce() {
+  private void checkHealth() {
     Participation now = participation;
     ClusterLog current = monitor.locked(() -> log);
     if (now != null
         && current != null
-        && supervision.look(now.replicator(), current, serves, exchange.isCopied())) {
+        && supervision.check(now.replicator(), current, serves, exchange.isCopied())) {
       now.applying().fail();
     }
     if (current != null && !own.isUnusable() && copier.isRepairDue()) {

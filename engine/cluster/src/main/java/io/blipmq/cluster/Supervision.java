@@ -72,7 +72,7 @@ final class Supervision {
    * @param copied whether another node is copying this journal, and so needs the later entries
    * @return whether the replicator has stopped by itself
    */
-  boolean look(Replicator replicator, ClusterLog log, boolean serves, boolean copied) {
+  boolean check(Replicator replicator, ClusterLog log, boolean serves, boolean copied) {
     Standing now = replicator.standing();
     if (now.leader().isPresent() && !now.leader().equals(leader)) {
       leader = now.leader();

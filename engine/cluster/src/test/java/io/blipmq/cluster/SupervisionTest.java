@@ -107,7 +107,7 @@ final class SupervisionTest {
   private void pass(int seconds, boolean serves) {
     for (int i = 0; i < seconds; i++) {
       nanos += 1_000_000_000;
-      supervision.look(others, log, serves, false);
+      supervision.check(others, log, serves, false);
     }
   }
 
@@ -247,13 +247,13 @@ final class SupervisionTest {
 
   @Test
   void refusesMessagesWhileTooFewDisksHaveSpace() {
-    supervision.look(others, log, true, false);
+    supervision.check(others, log, true, false);
     assertThat(log.health().healthy()).isTrue();
 
     assertThat(others.changes).isEmpty();
 
     freeBytes = 0;
-    supervision.look(others, log, true, false);
+    supervision.check(others, log, true, false);
     assertThat(log.health().reason()).contains("the disk of b has 0 bytes left");
     List<ErrorCode> refused = new ArrayList<>();
     append(log, new LogRecord.Publish(1, 0, 0, 0, 0, List.of(Message.of("one"))), refused);
@@ -262,19 +262,19 @@ final class SupervisionTest {
 
     // It hands over the lead, but only to a node that has space.
     others.haveFreeBytes(0);
-    supervision.look(others, log, true, false);
+    supervision.check(others, log, true, false);
     assertThat(others.changes)
         .singleElement()
         .isIn(new Change.MoveLeader("a"), new Change.MoveLeader("c"));
 
     freeBytes = Long.MAX_VALUE;
-    supervision.look(others, log, true, false);
+    supervision.check(others, log, true, false);
     assertThat(log.health().reason()).contains("2 of the cluster's 3 nodes");
 
     // Who is no member any more, or not yet, does not count.
     for (List<Member> members : List.of(List.of(SELF), List.<Member>of())) {
       others.areNow(members);
-      supervision.look(others, log, true, false);
+      supervision.check(others, log, true, false);
       assertThat(log.health().healthy()).as("%s", members).isTrue();
     }
   }

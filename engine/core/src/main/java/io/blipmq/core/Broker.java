@@ -214,7 +214,7 @@ public final class Broker implements AutoCloseable {
     Recovery recovery = new Recovery(registry, scheduler);
     jumps.replay(services.log().get(), recovery);
     recovery.finish();
-    services.budget().recovered();
+    services.budget().state().recovered();
     checkpoint.recovered(recovery.lastCheckpoint());
     return new Recovered(
         recovery.records(), recovery.messages(), Duration.ofNanos(services.nanos() - before));
@@ -571,7 +571,7 @@ public final class Broker implements AutoCloseable {
    * no lock.
    */
   public Optional<String> stateProblem() {
-    return services.budget().refusesState()
+    return services.budget().state().isRefusing()
         ? Optional.of(
             "the memory for topics, groups and sessions is full, so new ones are refused; see"
                 + " blipmq explain")

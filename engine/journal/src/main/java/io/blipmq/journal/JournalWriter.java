@@ -232,7 +232,7 @@ final class JournalWriter implements Runnable {
         failed(leftFailure);
       } else if (failure.isPresent()) {
         refuseGroup(failure.get());
-        lookForSpace();
+        probeFullDisk();
       } else {
         writeAndSync();
       }
@@ -372,7 +372,7 @@ final class JournalWriter implements Runnable {
   }
 
   /** Checks, once per retry interval, whether a full disk has space again. */
-  private void lookForSpace() {
+  private void probeFullDisk() {
     if (!(health.failure().orElse(null) instanceof BlipException.StorageFull)) {
       return;
     }

@@ -242,7 +242,7 @@ final class Reclaimer {
         LogSegments.View segment = context.log().view(id);
         if (segment != null
             && !compactor.uses(id)
-            && look(segment, needs).need() == LogNeeds.Need.NONE) {
+            && findPins(segment, needs).need() == LogNeeds.Need.NONE) {
           unneeded.add(id);
         }
       }
@@ -262,10 +262,10 @@ final class Reclaimer {
         before.need() == LogNeeds.Need.REQUIRED
             ? !still.isEmpty()
             : !still.isEmpty() && still.size() == before.pins().size();
-    return holds ? new Held(before.need(), still) : look(segment, needs);
+    return holds ? new Held(before.need(), still) : findPins(segment, needs);
   }
 
-  private Held look(LogSegments.View segment, LogNeeds needs) throws IOException {
+  private Held findPins(LogSegments.View segment, LogNeeds needs) throws IOException {
     long id = segment.firstId();
     long bytes = context.log().bytes(id);
     int others = remembered - kept.getOrDefault(id, Held.BY_NOBODY).pins().size();

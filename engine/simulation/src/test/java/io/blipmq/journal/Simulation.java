@@ -556,7 +556,7 @@ final class Simulation implements SimulationWorld {
             || disk.ended()
             || !journal.health().reason().isEmpty()
             || broker.budget().bytesUntilShort() <= 0
-            || broker.budget().isStateShort();
+            || broker.budget().state().isShort();
   }
 
   @Override

@@ -89,7 +89,7 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
       SimulationAge.apply(broker, random);
       for (int i = 0;
           i < NEW_TOPICS
-              && !broker.budget().isStateShort()
+              && !broker.budget().state().isShort()
               && broker.budget().bytesUntilShort() > 0;
           i++) {
         Partition fresh = broker.topic("after-damage-" + i).partitions().getFirst();
@@ -104,7 +104,7 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
   }
 
   private static void replay(Broker broker, Journal journal, BrokerTopic topic) {
-    if (!broker.budget().isStateShort() && broker.budget().bytesUntilShort() > 0) {
+    if (!broker.budget().state().isShort() && broker.budget().bytesUntilShort() > 0) {
       var earliest = SubscribeOptions.unnamed().from(StartPosition.earliest());
       if (!new SimulationPage(topic.name(), earliest).visit(broker, journal::stepReading)) {
         assertThat(topic.partitions())

@@ -64,9 +64,9 @@ final class DemoCluster {
         start(node);
       }
       while (!interruption.requested()) {
-        lookForEnded();
+        detectStoppedNodes();
         startAgain();
-        lookForLeader(ready);
+        detectLeader(ready);
         LockSupport.parkNanos(POLL_NANOS);
       }
       tell("Stopping all nodes ...");
@@ -84,7 +84,7 @@ final class DemoCluster {
     return nodes.stream().filter(DemoNode::isAlive);
   }
 
-  private void lookForEnded() throws IOException {
+  private void detectStoppedNodes() throws IOException {
     for (DemoNode node : nodes) {
       if (!node.isAlive() && !ended.containsKey(node)) {
         if (!hadLeader) {
@@ -109,7 +109,7 @@ final class DemoCluster {
     }
   }
 
-  private void lookForLeader(Consumer<DemoNode> ready) {
+  private void detectLeader(Consumer<DemoNode> ready) {
     long now = System.nanoTime();
     DemoNode last = leader;
     if (last != null) {

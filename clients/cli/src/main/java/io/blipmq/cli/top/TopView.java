@@ -246,7 +246,7 @@ final class TopView {
           now.groups().isMissingNode()
               ? List.of(new StyledLine(Style.BAR, "GROUPS"), StyledLine.plain("Not available."))
               : TopTable.groups(now.groups().path("groups"), order("lag")).lines(width);
-      case FINDINGS -> whatIsWrong(now.findings(), width);
+      case FINDINGS -> findingLines(now.findings(), width);
     };
   }
 
@@ -254,7 +254,7 @@ final class TopView {
     return (byName ? "by name" : "by " + otherwise) + (prefix.isEmpty() ? "" : ", " + prefix + "…");
   }
 
-  private static List<StyledLine> whatIsWrong(JsonNode report, int width) {
+  private static List<StyledLine> findingLines(JsonNode report, int width) {
     List<StyledLine> lines = new ArrayList<>();
     lines.add(new StyledLine(Style.BAR, "WHAT IS WRONG"));
     for (JsonNode finding : report.path("findings")) {

@@ -16,7 +16,7 @@ import io.blipmq.gateway.connection.Connection;
  */
 final class Cached implements DeliverySink {
   /** How many messages are scanned per cache entry, since some do not belong in the cache. */
-  private static final int LOOK_FACTOR = 10;
+  private static final int SCAN_FACTOR = 10;
 
   private final SingleDeliveries singles;
   private final String topic;
@@ -46,7 +46,7 @@ final class Cached implements DeliverySink {
   static long start(Connection connection, SingleDeliveries singles, BrokerTopic topic, int most) {
     long end = topic.endOffset(0);
     long kept = Math.max(topic.firstInMemory(0), singles.cacheBegin(topic.id()));
-    long from = Math.max(kept, end - (long) most * LOOK_FACTOR);
+    long from = Math.max(kept, end - (long) most * SCAN_FACTOR);
     if (from >= end || most == 0 || topic.partitions().size() > 1) {
       return end;
     }
@@ -55,8 +55,8 @@ final class Cached implements DeliverySink {
         SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).from(new StartPosition.Offset(from));
     ConsumerState consumer = connection.checkedBroker().subscribe(topic.name(), options, () -> {});
     try {
-      consumer.addCredit(most * LOOK_FACTOR, 0);
-      consumer.poll(cached, most * LOOK_FACTOR);
+      consumer.addCredit(most * SCAN_FACTOR, 0);
+      consumer.poll(cached, most * SCAN_FACTOR);
     } finally {
       connection.services().broker().unsubscribe(consumer);
     }

@@ -107,7 +107,7 @@ final class RetainedFlow extends Mailbox.Letter {
   boolean sendNext() {
     if (session.walks.isEmpty() && !deferred.isEmpty() && isCaughtUp()) {
       // The offsets that the deferred messages waited for have expired or were dropped.
-      lookAgain();
+      requeueDeferred();
     }
     RetainedWalk walk = session.walks.peekFirst();
     if (walk == null) {
@@ -177,7 +177,7 @@ final class RetainedFlow extends Mailbox.Letter {
     waiting.add(one);
   }
 
-  private void lookAgain() {
+  private void requeueDeferred() {
     deferred.forEach((topic, waiting) ->
         waiting.forEach(one -> session.walks.add(new RetainedWalk(one.granted(), topic, null))));
     deferred.clear();
@@ -185,7 +185,7 @@ final class RetainedFlow extends Mailbox.Letter {
 
   /** Hands the deferred messages to the session's next connection. */
   void closed() {
-    lookAgain();
+    requeueDeferred();
   }
 
   @Override

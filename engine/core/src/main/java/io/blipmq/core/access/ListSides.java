@@ -221,7 +221,7 @@ final class ListSides implements MessageLog.AppendListener {
   private void count() {
     int runs = lefts.size() + rights.size();
     if (runs != countedRuns) {
-      budget.takeState((runs - countedRuns) * RUN_BYTES);
+      budget.state().take((runs - countedRuns) * RUN_BYTES);
       countedRuns = runs;
     }
   }

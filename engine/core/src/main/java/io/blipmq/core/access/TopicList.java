@@ -138,7 +138,7 @@ public final class TopicList {
    * @throws BlipException.QueueFull if the push is refused
    */
   public void checkPush() {
-    if (budget.isStateShort() && sides.runCount() + group.settledRanges() > FRAGMENTED) {
+    if (budget.state().isShort() && sides.runCount() + group.settledRanges() > FRAGMENTED) {
       throw new BlipException.QueueFull(
           "list "
               + group.topic()

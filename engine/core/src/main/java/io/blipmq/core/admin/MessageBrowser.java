@@ -234,7 +234,7 @@ final class MessageBrowser {
             from,
             Long.MAX_VALUE,
             (offset, message) -> {
-              search.look(offset, message);
+              search.scan(offset, message);
               return !search.isOver();
             });
     return walk(search.found, from, end);
@@ -255,10 +255,10 @@ final class MessageBrowser {
               before,
               from,
               (offset, message) -> {
-                stretch.look(offset, message);
-                return stretch.lookedBytes < LARGEST_STRETCH_BYTES;
+                stretch.scan(offset, message);
+                return stretch.scannedBytes < LARGEST_STRETCH_BYTES;
               });
-      search.lookedLike(stretch);
+      search.addScanned(stretch);
       if (end < from && length > 1) {
         length = Math.max(1, length / FIRST_STRETCH);
         continue;
@@ -274,8 +274,8 @@ final class MessageBrowser {
     private final Partition partition;
     private final List<Entry> found = new ArrayList<>();
     private long foundBytes;
-    private long looked;
-    private long lookedBytes;
+    private long scanned;
+    private long scannedBytes;
 
     Search(Partition partition) {
       this.partition = partition;
@@ -287,14 +287,14 @@ final class MessageBrowser {
 
     boolean isOver() {
       return isFull()
-          || looked >= MAX_SEARCHED / parts
-          || lookedBytes >= MAX_SEARCHED_BYTES / parts;
+          || scanned >= MAX_SEARCHED / parts
+          || scannedBytes >= MAX_SEARCHED_BYTES / parts;
     }
 
-    void look(long offset, Message message) {
+    void scan(long offset, Message message) {
       searched++;
-      looked++;
-      lookedBytes += message.memoryBytes();
+      scanned++;
+      scannedBytes += message.memoryBytes();
       if (!isExpired(message)
           && wanted.test(message)
           && DeadLetterQueue.isOpen(registry, partition, offset)) {
@@ -311,9 +311,9 @@ final class MessageBrowser {
       foundBytes += one.message().memoryBytes();
     }
 
-    void lookedLike(Search stretch) {
-      looked += stretch.looked;
-      lookedBytes += stretch.lookedBytes;
+    void addScanned(Search stretch) {
+      scanned += stretch.scanned;
+      scannedBytes += stretch.scannedBytes;
     }
 
     /** Takes a range's matches, newest first; returns the end offset for the next range. */

@@ -103,7 +103,8 @@ final class Cursors {
     subscription
         .services()
         .budget()
-        .takeState(count * Subscription.CURSOR_BYTES, subscription.identity().passive());
+        .state()
+        .take(count * Subscription.CURSOR_BYTES, subscription.identity().passive());
   }
 
   @Nullable Cursor byId(int id) {

@@ -203,7 +203,7 @@ public final class Leases {
     return subscription.lock.call(() -> {
       LeaseOwner taker = owner(owner);
       if (!taker.waiters.isEmpty()) {
-        subscription.services().budget().checkConsumer(Subscription.CONSUMER_BYTES);
+        subscription.services().budget().state().checkConsumer(Subscription.CONSUMER_BYTES);
       }
       return taker.waiter(SubscribeOptions.unnamed(), ready);
     });
@@ -262,7 +262,7 @@ public final class Leases {
   /** Returns the owner of that name; creates it if it is missing. */
   LeaseOwner owner(String name) {
     if (!owners.containsKey(name) && subscription.hasConsumers()) {
-      subscription.services().budget().checkConsumer(Subscription.CONSUMER_BYTES);
+      subscription.services().budget().state().checkConsumer(Subscription.CONSUMER_BYTES);
     }
     return findOrAttach(name, false);
   }

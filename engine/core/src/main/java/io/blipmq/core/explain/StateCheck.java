@@ -1,7 +1,7 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.core.delivery.Subscription;
-import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.StateBudget;
 import java.util.function.Consumer;
 
 /**
@@ -15,33 +15,33 @@ record StateCheck(EngineView engine) {
           + " wal.history_age_ms, set queues.evict_unread_topics, or raise memory_limit_bytes.";
 
   void run(Consumer<Finding> found) {
-    MemoryBudget budget = engine.services().budget();
-    if (budget.refusesState()) {
+    StateBudget budget = engine.services().budget().state();
+    if (budget.isRefusing()) {
       String title =
           budget.hasRoomForSession()
               ? "Memory for state is nearly full, and new topics or large subscriptions are refused"
               : "Memory for state is full, and new topics, groups and sessions are refused";
       found.accept(new Finding("state-full", Severity.ERROR, title, why(budget), REMEDY));
-    } else if (budget.stateBytes() > budget.stateLimitBytes() / 20 * 19) {
+    } else if (budget.usedBytes() > budget.limitBytes() / 20 * 19) {
       String title = "Memory for topics, groups and sessions is short";
       found.accept(new Finding("state-short", Severity.WARNING, title, why(budget), REMEDY));
     }
   }
 
-  private String why(MemoryBudget budget) {
+  private String why(StateBudget budget) {
     return ("%s, %s, and the sessions, retained messages and schedules use %s of the %s"
             + " allowed. A topic is kept as long as it has a group, a backlog, a retained"
             + " message, an unread QoS 1 message or explicitly set options.%s")
         .formatted(
             Amounts.count(engine.topicCount().getAsInt(), "topic"),
             Amounts.count(engine.subscriptions().size(), "subscription"),
-            Amounts.bytes(budget.stateBytes()),
-            Amounts.bytes(budget.stateLimitBytes()),
+            Amounts.bytes(budget.usedBytes()),
+            Amounts.bytes(budget.limitBytes()),
             holders(budget));
   }
 
   /** Names the holders of much state. */
-  private String holders(MemoryBudget budget) {
+  private String holders(StateBudget budget) {
     StringBuilder text = new StringBuilder();
     engine
         .memory()
@@ -51,7 +51,7 @@ record StateCheck(EngineView engine) {
             text.append(
                 " There are %s like %s+, so new ones are refused first."
                     .formatted(Amounts.count(crowd.topics(), "topic"), crowd.prefix())));
-    long much = budget.stateBytes() / 10;
+    long much = budget.usedBytes() / 10;
     if (budget.retainedBytes() > much) {
       text.append(" Retained messages use %s.".formatted(Amounts.bytes(budget.retainedBytes())));
     }

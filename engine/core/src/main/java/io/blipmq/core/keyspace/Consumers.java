@@ -25,7 +25,7 @@ final class Consumers {
   /** A group may always keep this many bytes of names. */
   private static final int MIN_GROUP_BYTES = 16 << 10;
 
-  private static final int MAX_EVICTION_LOOKS = 16;
+  private static final int MAX_EVICTION_CANDIDATES = 16;
 
   /** A name; its characters are the bytes that the client sent. */
   static final class Consumer {
@@ -75,7 +75,7 @@ final class Consumers {
     Consumer consumer = byName.get(name);
     if (consumer == null) {
       evict();
-      budget.checkConsumer(bytes(name));
+      budget.state().checkConsumer(bytes(name));
       count(bytes(name));
       consumer = new Consumer(name);
     }
@@ -87,7 +87,7 @@ final class Consumers {
   private void evict() {
     long share = budget.limitBytes() / SHARE;
     for (int looks = 0;
-        looks < MAX_EVICTION_LOOKS && bytes > MIN_GROUP_BYTES && allBytes.get() > share;
+        looks < MAX_EVICTION_CANDIDATES && bytes > MIN_GROUP_BYTES && allBytes.get() > share;
         looks++) {
       Consumer oldest = byName.firstEntry().getValue();
       if (hasEntries.test(oldest.name)) {

@@ -90,7 +90,7 @@ public final class Group {
     this.consumers = new Consumers(broker.budget(), streams.consumerBytes, pending::hasEntries);
     this.delivered = new DeliveredMark(broker, engine, reader.end());
     this.restored = leases.restored();
-    broker.budget().takeState(BYTES);
+    broker.budget().state().take(BYTES);
   }
 
   GroupAccess engine() {
@@ -444,7 +444,7 @@ public final class Group {
       }
       pending.forgetDeleted(entry -> true);
       consumers.clear();
-      broker.budget().takeState(-BYTES);
+      broker.budget().state().take(-BYTES);
     }
   }
 }

@@ -223,7 +223,7 @@ final class ListQueues extends Timeout {
   private boolean isAbandoned(ListQueue queue) {
     queue.idleSweeps = queue.used ? 0 : queue.idleSweeps + 1;
     queue.used = false;
-    if (queue.idleSweeps < (broker.budget().isStateShort() ? 1 : IDLE_SWEEPS)) {
+    if (queue.idleSweeps < (broker.budget().state().isShort() ? 1 : IDLE_SWEEPS)) {
       return false;
     }
     queue.leases.detachIdle();

@@ -111,7 +111,7 @@ public final class ListTake<R> {
   public static <R> @Nullable R atOnce(ListAccess key, boolean left, int pops, Taker<R> taker) {
     var take = new ListTake<>(List.of(key), left, pops, taker, null, true);
     try {
-      return take.look(true);
+      return take.takeFromKeys(true);
     } finally {
       take.end();
     }
@@ -123,16 +123,16 @@ public final class ListTake<R> {
    * @param expired whether the time is up. The take then waits only for the journal or for memory.
    */
   public @Nullable R attempt(boolean expired) {
-    R reply = look(expired);
+    R reply = takeFromKeys(expired);
     if (reply == null && waits.isEmpty()) {
       taker.beforeWaiting();
       waits = keys.stream().map(one -> new KeyWait(lists, one.key, owner, taker::wake)).toList();
-      reply = look(expired);
+      reply = takeFromKeys(expired);
     }
     return reply;
   }
 
-  private @Nullable R look(boolean expired) {
+  private @Nullable R takeFromKeys(boolean expired) {
     boolean stalled = false;
     for (int i = taken.isEmpty() ? 0 : source; i < keys.size(); i++) {
       source = i;

@@ -315,7 +315,7 @@ public final class Streams {
         sweep(known);
       }
       byTopic.put(topic.name(), stream);
-      broker.budget().takeState(Stream.BYTES);
+      broker.budget().state().take(Stream.BYTES);
       sweep.schedule();
     }
     return stream;
@@ -325,7 +325,7 @@ public final class Streams {
     boolean deleted = stream.topic().deleted();
     stream.sweep();
     if (deleted && byTopic.remove(stream.topic().name(), stream)) {
-      broker.budget().takeState(-Stream.BYTES);
+      broker.budget().state().take(-Stream.BYTES);
     }
   }
 

@@ -58,7 +58,7 @@ final class CrowdedNames {
   /** Refuses a crowded name once the state has reached its reserve. */
   void check(String name) {
     MemoryBudget budget = registry.services().budget();
-    if (!budget.isStateInReserve() || name.startsWith("$")) {
+    if (!budget.state().isInReserve() || name.startsWith("$")) {
       return;
     }
     String prefix = parent(name);
@@ -73,17 +73,19 @@ final class CrowdedNames {
       last = prefix;
       countedNanos = now;
     }
-    throw budget.refuseState(
-        ("no memory for topic %s: there are more than %d like it; topics, subscriptions and"
-                + " sessions use %d of the %d bytes allowed, and the broker %d of %d;"
-                + " delete some, or raise memory_limit_bytes")
-            .formatted(
-                name,
-                MIN_SIBLINGS,
-                budget.stateBytes(),
-                budget.stateLimitBytes(),
-                budget.usedBytes(),
-                budget.limitBytes()));
+    throw budget
+        .state()
+        .refuse(
+            ("no memory for topic %s: there are more than %d like it; topics, subscriptions and"
+                    + " sessions use %d of the %d bytes allowed, and the broker %d of %d;"
+                    + " delete some, or raise memory_limit_bytes")
+                .formatted(
+                    name,
+                    MIN_SIBLINGS,
+                    budget.state().usedBytes(),
+                    budget.state().limitBytes(),
+                    budget.usedBytes(),
+                    budget.limitBytes()));
   }
 
   private static String parent(String name) {

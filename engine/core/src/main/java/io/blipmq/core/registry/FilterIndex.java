@@ -40,7 +40,7 @@ final class FilterIndex {
     boolean added =
         filters.computeIfAbsent(subscription, key -> ConcurrentHashMap.newKeySet(4)).add(filter);
     if (added) {
-      budget.takeState(bytes(filter), subscription.identity().passive());
+      budget.state().take(bytes(filter), subscription.identity().passive());
       readers.computeIfAbsent(filter, key -> ConcurrentHashMap.newKeySet(1)).add(subscription);
       shapes.add(filter);
     }
@@ -53,7 +53,7 @@ final class FilterIndex {
     if (left == null || !left.remove(filter)) {
       return false;
     }
-    budget.takeState(-bytes(filter), subscription.identity().passive());
+    budget.state().take(-bytes(filter), subscription.identity().passive());
     shapes.remove(filter);
     readers.computeIfPresent(
         filter,

@@ -157,9 +157,9 @@ public final class MemoryReclaimer implements Reclaimer {
 
   /** Logs the last step, refusal. Runs on the timer thread. */
   private void logRefusals() {
-    long refusals = budget.messageRefusals() + budget.finalStateRefusals();
+    long refusals = budget.messageRefusals() + budget.state().finalRefusals();
     long now = services.nanos();
-    boolean refusesState = budget.refusesState();
+    boolean refusesState = budget.state().isRefusing();
     if (refusals > loggedRefusals
         && (loggedRefusals == 0 || now - refusalNanos >= LOG_PERIOD_NANOS)) {
       LOG.warn(
@@ -205,7 +205,7 @@ public final class MemoryReclaimer implements Reclaimer {
       long fits = budget.ceilingBytes() - bytes;
       boolean paused = budget.usedBytes() <= pausedBytes && services.nanos() - pausedUntilNanos < 0;
       // Nothing gives way for a message that cannot fit beside the state.
-      if (budget.usedBytes() <= fits || paused || budget.fixedStateBytes() > fits) {
+      if (budget.usedBytes() <= fits || paused || budget.state().fixedBytes() > fits) {
         return;
       }
       current = null;

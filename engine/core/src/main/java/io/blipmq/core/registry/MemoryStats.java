@@ -62,7 +62,7 @@ public record MemoryStats(
       unacknowledged += new SubscriptionReport(subscription).heldBytes();
     }
     long delayed = registry.delayed().memoryBytes();
-    long rest = Math.max(0, budget.usedBytes() - messages - delayed - budget.stateBytes());
+    long rest = Math.max(0, budget.usedBytes() - messages - delayed - budget.state().usedBytes());
     // A large message is charged once, however many subscriptions hold it.
     unacknowledged = Math.min(unacknowledged, rest);
     Map<Holder, Long> held = new EnumMap<>(Holder.class);
@@ -70,7 +70,7 @@ public record MemoryStats(
     held.put(Holder.BACKLOG, messages - history);
     held.put(Holder.UNACKNOWLEDGED, unacknowledged);
     held.put(Holder.DELAYED, delayed);
-    held.put(Holder.STATE, budget.stateBytes());
+    held.put(Holder.STATE, budget.state().usedBytes());
     held.put(Holder.OTHER, rest - unacknowledged);
     Map<Step, Long> reclaimed = new EnumMap<>(Step.class);
     for (Step step : Step.values()) {
@@ -80,8 +80,8 @@ public record MemoryStats(
         held,
         reclaimed,
         budget.messageRefusals(),
-        budget.finalStateRefusals(),
-        budget.isStateShort() ? registry.crowdedNames().largest() : Optional.empty());
+        budget.state().finalRefusals(),
+        budget.state().isShort() ? registry.crowdedNames().largest() : Optional.empty());
   }
 
   public long heldBytes(Holder holder) {

@@ -40,12 +40,12 @@ final class PassiveReaders {
 
   /** Ends subscriptions while their memory is needed for state. */
   void makeRoomForState() {
-    evictWhile(budget::isOverdrawn);
+    evictWhile(budget.state()::isOverdrawn);
   }
 
   /** Ends subscriptions while their memory is needed for messages. */
   void makeRoomForMessages() {
-    evictWhile(budget::hasLentTooMuch);
+    evictWhile(budget.state()::hasLentTooMuch);
   }
 
   private void evictWhile(BooleanSupplier needed) {

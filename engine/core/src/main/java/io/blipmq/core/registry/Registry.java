@@ -259,7 +259,7 @@ public final class Registry {
   void reclaimFromPassiveReaders() {
     try {
       // A publisher may hold a lock that the holder of the registry lock is waiting for.
-      if (services.budget().hasLentTooMuch()
+      if (services.budget().state().hasLentTooMuch()
           && registryLock.tryLock(RECLAIM_PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
         Callbacks.unlockAfter(
             registryLock,
@@ -311,7 +311,8 @@ public final class Registry {
           return subscriptions.create(pattern, group, options, settings, passive);
         };
     boolean unread = topics.awaitsReader(pattern);
-    return expiry.withRoomToSpare(unread ? () -> services.budget().overdraw(create) : create);
+    return expiry.withRoomToSpare(
+        unread ? () -> services.budget().state().overdraw(create) : create);
   }
 
   /** Wakes the dormant topics that a new subscription will read. */
@@ -470,7 +471,7 @@ public final class Registry {
   private void refuseNewConsumer(Optional<Subscription> existing) {
     refuseIfClosed();
     if (existing.isEmpty() || existing.get().hasConsumers()) {
-      services.budget().checkConsumer(Subscription.CONSUMER_BYTES);
+      services.budget().state().checkConsumer(Subscription.CONSUMER_BYTES);
     }
   }
 

@@ -63,26 +63,26 @@ final class RemovedTopics {
     }
     var entry = new Entry(topic, removal, whole);
     entries.add(entry);
-    budget.takeState(entry.bytes());
+    budget.state().take(entry.bytes());
     while (entries.size() > maxEntries()) {
       Entry oldest = entries.remove();
-      budget.takeState(-oldest.bytes());
+      budget.state().take(-oldest.bytes());
       forgotten = Math.max(forgotten, oldest.removal().arrival());
     }
   }
 
   /** With little memory, the topics that exist matter more. */
   private long maxEntries() {
-    return Math.min(MAX_ENTRIES, budget.stateLimitBytes() / (64 * ENTRY_BYTES));
+    return Math.min(MAX_ENTRIES, budget.state().limitBytes() / (64 * ENTRY_BYTES));
   }
 
   void addLoss(String pattern, long arrival) {
     if (losses.putLast(pattern, arrival) == null) {
-      budget.takeState(ENTRY_BYTES + MemoryBudget.textBytes(pattern));
+      budget.state().take(ENTRY_BYTES + MemoryBudget.textBytes(pattern));
     }
     while (losses.size() > maxEntries()) {
       Map.Entry<String, Long> oldest = losses.pollFirstEntry();
-      budget.takeState(-ENTRY_BYTES - MemoryBudget.textBytes(oldest.getKey()));
+      budget.state().take(-ENTRY_BYTES - MemoryBudget.textBytes(oldest.getKey()));
       forgotten = Math.max(forgotten, oldest.getValue());
     }
   }

@@ -125,7 +125,7 @@ public final class SubscriptionRegistry {
 
   private void checkMemory(long bytes, List<BrokerTopic> topics, String what, boolean passive) {
     long cursors = topics.stream().mapToLong(topic -> topic.partitions().size()).sum();
-    services.budget().checkState(bytes + cursors * Subscription.CURSOR_BYTES, what, passive);
+    services.budget().state().check(bytes + cursors * Subscription.CURSOR_BYTES, what, passive);
   }
 
   private static long bytes(Subscription.Identity identity) {
@@ -138,7 +138,7 @@ public final class SubscriptionRegistry {
     Subscription subscription = new Subscription(identity, settings, services, deadLetters);
     subscription.journal().storeAttemptsIn(attempts);
     serials.reach(identity.serial());
-    services.budget().takeState(bytes(identity), identity.passive());
+    services.budget().state().take(bytes(identity), identity.passive());
     services.budget().take(subscription.times == null ? 0 : TIMES_BYTES);
     byId.put(subscription.id(), subscription);
     identity.group().ifPresent(name -> named.put(new Name(identity.pattern(), name), subscription));
@@ -257,7 +257,7 @@ public final class SubscriptionRegistry {
     log.ifPresent(RetryingLog::refuseIfOwed);
     long more = FILTER_COPIES * (MemoryBudget.textBytes(filter) - MemoryBudget.textBytes(before));
     if (more > 0) {
-      services.budget().checkState(more, "the filter of group " + group.name());
+      services.budget().state().check(more, "the filter of group " + group.name());
     }
     replaceFilter(group, filter);
     record(group, new LogRecord.MessageFilterChanged(group.id(), filter));
@@ -266,7 +266,7 @@ public final class SubscriptionRegistry {
   private void replaceFilter(Subscription group, String filter) {
     long before = bytes(group.identity());
     group.declareFilter(filter);
-    services.budget().takeState(bytes(group.identity()) - before);
+    services.budget().state().take(bytes(group.identity()) - before);
   }
 
   private static LogRecord altered(Subscription subscription) {
@@ -284,7 +284,10 @@ public final class SubscriptionRegistry {
     if (!byId.remove(subscription.id(), subscription)) {
       return false;
     }
-    services.budget().takeState(-bytes(subscription.identity()), subscription.identity().passive());
+    services
+        .budget()
+        .state()
+        .take(-bytes(subscription.identity()), subscription.identity().passive());
     services.budget().release(subscription.times == null ? 0 : TIMES_BYTES);
     filters.forget(subscription);
     removals.forget(subscription);

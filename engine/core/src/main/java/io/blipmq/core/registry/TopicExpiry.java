@@ -9,8 +9,8 @@ import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.DropReason;
-import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.StateBudget;
 import io.blipmq.core.topic.TopicContents;
 import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.table.Table;
@@ -74,7 +74,7 @@ public final class TopicExpiry {
   private final Registry registry;
   private final RegistryConfig config;
   private final TopicRegistry topics;
-  private final MemoryBudget budget;
+  private final StateBudget budget;
   private final Optional<RetryingLog> log;
   private final Table retained;
   private final Queue<Watched> watched = new ArrayDeque<>();
@@ -116,7 +116,7 @@ public final class TopicExpiry {
     this.registry = registry;
     this.config = config;
     this.topics = registry.topics();
-    this.budget = registry.services().budget();
+    this.budget = registry.services().budget().state();
     this.log = log;
     this.retained = registry.tables().table(Tables.RETAINED);
   }
@@ -155,7 +155,7 @@ public final class TopicExpiry {
 
   /** Frees a little memory for state if it is short. Cheap; called before state is added. */
   public void makeRoom() {
-    for (int i = 0; i < TURNS_PER_NEW_TOPIC && budget.isStateShort(); i++) {
+    for (int i = 0; i < TURNS_PER_NEW_TOPIC && budget.isShort(); i++) {
       turn(Urgency.SHORT);
     }
     registry.passiveReaders().makeRoomForState();
@@ -163,8 +163,8 @@ public final class TopicExpiry {
 
   /** Deletes the oldest dormant topics, if that is allowed; returns whether it has deleted any. */
   private boolean evictDormant(long targetBytes) {
-    long before = budget.stateBytes();
-    while (budget.stateBytes() > targetBytes && !recovering && mayRemoveNow()) {
+    long before = budget.usedBytes();
+    while (budget.usedBytes() > targetBytes && !recovering && mayRemoveNow()) {
       DormantTopic oldest = evictable.poll();
       if (oldest == null) {
         break;
@@ -173,7 +173,7 @@ public final class TopicExpiry {
         dropHistory(oldest, oldest.next());
       }
     }
-    return budget.stateBytes() < before;
+    return budget.usedBytes() < before;
   }
 
   /** Runs an action that adds state. If memory is short, deletes idle topics and retries. */
@@ -184,15 +184,13 @@ public final class TopicExpiry {
   private <T> T retryWithRoom(Supplier<T> add) {
     makeRoom();
     while (true) {
-      long before = budget.stateBytes();
-      long refusals = budget.stateRefusals();
+      long before = budget.usedBytes();
+      long refusals = budget.refusals();
       try {
         return add.get();
       } catch (BlipException.QueueFull e) {
         // Retry only if the search freed more than the failed attempt itself had created or woken.
-        if (budget.stateRefusals() == refusals
-            || !search(before)
-            || budget.stateBytes() >= before) {
+        if (budget.refusals() == refusals || !search(before) || budget.usedBytes() >= before) {
           throw e;
         }
       }
@@ -206,11 +204,11 @@ public final class TopicExpiry {
 
   private BrokerTopic retryWithoutPassiveReaders(Supplier<BrokerTopic> create) {
     while (true) {
-      long refusals = budget.stateRefusals();
+      long refusals = budget.refusals();
       try {
         return retryWithRoom(create);
       } catch (BlipException.QueueFull e) {
-        if (budget.stateRefusals() == refusals
+        if (budget.refusals() == refusals
             || !registry.passiveReaders().evictHalf(cursor -> isExpendable(cursor.brokerTopic()))) {
           throw e;
         }
@@ -231,8 +229,8 @@ public final class TopicExpiry {
   <T> T withRoomToSpare(Supplier<T> add) {
     T added = withRoom(add);
     makeRoom();
-    if (budget.isStateFull()) {
-      search(budget.stateBytes());
+    if (budget.isFull()) {
+      search(budget.usedBytes());
     }
     return added;
   }
@@ -245,9 +243,9 @@ public final class TopicExpiry {
     if (millis() < nextSearchMillis) {
       return false;
     }
-    long target = Math.min(before, budget.stateBytes()) - budget.stateLimitBytes() / 8;
+    long target = Math.min(before, budget.usedBytes()) - budget.limitBytes() / 8;
     boolean freed = false;
-    for (long left = 2L * watched.size(); left > 0 && budget.stateBytes() > target; left--) {
+    for (long left = 2L * watched.size(); left > 0 && budget.usedBytes() > target; left--) {
       freed |= turn(Urgency.FULL);
     }
     freed |= evictDormant(target);
@@ -268,7 +266,7 @@ public final class TopicExpiry {
           return Math.min(TURNS_PER_ROUND, watched.size());
         });
     for (int i = 0; i < turns; i++) {
-      registry.locked(() -> turn(budget.isStateFull() ? Urgency.FULL : Urgency.NONE));
+      registry.locked(() -> turn(budget.isFull() ? Urgency.FULL : Urgency.NONE));
     }
     turns = registry.locked(() -> Math.min(TURNS_PER_ROUND, dormant.size()));
     for (int i = 0; i < turns; i++) {
@@ -299,7 +297,7 @@ public final class TopicExpiry {
       return false;
     }
     try {
-      return mayRemoveNow() && look(next, urgency);
+      return mayRemoveNow() && expireIfDue(next, urgency);
     } finally {
       if (!next.topic.deleted()) {
         watched.add(next);
@@ -311,7 +309,7 @@ public final class TopicExpiry {
     return !registry.isShuttingDown() && log.map(RetryingLog::keepsUp).orElse(true);
   }
 
-  private boolean look(Watched one, Urgency urgency) {
+  private boolean expireIfDue(Watched one, Urgency urgency) {
     BrokerTopic topic = one.topic;
     Partition partition = partition(topic);
     long end = partition.visible();
@@ -330,7 +328,7 @@ public final class TopicExpiry {
     }
     // System topics never go early: they include the audit trail, which no client may push out.
     boolean sooner =
-        (urgency != Urgency.NONE || budget.isStateShort())
+        (urgency != Urgency.NONE || budget.isShort())
             && !topic.name().startsWith(TopicRegistry.SYSTEM);
     TopicContents contents = partition.contents();
     boolean gone =
@@ -364,7 +362,7 @@ public final class TopicExpiry {
 
   /** Stores the read marks, because after a restart the topic would otherwise count as unread. */
   private void recordRead(Watched one) {
-    if (!one.readRecorded && !recovering && budget.stateBytes() > budget.stateLimitBytes() / 4) {
+    if (!one.readRecorded && !recovering && budget.usedBytes() > budget.limitBytes() / 4) {
       one.readRecorded = true;
       log.ifPresent(to ->
           partition(one.topic)

@@ -89,8 +89,9 @@ public final class TopicRegistry {
    */
   private @Nullable TopicEntry refuseIfOverdrawn(@Nullable TopicEntry entry) {
     MemoryBudget budget = services.budget();
-    if (entry instanceof DormantTopic && budget.stateBytes() > budget.overdraftBytes()) {
-      budget.checkState(PARTITION_BYTES, "topic " + entry.name());
+    if (entry instanceof DormantTopic
+        && budget.state().usedBytes() > budget.state().overdraftBytes()) {
+      budget.state().check(PARTITION_BYTES, "topic " + entry.name());
     }
     return entry;
   }
@@ -234,6 +235,7 @@ public final class TopicRegistry {
         options.partitions() * readers.stream().filter(one -> !one.identity().passive()).count();
     services
         .budget()
+        .state()
         .checkContent(
             bytes(name, options.partitions()) + cursors * Subscription.CURSOR_BYTES,
             "topic " + name);
@@ -255,7 +257,7 @@ public final class TopicRegistry {
 
   /** Adds a topic to a reader, or ends a passive one if there is no memory to lend it. */
   private void follow(Subscription reader, BrokerTopic topic, StartPosition start) {
-    if (reader.identity().passive() && services.budget().isOverdrawn()) {
+    if (reader.identity().passive() && services.budget().state().isOverdrawn()) {
       registry.passiveReaders().evict(reader);
     } else {
       reader.addTopic(topic, start);
@@ -334,7 +336,8 @@ public final class TopicRegistry {
       long bytes = count * (PARTITION_BYTES - DORMANT_BYTES + Subscription.CURSOR_BYTES);
       services
           .budget()
-          .checkState(bytes, "the " + Plural.plain(count, "unread topic") + " of " + pattern);
+          .state()
+          .check(bytes, "the " + Plural.plain(count, "unread topic") + " of " + pattern);
     }
   }
 
@@ -410,7 +413,7 @@ public final class TopicRegistry {
 
   /** Adds a topic, or swaps its awake and dormant forms; a lookup by id always finds one form. */
   private void put(TopicEntry entry) {
-    services.budget().takeState(bytes(entry));
+    services.budget().state().take(bytes(entry));
     system.addAndGet(entry.name().startsWith(SYSTEM) ? 1 : 0);
     TopicEntry before = byId.put(entry.id(), entry);
     sorted.put(entry.name(), entry);
@@ -431,7 +434,7 @@ public final class TopicRegistry {
       }
     }
     system.addAndGet(entry.name().startsWith(SYSTEM) ? -1 : 0);
-    services.budget().takeState(-bytes(entry));
+    services.budget().state().take(-bytes(entry));
   }
 
   public DelayStore delayed() {

@@ -95,14 +95,14 @@ final class OutOfTurnPropertyTest {
   void settledRangesCountAsState() {
     Engine engine = Engine.journaled();
     GroupAccess group = group(engine);
-    long before = engine.broker.budget().stateBytes();
+    long before = engine.broker.budget().state().usedBytes();
     for (int i = 0; i < 2_048; i += 2) {
       engine.publish("t", "kept");
       engine.publish("t", "gone");
       group.discardWaiting(i + 1, i + 2);
     }
-    assertThat(engine.broker.budget().stateBytes() - before).isEqualTo(1_024 * 96);
+    assertThat(engine.broker.budget().state().usedBytes() - before).isEqualTo(1_024 * 96);
     group.discardWaiting(0, 2_048);
-    assertThat(engine.broker.budget().stateBytes()).isEqualTo(before);
+    assertThat(engine.broker.budget().state().usedBytes()).isEqualTo(before);
   }
 }

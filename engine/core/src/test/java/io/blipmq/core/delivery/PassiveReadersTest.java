@@ -168,14 +168,14 @@ final class PassiveReadersTest {
       } catch (BlipException.QueueFull e) {
         return topics;
       }
-      assertThat(budget.stateBytes()).isLessThan(budget.overdraftBytes() + 50_000);
+      assertThat(budget.state().usedBytes()).isLessThan(budget.state().overdraftBytes() + 50_000);
     }
   }
 
   @Test
   void aStalledReaderKeepsNoIdleTopicFromMakingRoom() {
     MemoryBudget budget = engine.broker.budget();
-    budget.takeState(budget.stateLimitBytes() - 100_000);
+    budget.state().take(budget.state().limitBytes() - 100_000);
     follow("t/+", REPLAY);
     for (int i = 0; i < 500; i++) {
       engine.publish("t/" + i, Engine.qos0("x")).confirmed();

@@ -265,7 +265,8 @@ class MemoryReclaimerTest {
   @Test
   void oneTimeTopicsAreRefusedBeforeANewDevice() {
     int topics = scan(100_000);
-    assertThat(engine.broker.budget().stateBytes()).isBetween(LIMIT / 2 / 100 * 96L, LIMIT / 2L);
+    assertThat(engine.broker.budget().state().usedBytes())
+        .isBetween(LIMIT / 2 / 100 * 96L, LIMIT / 2L);
     addDevice("lamp");
     assertThat(findings())
         .filteredOn(one -> one.code().equals("state-full"))

@@ -238,7 +238,7 @@ class TopicExpiryTest {
       engine.setReader("session", "#");
 
       engine.broker.table("sessions").put("one", Message.of(new byte[4_000]), Table.NOBODY);
-      assertThat(engine.broker.budget().isStateFull()).as("%d topics", topics).isFalse();
+      assertThat(engine.broker.budget().state().isFull()).as("%d topics", topics).isFalse();
     }
   }
 
@@ -302,7 +302,8 @@ class TopicExpiryTest {
     useOnce(1_400, QoS.AT_LEAST_ONCE);
     restart(how);
 
-    assertThat(engine.broker.budget().stateBytes()).isLessThan(config.memoryLimitBytes() / 2);
+    assertThat(engine.broker.budget().state().usedBytes())
+        .isLessThan(config.memoryLimitBytes() / 2);
     assertThat(engine.broker.stats().topics()).isEqualTo(1_400);
     assertThat(engine.broker.admin(LocalCaller.PROGRAM).list())
         .hasSize(1_400)
@@ -365,7 +366,7 @@ class TopicExpiryTest {
             () -> IntStream.range(0, 1_400).forEach(i -> engine.publish("reply/" + i, later)))
         .isInstanceOf(BlipException.QueueFull.class);
 
-    assertThat(engine.broker.budget().stateBytes()).isLessThan(600 << 10);
+    assertThat(engine.broker.budget().state().usedBytes()).isLessThan(600 << 10);
   }
 
   @Test
@@ -435,7 +436,7 @@ class TopicExpiryTest {
         .isInstanceOf(BlipException.QueueFull.class);
     // Leaves room for a topic, but not for its group as well, which is too large for the reserve.
     String filter = "key == '" + "x".repeat(4_000) + "'";
-    engine.broker.budget().takeState(-1_500);
+    engine.broker.budget().state().take(-1_500);
     time.advance(Duration.ofSeconds(1));
 
     assertThatThrownBy(() -> engine.reader("new", SubscribeOptions.group("g").withFilter(filter)))

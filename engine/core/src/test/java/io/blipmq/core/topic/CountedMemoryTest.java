@@ -84,7 +84,7 @@ final class CountedMemoryTest {
 
   private static long beyondState(Engine engine) {
     engine.advance(Duration.ofSeconds(2));
-    return engine.broker.budget().usedBytes() - engine.broker.budget().stateBytes();
+    return engine.broker.budget().usedBytes() - engine.broker.budget().state().usedBytes();
   }
 
   @Test

@@ -197,7 +197,7 @@ public final class MemoryWorkload implements SimulationWorkload {
     try {
       var visitor = world.broker().access(SimulationVisitor.PASSIVE);
       var replay = SubscribeOptions.unnamed().from(StartPosition.earliest());
-      for (int i = random.nextInt(MAX_PAGES); i > 0 && !budget.isStateShort(); i--) {
+      for (int i = random.nextInt(MAX_PAGES); i > 0 && !budget.state().isShort(); i--) {
         pages.add(visitor.subscribe("memory/#", replay, () -> {}));
       }
       world.finishReads();

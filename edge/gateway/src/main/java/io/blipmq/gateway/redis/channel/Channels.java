@@ -167,12 +167,12 @@ public final class Channels {
   void add(BrokerAccess checked, Subscriber subscriber, Kind kind, Set<String> names) {
     long bytes = names.stream().mapToLong(Channels::bytes).sum();
     locked(() -> {
-      broker.budget().checkState(bytes, "a subscription to a channel");
+      broker.budget().state().check(bytes, "a subscription to a channel");
       if (reader == null && !names.isEmpty()) {
         reader = openReader(checked);
       }
       catchUp();
-      broker.budget().takeState(bytes);
+      broker.budget().state().take(bytes);
       for (String name : names) {
         of(kind).computeIfAbsent(name, absent -> new LinkedHashSet<>()).add(subscriber);
       }
@@ -194,7 +194,7 @@ public final class Channels {
         Set<Subscriber> listeners = of(kind).get(name);
         if (listeners != null && listeners.remove(subscriber)) {
           subscriptions--;
-          broker.budget().takeState(-bytes(name));
+          broker.budget().state().take(-bytes(name));
           if (listeners.isEmpty()) {
             of(kind).remove(name);
           }

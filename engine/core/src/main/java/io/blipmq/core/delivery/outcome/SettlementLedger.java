@@ -136,7 +136,7 @@ public final class SettlementLedger {
   private void countRanges(int ranges) {
     int rounded = ranges - ranges % RANGES_COUNTED_TOGETHER;
     if (rounded != countedRanges) {
-      budget.takeState((rounded - countedRanges) * RANGE_BYTES);
+      budget.state().take((rounded - countedRanges) * RANGE_BYTES);
       countedRanges = rounded;
     }
   }

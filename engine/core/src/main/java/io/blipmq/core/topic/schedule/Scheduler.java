@@ -71,7 +71,7 @@ public final class Scheduler {
       RunningSchedule existing = running.get(name);
       Definition before = existing == null ? null : existing.definition();
       if (before == null) {
-        services.budget().checkState(RUNNING_BYTES, "schedule " + name);
+        services.budget().state().check(RUNNING_BYTES, "schedule " + name);
       } else if (before.schedule().equals(schedule)) {
         return false;
       }
@@ -122,7 +122,7 @@ public final class Scheduler {
       RunningSchedule removed = running.remove(name);
       if (removed != null) {
         removed.stop();
-        services.budget().takeState(-RUNNING_BYTES);
+        services.budget().state().take(-RUNNING_BYTES);
       }
       store.progress().remove(name, Table.NOBODY);
       if (store.isPaused(name)) {
@@ -191,7 +191,7 @@ public final class Scheduler {
     if (schedule == null) {
       schedule = new RunningSchedule(definition, services, store, topics);
       running.put(name, schedule);
-      services.budget().takeState(RUNNING_BYTES);
+      services.budget().state().take(RUNNING_BYTES);
     }
     schedule.run(definition);
   }

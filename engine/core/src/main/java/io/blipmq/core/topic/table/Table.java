@@ -64,9 +64,9 @@ public final class Table {
     Message before = entries.get(key);
     long more = cost(key, value) - (before == null ? 0 : cost(key, before));
     if (more > ENTRY_BYTES && isRetained()) {
-      services.budget().checkContent(more, "an entry of " + name);
+      services.budget().state().checkContent(more, "an entry of " + name);
     } else if (more > ENTRY_BYTES) {
-      services.budget().checkState(more, "an entry of " + name);
+      services.budget().state().check(more, "an entry of " + name);
     }
     take(more);
     entries.put(key, value);
@@ -111,9 +111,9 @@ public final class Table {
 
   private void take(long bytes) {
     if (isRetained()) {
-      services.budget().takeRetained(bytes);
+      services.budget().state().takeRetained(bytes);
     } else {
-      services.budget().takeState(bytes);
+      services.budget().state().take(bytes);
     }
   }
 

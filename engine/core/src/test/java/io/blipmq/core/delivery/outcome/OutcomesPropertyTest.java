@@ -17,7 +17,7 @@ class OutcomesPropertyTest {
   private static final int OFFSETS = 5_000;
 
   private static Outcomes outcomes() {
-    return new Outcomes(new MemoryBudget(1 << 30), true);
+    return new Outcomes(new MemoryBudget(1 << 30, 0), true);
   }
 
   private static void replay(Outcomes into, OutcomeUpdate update) {
@@ -75,7 +75,7 @@ class OutcomesPropertyTest {
   @Test
   void memoryIsBoundedAndNothingForgottenCountsAsAcknowledged() {
     for (long gap : new long[] {2, 700, 50_000}) {
-      var budget = new MemoryBudget(160_000);
+      var budget = new MemoryBudget(160_000, 0);
       var outcomes = new Outcomes(budget, true);
       LongStream.range(0, 20_000)
           .forEach(i -> outcomes.set(i * gap, i * gap + 1, Outcome.FILTERED));

@@ -230,13 +230,13 @@ class SchedulesTest {
   @Test
   void aDeletedScheduleStaysDeletedAndGivesItsMemoryBack() {
     engine.publish("jobs", Engine.qos0("makes the topic"));
-    long before = engine.broker.budget().stateBytes();
+    long before = engine.broker.budget().state().usedBytes();
     declare(MINUTELY);
     run(Duration.ofSeconds(70));
 
     assertThat(change(schedules -> schedules.delete("m"))).isTrue();
 
-    assertThat(engine.broker.budget().stateBytes()).isEqualTo(before);
+    assertThat(engine.broker.budget().state().usedBytes()).isEqualTo(before);
     run(Duration.ofMinutes(2));
     restart(log.crash(0), Duration.ofMinutes(2));
     catchUp();

@@ -62,7 +62,7 @@ class SmallMemoryTest {
     Engine small = Engine.on(SMALL, log.crash(0));
     Table retained = small.broker.table(Tables.RETAINED);
     assertThat(retained.entries()).hasSize(pictures);
-    assertThat(small.broker.budget().stateBytes()).isGreaterThan(SMALL.memoryLimitBytes());
+    assertThat(small.broker.budget().state().usedBytes()).isGreaterThan(SMALL.memoryLimitBytes());
     small.broker.table("sessions").put("viewer", Message.of(new byte[500]), Table.NOBODY);
     Engine.Reader viewer = small.setReader("viewer", "#");
     Engine.Reader group = small.reader("t", SubscribeOptions.group("g"));
