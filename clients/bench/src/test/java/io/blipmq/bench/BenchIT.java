@@ -68,7 +68,7 @@ final class BenchIT {
   }
 
   @Test
-  void whatIsSentToWarmUpIsNotMeasured() throws Exception {
+  void warmUpMessagesAreNotMeasured() throws Exception {
     Plan.Flow flow = new Plan.Flow(500, Duration.ZERO, 0, 100, Duration.ofMillis(50));
 
     complete(run(new Plan.Shape(1, 1, 1, 16, 0), flow), 500, 1);
@@ -106,7 +106,7 @@ final class BenchIT {
   }
 
   @Test
-  void whatTheBrokerRefusesIsNoLostConnection() {
+  void aRefusalDoesNotCountAsALostConnection() {
     for (int qos = 0; qos <= 1; qos++) {
       Plan.Shape shape = new Plan.Shape(2, 1, 1, BenchedBroker.LARGEST_MESSAGE + 1, qos);
       assertThatThrownBy(() -> Bench.run(PlanTest.plan(broker.uri("blip"), shape, 100, 1), _ -> {}))

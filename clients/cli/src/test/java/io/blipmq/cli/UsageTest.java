@@ -266,7 +266,7 @@ final class UsageTest {
     "SHUTTING_DOWN,1,words",
     "INVALID_REQUEST,2,words"
   })
-  void whatTheBrokerRefusesEndsWithItsExitCode(String code, int expected, String hint) {
+  void aRefusedCommandEndsWithItsExitCode(String code, int expected, String hint) {
     Run run = Run.connecting(_ -> refuse(code));
 
     assertThat(run.exit("topics")).isEqualTo(expected);

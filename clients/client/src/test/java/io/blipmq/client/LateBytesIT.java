@@ -82,7 +82,7 @@ final class LateBytesIT {
   }
 
   @Test
-  void whatAnEarlierConnectionBringsLateDoesNotFollowNewerMessages() throws Exception {
+  void lateMessagesOfAnEarlierConnectionDoNotFollowNewerOnes() throws Exception {
     try (LoopbackBroker broker = LoopbackBroker.inMemory();
         ServerSocket proxy = listen()) {
       var connecting = connect(proxy, ClientConfig.defaults());

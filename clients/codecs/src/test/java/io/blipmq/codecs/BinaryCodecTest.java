@@ -102,7 +102,7 @@ final class BinaryCodecTest {
   }
 
   @Test
-  void whatHasNoDefaultMustBeThere() {
+  void aFieldWithoutADefaultIsRequired() {
     Order order = new Order("A7", 5, List.of());
     assertThatThrownBy(() -> reread(orders, order, Codec.binary(StricterOrder.class)))
         .isInstanceOf(MalformedPayloadException.class)
@@ -158,7 +158,7 @@ final class BinaryCodecTest {
   }
 
   @Test
-  void whatCannotBeWrittenIsNamed() {
+  void theErrorNamesAnUnwritableValue() {
     record Dated(Date date) {}
     record Generic<G>(G value) {}
     assertThatThrownBy(() -> Codec.binary(Dated.class))

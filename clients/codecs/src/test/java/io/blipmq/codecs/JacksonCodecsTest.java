@@ -25,7 +25,7 @@ final class JacksonCodecsTest {
   record Parcel(String trackingNumber, int grams) {}
 
   @Test
-  void whatTheReaderDoesNotKnowIsSkipped() {
+  void unknownFieldsAreSkipped() {
     assertThat(
             read(Codec.json(Parcel.class), "{\"trackingNumber\":\"A\",\"grams\":5,\"color\":[1]}"))
         .isEqualTo(new Parcel("A", 5));
@@ -42,7 +42,7 @@ final class JacksonCodecsTest {
         "`{\"trackingNumber\":\"A\",\"grams\":\"many\"}`",
         "`{\"trackingNumber\":\"A\",\"grams\":99999999999}`"
       })
-  void whatIsNoParcelIsRefused(String json) {
+  void aPayloadOfAnotherTypeIsRefused(String json) {
     assertThatThrownBy(() -> read(Codec.json(Parcel.class), json))
         .isInstanceOf(MalformedPayloadException.class);
   }

@@ -87,7 +87,7 @@ final class MessagePackTest {
   }
 
   @Test
-  void whatOthersWrite() {
+  void decodesTheEncodingsOfOtherWriters() {
     assertThat(decode(ANY, "ca3fc00000")).isEqualTo(1.5f);
     assertThat(decode(ANY, "dd00000002c3c2")).isEqualTo(List.of(true, false));
     assertThat(decode(ANY, "8105a178")).isEqualTo(Map.of("5", "x"));

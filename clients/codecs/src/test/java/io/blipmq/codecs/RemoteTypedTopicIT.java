@@ -53,7 +53,7 @@ final class RemoteTypedTopicIT extends TypedTopicContract {
   }
 
   @Test
-  void whatCameByHttpIsReadAsItsContentTypeSays() throws Exception {
+  void anHttpMessageIsDecodedByItsContentType() throws Exception {
     try (TypedConsumer<Order> reader =
             blip().topic("orders", Codec.binary(Order.class)).subscribe();
         HttpClient http = HttpClient.newHttpClient()) {
@@ -76,7 +76,7 @@ final class RemoteTypedTopicIT extends TypedTopicContract {
   }
 
   @Test
-  void whatAnEmbeddedBrokerWroteTheDaemonServes(@TempDir Path folder) throws Exception {
+  void theDaemonServesTheMessagesOfAnEmbeddedBroker(@TempDir Path folder) throws Exception {
     Format<Order> format =
         Format.of(Codec.binary(Order.class))
             .with(Compression.zstd().withThresholdBytes(0))

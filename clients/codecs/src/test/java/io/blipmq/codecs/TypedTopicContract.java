@@ -258,7 +258,7 @@ abstract class TypedTopicContract {
   }
 
   @Test
-  void whatIsEncryptedIsReadWithTheKeyOnly() throws Exception {
+  void anEncryptedMessageIsReadOnlyWithTheKey() throws Exception {
     AesGcm right = new AesGcm(new byte[32]);
     AesGcm wrong = new AesGcm("another key that is not so zero!".getBytes(StandardCharsets.UTF_8));
     TypedTopic<Order> secret = orders.with(Compression.zstd(), right);
@@ -307,7 +307,7 @@ abstract class TypedTopicContract {
   }
 
   @Test
-  void whatCannotBeReadIsNotWhatAPredicateWanted() throws Exception {
+  void anUnreadableMessageDoesNotMatchAPredicate() throws Exception {
     try (TypedConsumer<Order> billing = orders.subscribe("billing")) {
       blip.topic("orders").publish("no order");
       orders.publish(Order.of("a"));

@@ -220,7 +220,7 @@ final class HttpConnectionIT {
 
   @ParameterizedTest
   @org.junit.jupiter.params.provider.MethodSource("garbage")
-  void whatIsNoHttpIsAnsweredAndEndsItsConnection(String text) {
+  void aMalformedRequestIsAnsweredAndEndsItsConnection(String text) {
     try (RawHttp raw = connect()) {
       raw.send(text);
       assertThat(raw.status()).isIn(400, 414, 431);

@@ -90,7 +90,7 @@ final class HttpMessagesIT {
   }
 
   @Test
-  void whatTheNativeProtocolPublishesComesOutWithAllItHas() {
+  void aNativeMessageArrivesWithAllItsFields() {
     try (Peer peer = Peer.pushed(server.port())) {
       Message message =
           Message.builder(new byte[] {(byte) 0xFF, 0}).key("ü").header("Kind", "x\n\"").build();
@@ -285,7 +285,7 @@ final class HttpMessagesIT {
   }
 
   @Test
-  void whatIsNotAcknowledgedInTimeComesAgainAndItsConsumerEnds() {
+  void anAckTimeoutRedeliversTheMessageAndEndsItsConsumer() {
     group();
     http.post(T + "/messages", "a").expect(200);
     assertThat(fetch("&ack_deadline_ms=1000")).hasSize(1);
@@ -297,7 +297,7 @@ final class HttpMessagesIT {
   }
 
   @Test
-  void whatIsTakenBackLetsItsConsumerGoWithoutWaiting() {
+  void aRevokedDeliveryEndsItsConsumerWithoutWaiting() {
     group();
     http.post(T + "/messages", "a").expect(200);
     http.post(T + "/messages", "b").expect(200);
@@ -316,7 +316,7 @@ final class HttpMessagesIT {
   }
 
   @Test
-  void whatIsGivenBackComesAgainAtOnceLaterOrNever() {
+  void aReturnedMessageIsRedeliveredAtOnceLaterOrNever() {
     group();
     http.post(T + "/messages", "a").expect(200);
     List<String> first = http.post(T + "/receive?group=g&wait=20s", "").receipts();

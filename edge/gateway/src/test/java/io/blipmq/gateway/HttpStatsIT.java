@@ -39,7 +39,7 @@ final class HttpStatsIT {
   }
 
   @Test
-  void whatWasDroppedIsCountedByItsReason() {
+  void droppedMessagesAreCountedByReason() {
     http.send("PUT", "/api/v1/topics/t", "{\"retention\":{\"messages\":2}}").expect(200);
     http.send("PUT", "/api/v1/topics/t/groups/g", "").expect(204);
     for (int i = 0; i < 5; i++) {

@@ -240,7 +240,7 @@ final class JsonLinesConversationIT {
   }
 
   @Test
-  void whatTheCacheHasPushedOutDoesNotComeBackWhenSomethingIsTaken() {
+  void anEvictedMessageDoesNotReturnToTheCacheWhenAnotherIsTaken() {
     try (RunningGateway small =
             RunningGateway.start(
                 config -> config.withLimits(Configs.with(config.limits(), "cachedMessages", 2)));

@@ -47,7 +47,7 @@ final class MqttAbsentIT {
   }
 
   @Test
-  void whatAFilterOfQos1MatchesWaitsAllTheSame() {
+  void aMessageThatMatchesAQos1FilterStillWaits() {
     garage().subscribe("#", "00").subscribe("alarm/+", "01").disconnect();
     Awaitility.await().until(() -> gateway.broker().filters("garage").size() == 1);
     home().publish("cmnd/door", "old").publish("alarm/fire", "kept");

@@ -160,7 +160,7 @@ final class MqttConversationIT {
   @DisplayName(
       "[MQTT-3.3.4-2], [MQTT-3.3.4-4], [3.1.1: MQTT-3.3.5-1] overlapping filters: one message, the"
           + " highest QoS, all identifiers")
-  void whatSeveralFiltersMatchComesOnce() {
+  void aMessageThatMatchesSeveralFiltersArrivesOnce() {
     MqttPeer reader =
         MqttPeer.five(port, "r").subscribe("a/#", "00", "0b03").subscribe("a/b", "01", "0b07");
     MqttPeer.five(port, "w").publish("a/b", "x");

@@ -215,7 +215,7 @@ final class MqttPermissionsIT {
   // ---- sessions that come back
 
   @Test
-  void whatWaitedForAnotherKeyIsNotDelivered() {
+  void messagesQueuedForAnotherKeyAreNotDelivered() {
     lose(lasting("all").subscribe("#", "01"));
     reader.publish("in/a", "hidden").publish("out/a", "seen").publish("in/b", "hidden");
     MqttPeer some = lasting("operator").message(0x32, "out/a", 1, "seen");
@@ -232,7 +232,7 @@ final class MqttPermissionsIT {
   }
 
   @Test
-  void whatWasUnderWayIsNotSentAgain() {
+  void inFlightMessagesAreNotResent() {
     for (int qos = 1; qos <= 2; qos++) {
       MqttPeer all = lasting("all").subscribe("#", "0" + qos);
       reader.publish(2 * qos, "in/a", 5, "", "hidden").next();
@@ -252,7 +252,7 @@ final class MqttPermissionsIT {
   }
 
   @Test
-  void whatAGroupHasIsLeftToThoseWhoMay() {
+  void aGroupsMessagesAreLeftToPermittedMembers() {
     lose(lasting("all").subscribe("$share/g/in/#", "01"));
     MqttPeer some = lasting("operator");
     reader.publish("in/a", "1");
@@ -270,7 +270,7 @@ final class MqttPermissionsIT {
 
   @Test
   @DisplayName("[MQTT-4.8.2-5] QoS 2 of a group stays with its session until it may be read again")
-  void whatAGroupHasSentAtQos2Waits() {
+  void aMessageThatAGroupSentAtQos2Waits() {
     MqttPeer all = lasting("all").subscribe("$share/g/in/#", "02");
     reader.publish(4, "in/a", 5, "", "x").expect(0x50, "0005");
     all.message(0x34, "in/a", 1, "x");

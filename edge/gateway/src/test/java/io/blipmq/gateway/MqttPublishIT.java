@@ -159,7 +159,7 @@ final class MqttPublishIT {
 
   @Test
   @DisplayName("[MQTT-4.4.0-1], [MQTT-4.3.3-8] a publish that a lost connection left under way")
-  void whatIsSentAgainWhileItIsUnderWay() {
+  void aPublishResentWhileItIsBeingStoredIsDeliveredOnce() {
     HeldLog log = new HeldLog();
     String lasting = "1100000064";
     try (RunningGateway slow = RunningGateway.withLog(log)) {
@@ -377,7 +377,7 @@ final class MqttPublishIT {
   @Test
   @DisplayName(
       "[MQTT-4.3.3-7], [MQTT-4.3.3-13] what has been sent at QoS 2 does not expire any more")
-  void whatHasBeenSentDoesNotExpire() {
+  void aSentMessageDoesNotExpire() {
     MqttPeer reader = MqttPeer.five(port, "r", true, "1100000064").subscribe("a", "02");
     MqttPeer writer = MqttPeer.five(port, "w");
     writer.publish(4, "a", 6, "0200000001", "x").expect(0x50, "0006");

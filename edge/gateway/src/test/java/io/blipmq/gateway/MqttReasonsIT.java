@@ -61,7 +61,7 @@ final class MqttReasonsIT {
   }
 
   @Test
-  void whatAKeyDoesNotPermit() {
+  void actionsThatAKeyDoesNotPermitAreReported() {
     client("some", "lamp").publish("b", "lost").subscribe("c", "00");
     reported(Action.DROPPED, Cause.NOT_PERMITTED, "lamp", "publish to b");
     reported(Action.REFUSED, Cause.NOT_PERMITTED, "lamp", "subscription to c");

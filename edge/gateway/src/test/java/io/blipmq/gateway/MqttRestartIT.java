@@ -92,7 +92,7 @@ final class MqttRestartIT {
   @ParameterizedTest(name = "killed: {0}")
   @ValueSource(booleans = {false, true})
   @DisplayName("[MQTT-4.6.0-5] what only the session has is sent again in its order, each time")
-  void whatOnlyTheSessionHasIsSentAgainInItsOrder(boolean killed) {
+  void messagesThatOnlyTheSessionHoldsAreResentInOrder(boolean killed) {
     MqttPeer client = lasting("reader", 12).subscribe("t", "02");
     publish("t", 0, 12);
     for (int i = 0; i < 12; i++) {

@@ -93,7 +93,7 @@ final class MqttRevokedIT {
 
   @Test
   @DisplayName("[MQTT-4.4.0-1] what comes back to the same client is not sent again")
-  void whatComesBackToTheSameClientIsNotSentAgain() {
+  void aMessageThatReturnsToTheSameClientIsNotResent() {
     MqttPeer reader = reader("", "01");
     writer.publish("a", "one");
     reader.message(0x32, "a", 1, "one");
@@ -108,7 +108,7 @@ final class MqttRevokedIT {
 
   @Test
   @DisplayName("QoS 1 that has gone to another consumer does not come back with the session")
-  void whatOthersHaveIsNotSentOnTheNextConnection() {
+  void aMessageThatAnotherConsumerHoldsIsNotSentOnTheNextConnection() {
     MqttPeer reader = reader(LASTING, "01");
     writer.publish("a", "one");
     reader.message(0x32, "a", 1, "one");
@@ -159,7 +159,7 @@ final class MqttRevokedIT {
 
   @Test
   @DisplayName("[MQTT-3.10.4-3] what is under way of a topic that is deleted is completed")
-  void whatIsUnderWayOfADeletedTopicIsCompleted() {
+  void anInFlightDeliveryOfADeletedTopicIsCompleted() {
     MqttPeer reader = MqttPeer.five(gateway.port(), "s", true, LASTING).subscribe("b", "02");
     writer.publish("b", "one");
     reader.message(0x32, "b", 1, "one");

@@ -120,7 +120,7 @@ final class MqttSentAheadIT {
   }
 
   @Test
-  void whatWasSentAheadWaitsForThePasswordAndNobodyElseDoes() throws InterruptedException {
+  void pipelinedPacketsWaitForThePasswordCheckButOtherClientsDoNot() throws InterruptedException {
     MqttPeer.silent(port).raw(connect("sensor", "right") + values(0, 0, 2) + "e000").close();
     CompletableFuture<Optional<Principal>> check = checks.take();
     reader.nothing();

@@ -122,7 +122,7 @@ final class MqttSubscribeIT {
 
   @Test
   @DisplayName("[MQTT-3.10.4-3], [3.1.1: MQTT-3.10.4-3] what has been begun is completed")
-  void whatHasBeenSentIsCompleted() {
+  void aDeliveryThatWasSentIsCompleted() {
     MqttPeer reader = MqttPeer.five(port, "r").subscribe("a", "02");
     MqttPeer writer = MqttPeer.five(port, "w").publish("a", "one");
     writer.publish(4, "a", 6, "", "two").expect(0x50, "0006").raw("62020006").expect(0x70, "0006");
@@ -222,7 +222,7 @@ final class MqttSubscribeIT {
 
   @Test
   @DisplayName("3.1.1 has no $share: what only looks like it is a filter like any other there")
-  void whatLooksLikeAShareInTheOldVersion() {
+  void aMalformedShareIsAnOrdinaryFilterOnlyInMqtt3() {
     MqttPeer three = MqttPeer.three(port, "a", true);
     for (String filter : List.of("$share", "$share/g", "$share//a", "$share/+/a")) {
       three.subscribe(filter, "00").nothing();

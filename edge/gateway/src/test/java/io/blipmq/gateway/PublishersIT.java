@@ -56,7 +56,7 @@ final class PublishersIT {
   }
 
   @Test
-  void whoOnlyReadsIsNone() {
+  void aClientThatOnlyReadsIsNotAPublisher() {
     try (Lines lines = Lines.connect(server.port())) {
       lines.done(Lines.subscribe("t"));
       assertThat(publishers("t")).isZero();

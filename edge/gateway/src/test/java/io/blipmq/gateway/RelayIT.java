@@ -352,7 +352,7 @@ final class RelayIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void whatCameByTlsCrossesByTlsWithItsCertificate(boolean authority) throws Exception {
+  void aTlsConnectionIsRelayedOverTlsWithItsCertificate(boolean authority) throws Exception {
     Optional<TlsConfig> between = Optional.of(tls(nodes, nodes)).filter(files -> authority);
     UnaryOperator<GatewayConfig> certificates = config -> config.withTls(tls(nodes, device));
     ByteArrayOutputStream crossed = new ByteArrayOutputStream();

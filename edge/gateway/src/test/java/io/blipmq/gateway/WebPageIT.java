@@ -97,7 +97,8 @@ final class WebPageIT {
     "same-origin, cors, empty, 200",
     "none, navigate, document, 200",
   })
-  void whatABrowserSaysOfThePageDecides(String site, String mode, String dest, int status) {
+  void fetchMetadataDecidesWhetherARequestIsAllowed(
+      String site, String mode, String dest, int status) {
     String[] headers = {
       "Host: localhost",
       "Sec-Fetch-Site: " + site,

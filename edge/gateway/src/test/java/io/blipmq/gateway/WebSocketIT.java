@@ -46,7 +46,7 @@ final class WebSocketIT {
   }
 
   @Test
-  void whatComesByOtherDoorsGoesOutHereAndTheOtherWayRound() {
+  void messagesCrossBetweenWebSocketAndOtherProtocols() {
     try (WebSocketPeer page = lines();
         Peer worker = Peer.pushed(server.port());
         HttpPeer http = new HttpPeer(server.port())) {

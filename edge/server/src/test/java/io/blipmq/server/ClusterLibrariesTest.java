@@ -41,7 +41,7 @@ final class ClusterLibrariesTest {
   }
 
   @Test
-  void whatLiesInTheFolderIsFound() throws Exception {
+  void librariesInTheFolderAreFound() throws Exception {
     try (var jar = new JarOutputStream(Files.newOutputStream(folder.resolve("some.jar")))) {
       jar.putNextEntry(new JarEntry("META-INF/services/" + ReplicatorProvider.class.getName()));
       jar.write(Provider.class.getName().getBytes(StandardCharsets.UTF_8));

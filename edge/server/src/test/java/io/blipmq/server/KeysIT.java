@@ -114,7 +114,7 @@ final class KeysIT {
   }
 
   @Test
-  void whatIsRevokedIsDisconnectedWhateverItSpeaks() throws Exception {
+  void aRevokedKeyIsDisconnectedInEveryProtocol() throws Exception {
     try (BlipServer server = start(root())) {
       ApiClient root = new ApiClient(server.port(), "root");
       String key = add(root, SENSOR);

@@ -32,7 +32,7 @@ final class StartReportTest {
     "127.0.0.2, 7878, ' --addr 127.0.0.2:7878'",
     "::1, 1, ' --addr [0:0:0:0:0:0:0:1]:1'",
   })
-  void whatToTryFirstConnects(String host, int port, String option) {
+  void theSuggestedFirstCommandConnects(String host, int port, String option) {
     assertThat(StartReport.addressOption(address(host, port))).isEqualTo(option);
   }
 }

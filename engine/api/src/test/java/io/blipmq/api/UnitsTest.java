@@ -134,7 +134,7 @@ final class UnitsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "s", "-1s", "1.s", "5x", "5m5m", "30s1h", "1h,", "P", "PT", "5 MB"})
-  void whatIsNoDurationIsRefused(String text) {
+  void anInvalidDurationIsRefused(String text) {
     assertThatThrownBy(() -> Units.duration(text))
         .hasMessage(
             "'" + text + "' is not a duration; write for example 500ms, 30s, 5m, 12h or 7d");
@@ -142,7 +142,7 @@ final class UnitsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "K", "-1K", "5P", "5s", "1G512M"})
-  void whatIsNoSizeIsRefused(String text) {
+  void anInvalidSizeIsRefused(String text) {
     assertThatThrownBy(() -> Units.bytes(text))
         .hasMessage("'" + text + "' is not a size; write for example 100B, 64K, 512M, 2G or 1T");
   }

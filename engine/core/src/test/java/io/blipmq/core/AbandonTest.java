@@ -87,7 +87,7 @@ class AbandonTest {
   }
 
   @Test
-  void whoPublishesAndConsumesMeanwhileEndsAndLosesNothingThatWasConfirmed() {
+  void concurrentClientsEndAndLoseNoConfirmedMessage() {
     Broker broker = Broker.open(Engine.defaults(), Optional.of(log), Environment.system());
     EmbeddedBroker program = new EmbeddedBroker(broker);
     log.automatic(false);

@@ -33,7 +33,7 @@ class FollowerTest {
   }
 
   @Test
-  void whatEveryGroupHasSettledLeavesMemory() {
+  void messagesThatEveryGroupHasSettledLeaveMemory() {
     int messages = 100_000;
     Engine follower =
         follow(log -> {

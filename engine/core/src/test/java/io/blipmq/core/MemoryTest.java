@@ -70,7 +70,7 @@ class MemoryTest {
   }
 
   @Test
-  void whatAGroupHasForEachTopicOfItsPatternCounts() {
+  void aGroupsStateIsCountedForEachTopicOfItsPattern() {
     for (int i = 0; i < 500; i++) {
       declare("t/" + i);
     }
@@ -86,7 +86,7 @@ class MemoryTest {
   }
 
   @Test
-  void whatIsDeletedIsGivenBack() {
+  void deletionReleasesMemory() {
     long before = used();
     engine.broker.admin().create("t/a", TopicOptions.defaults().withPartitions(3));
     group("t/a", "g", "key == 'a'");
@@ -192,7 +192,7 @@ class MemoryTest {
   }
 
   @Test
-  void whatIsReadFromTheLogCountsWithWhatItTakes() {
+  void messagesReadFromTheLogCountWithTheirSizeInMemory() {
     SubscribeOptions group = SubscribeOptions.group("g").from(new StartPosition.Earliest());
     engine.reader("t", group).close();
     String large = LONG.repeat(200);

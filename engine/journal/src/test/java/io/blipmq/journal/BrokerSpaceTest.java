@@ -60,7 +60,7 @@ final class BrokerSpaceTest {
   }
 
   @Test
-  void whatWasSettledAndIsGoneDoesNotCountAsDropped() {
+  void removedMessagesThatWereSettledDoNotCountAsDropped() {
     ConsumerState consumerState = at.subscribe("t", GROUP);
     at.publish("t", "stubborn");
     at.poll(consumerState);
@@ -94,7 +94,7 @@ final class BrokerSpaceTest {
   }
 
   @Test
-  void whatNobodyHasReadStaysLongerThanWhatSomebodyHas() {
+  void unreadMessagesStayLongerThanReadOnes() {
     for (int i = 0; i < 10; i++) {
       at.publish("jobs", "job " + i);
     }

@@ -81,7 +81,8 @@ final class CompactedFolderTest {
   }
 
   @Test
-  void whatACrashLeftOfACompactionIsIgnoredAndThenDeleted(@TempDir Path other) throws IOException {
+  void theLeftoversOfACrashedCompactionAreIgnoredAndThenDeleted(@TempDir Path other)
+      throws IOException {
     Journal before = new SparseJournal(FileDisk.open(other)).fill(5, 10).journal;
     String replaced = before.segments().get(2).file();
     before.close();

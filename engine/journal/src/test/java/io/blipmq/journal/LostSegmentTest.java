@@ -177,7 +177,7 @@ final class LostSegmentTest {
 
   /** The system may have written the checkpoint before the end of the segment in front of it. */
   @Test
-  void whatAPowerCutTookBeforeItWasSyncedIsNoDamage() throws Exception {
+  void unsyncedDataLostInAPowerCutIsNotDamage() throws Exception {
     MemoryDisk running = new MemoryDisk();
     fill(open(SALVAGE, running), Durability.MEMORY);
     MemoryDisk left = running.afterProcessEnd();

@@ -152,7 +152,7 @@ final class OtherMachinesTest {
   }
 
   @Test
-  void whatAPowerCutLeftIsCutOffOnWindows() throws IOException {
+  void aTailTornByAPowerCutIsTruncatedOnWindows() throws IOException {
     Path crashed = Files.createDirectory(temp.resolve("crashed"));
     try (Journal _ = written(temp.resolve("wal"), "none", 20)) {
       for (Path file : files(temp.resolve("wal"))) {

@@ -198,7 +198,7 @@ final class ReclaimTest {
 
   /** Messages that became dead letters, say: a power cut leaves the one or the other. */
   @Test
-  void whatMadeASegmentUnneededIsDurableBeforeItGoes() throws Exception {
+  void aSegmentIsDeletedOnlyAfterTheRecordsThatFreeItAreDurable() throws Exception {
     publish(1, 0, 9);
     checkpoint();
     checkpoint();

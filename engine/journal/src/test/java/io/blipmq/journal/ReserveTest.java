@@ -161,7 +161,7 @@ final class ReserveTest {
 
   /** As after a restart on a disk that others have filled too. */
   @Test
-  void whatLittleThereIsWithoutAReserveIsForAcknowledgements() throws IOException {
+  void withoutAReserveTheRemainingSpaceIsForAcknowledgments() throws IOException {
     fillDisk();
     publish();
     MemoryDisk left = disk.afterProcessEnd();

@@ -142,7 +142,7 @@ class ClusterSystemTest {
   }
 
   @Test
-  void whatIsConfirmedSurvivesTheLeaderAndClientsGoOnByThemselves() throws Exception {
+  void confirmedMessagesSurviveTheLeaderAndClientsFailOver() throws Exception {
     try (Traffic traffic = new Traffic("kill")) {
       traffic.goesOn();
       Message once = Message.builder("once").dedupId("id").build();

@@ -56,7 +56,7 @@ final class PermissionsSystemTest {
   }
 
   @Test
-  void whatIsPermittedGoesThroughAndNothingElse() throws Exception {
+  void onlyPermittedOperationsSucceed() throws Exception {
     try (Running sensors = subscriber("s3cret-op", "sensors/#", 2);
         Running everything = subscriber("s3cret-all", "#", 3)) {
       publisher("s3cret-7", "sensors/8/t", "forged").output();

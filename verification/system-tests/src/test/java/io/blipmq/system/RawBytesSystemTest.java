@@ -169,7 +169,7 @@ class RawBytesSystemTest {
   }
 
   @Test
-  void whatIsNoFrameClosesTheConnection() throws IOException {
+  void anInvalidFrameClosesTheConnection() throws IOException {
     for (String bytes :
         new String[] {
           "00000008 01 0000000000000001",

@@ -39,7 +39,7 @@ class PromisesTest {
   }
 
   @Test
-  void whatWasConfirmedMustCome() {
+  void aConfirmedMessageMustBeDelivered() {
     stored(0);
     isBroken(promises::checkNothingOwed, "never came to group g");
     got(0, 0, 1);
@@ -61,7 +61,7 @@ class PromisesTest {
   }
 
   @Test
-  void whatWasRecordedDoesNotComeBack() {
+  void aMessageWhoseAckWasRecordedDoesNotReturn() {
     stored(0);
     got(0, 0, 1);
     receiver.accepted(0);
@@ -71,7 +71,7 @@ class PromisesTest {
   }
 
   @Test
-  void whatWasAcceptedComesBackAfterARestartOnly() {
+  void aMessageWhoseAckWasAcceptedReturnsOnlyAfterARestart() {
     stored(0);
     got(0, 0, 1);
     receiver.accepted(0);
@@ -100,7 +100,7 @@ class PromisesTest {
   }
 
   @Test
-  void whatWasRefusedIsNotDelivered() {
+  void aRefusedMessageIsNotDelivered() {
     SentBatch batch = promises.sends("t", null);
     promises.refused(batch, ErrorCode.STORAGE_FULL);
     isBroken(() -> got(0, 0, 1), "had been refused");
@@ -128,7 +128,7 @@ class PromisesTest {
   }
 
   @Test
-  void whatWasGivenUpBecomesADeadLetter() {
+  void aMessageThatWasGivenUpBecomesADeadLetter() {
     stored(0);
     got(0, 0, 1);
     receiver.rejected(0);
@@ -157,7 +157,7 @@ class PromisesTest {
 
   /** Whether a purge took what was never answered is known only when the rest of it comes. */
   @Test
-  void whatMayHaveBeenPurgedIsNotOwed() {
+  void aMessageThatMayHaveBeenPurgedIsNotOwed() {
     promises.sends("t", Terms.AT_LEAST_ONCE, Arrays.asList(null, null));
     promises.ended(Ending.PROCESS);
     promises.purged("t", List.of(1L));
@@ -180,7 +180,7 @@ class PromisesTest {
   }
 
   @Test
-  void whatManyPlacesLieBehindIsNotOwedByATopicThatKeepsFewer() {
+  void aMessageBeyondItsTopicsRetentionIsNotOwed() {
     promises.topicMade("t", 3);
     stored(0);
     stored(1);

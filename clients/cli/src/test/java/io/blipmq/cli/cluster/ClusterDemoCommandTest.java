@@ -159,7 +159,7 @@ final class ClusterDemoCommandTest {
 
   /** As when its terminal is closed, or it is killed. */
   @Test
-  void whatADeadDemoLeavesBehindIsCleanedUp() throws Exception {
+  void theLeftoversOfADeadDemoAreCleanedUp() throws Exception {
     Path temporary = Files.createDirectory(folder.resolve("demo"));
     Process node = new ProcessBuilder("sleep", "60").start();
     DemoGuard guard = DemoGuard.over(Optional.of(temporary));

@@ -137,7 +137,7 @@ final class PubCommandTest {
   }
 
   @Test
-  void whatNoBrokerTakesIsRefusedBeforeItIsSent() {
+  void aMessageThatNoBrokerAcceptsIsRefusedBeforeItIsSent() {
     Run run = Run.with(broker);
     run.in = new ByteArrayInputStream(new byte[PublishReport.MAX_MESSAGE_BYTES + 1]);
 

@@ -241,7 +241,7 @@ final class MqttConnectionIT {
   }
 
   @Test
-  void whatABrokerDoesNotReadIsNotConfirmedAtQos0Either() throws Exception {
+  void aMessageThatTheBrokerDoesNotReadIsNotConfirmedEvenAtQos0() throws Exception {
     CompletableFuture<Void> reads = new CompletableFuture<>();
     broker(
         Optional.empty(),

@@ -158,7 +158,7 @@ final class WebhookIT {
   }
 
   @Test
-  void whatIsRefusedForGoodBecomesADeadLetter() throws Exception {
+  void aPermanentlyRefusedMessageBecomesADeadLetter() throws Exception {
     Endpoint endpoint =
         endpoint((exchange, body, attempt) -> {
           // A redirect could lead to anywhere, and is not followed.
@@ -446,7 +446,7 @@ final class WebhookIT {
   }
 
   @Test
-  void whatIsNoHttpIsAFailure() throws Exception {
+  void aResponseThatIsNotHttpIsAFailure() throws Exception {
     try (ServerSocket odd = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
       threads.execute(() -> {
         try (var socket = odd.accept()) {

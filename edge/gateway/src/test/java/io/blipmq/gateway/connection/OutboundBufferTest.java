@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class OutboundBufferTest {
   @Test
-  void whatComesWhenTheConnectionIsGoneTakesNoMemoryThatHasToBeReleased() {
+  void aWriteAfterTheConnectionHasClosedLeaksNoMemory() {
     EmbeddedChannel channel = new EmbeddedChannel();
     GatewayStats stats = new GatewayStats();
     OutboundBuffer outbound = new OutboundBuffer(channel, stats, new BufferMemory(1 << 20, stats));

@@ -50,7 +50,7 @@ final class TargetFuzzTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void whatIsEncodedComesBack(long seed) {
+  void decodingReversesEncoding(long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < ROUNDS; i++) {
       String text = text(random);

@@ -39,7 +39,7 @@ final class FormatTest {
   }
 
   @Test
-  void whatDoesNotBecomeSmallerStaysAsItIs() {
+  void anIncompressiblePayloadStaysUnchanged() {
     byte[] random = new byte[1_000];
     new java.util.Random(1).nextBytes(random);
     Encoded encoded = Format.of(Codec.bytes()).with(Compression.gzip(9)).encode(random);
@@ -140,7 +140,7 @@ final class FormatTest {
   }
 
   @Test
-  void whateverACodecThrowsIsOneError() {
+  void allExceptionsOfACodecBecomeOneKindOfError() {
     Codec<String> failing =
         new Shouting() {
           @Override
@@ -172,7 +172,7 @@ final class FormatTest {
   }
 
   @Test
-  void whatIsMissingIsNamed() {
+  void theErrorNamesTheMissingPart() {
     assertThatThrownBy(() -> Codec.json(String.class))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("io.blipmq:blipmq-codecs");

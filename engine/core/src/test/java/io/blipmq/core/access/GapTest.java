@@ -261,7 +261,7 @@ final class GapTest extends BacklogFixture {
   }
 
   @Test
-  void whatWasReadOrFilteredIsNoGap() {
+  void readOrFilteredMessagesCauseNoGap() {
     Page page = new Page(unnamed().withFilter("key == 'k'"), "o/#").connect(engine);
     engine.publish("o/a", Message.builder("1").key("k").build());
     engine.publish("o/b", brief("filtered"));
@@ -273,7 +273,7 @@ final class GapTest extends BacklogFixture {
   }
 
   @Test
-  void whatWasGoneBeforeAReplayIsNoGap() {
+  void messagesRemovedBeforeAReplayCauseNoGap() {
     publish("o/a", 0, 3);
     engine.publish("o/a", brief("expired"));
     publish("o/b", 3, 5);
@@ -285,7 +285,7 @@ final class GapTest extends BacklogFixture {
   }
 
   @Test
-  void whatGoesDuringAReplayIsAGap() {
+  void messagesRemovedDuringAReplayCauseAGap() {
     publish("o/a", 0, 3);
     Page page = new Page(unnamed().from(StartPosition.earliest()), "o/#").connect(engine);
     assertThat(page.read(1)).containsExactly("0");

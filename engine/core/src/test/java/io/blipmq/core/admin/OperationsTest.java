@@ -115,7 +115,7 @@ class OperationsTest extends BacklogFixture {
   }
 
   @Test
-  void whatTheLogRefusesToCancelStays() {
+  void aMessageStaysIfTheLogRefusesItsCancellation() {
     later("t", 1, 60);
     log().failWith(new BlipException.StorageFull("no space"));
     telling().cancelDelayed(delayed().getFirst().id());

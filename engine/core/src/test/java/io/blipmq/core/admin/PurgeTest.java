@@ -103,7 +103,7 @@ class PurgeTest extends BacklogFixture {
   }
 
   @Test
-  void whatIsInFlightCanBeAcknowledgedAndDoesNotComeAgain() {
+  void anInFlightMessageCanBeAcknowledgedAndIsNotRedelivered() {
     Reader reader = engine.reader("t", GROUP);
     for (int i = 0; i < 6; i++) {
       engine.publish("t", Message.builder(text(i)).key(i % 2 == 0 ? "k" : null).build());
@@ -125,7 +125,7 @@ class PurgeTest extends BacklogFixture {
   }
 
   @Test
-  void whatLiesInFlightAtARestartDoesNotComeAgain() {
+  void aMessageInFlightAtARestartIsNotRedelivered() {
     engine.reader("t", GROUP);
     publish("t", 0, 3);
     engine.reader("t", GROUP).poll();

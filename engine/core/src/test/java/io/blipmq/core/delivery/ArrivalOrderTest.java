@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A set of filters gets messages in the order in which they came, across topics. */
 final class ArrivalOrderTest extends BacklogFixture {
   @Test
-  void whatWaitsInMemoryComesInOrder() {
+  void aBacklogInMemoryArrivesInOrder() {
     Reader reader = engine.setReader("", "o/#");
     for (String each : List.of("a1", "b2", "a3", "c4", "b5")) {
       engine.publish("o/" + each.charAt(0), Engine.qos0(each));

@@ -267,7 +267,7 @@ class BacklogTest extends BacklogFixture {
   }
 
   @Test
-  void whatTheLastReaderHasReadFromTheLogDoesNotCountInATopicThatMayBeFull() {
+  void messagesThatTheLastReaderHasReadFromTheLogDoNotFillABoundedTopic() {
     readsFromTheLogAndLeaves(new Retention(3_000, 0, Duration.ZERO));
   }
 

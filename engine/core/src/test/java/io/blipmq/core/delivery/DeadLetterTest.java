@@ -106,7 +106,7 @@ class DeadLetterTest {
   }
 
   @Test
-  void whatFailsAgainWhileDeadLettersAreSentBackWaitsForTheNextTime() {
+  void aMessageThatFailsAgainDuringAResendWaitsForTheNextResend() {
     ConsumerState[] group = new ConsumerState[1];
     group[0] = engine.broker.subscribe("t", GROUP, () -> rejectAll(group[0]));
     group[0].addCredit(1_000, 0);
@@ -116,7 +116,7 @@ class DeadLetterTest {
   }
 
   @Test
-  void whatIsSentBackIsNotTooOldAtOnce() {
+  void aResentMessageDoesNotExpireAtOnce() {
     Retention day = new Retention(0, 0, Duration.ofDays(1));
     engine.broker.admin().create("t", TopicOptions.defaults().withRetention(day));
     var reader = engine.reader("t", GROUP);

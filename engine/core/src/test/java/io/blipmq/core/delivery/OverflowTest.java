@@ -201,7 +201,7 @@ class OverflowTest {
   }
 
   @Test
-  void whatIsRefusedUsesUpNothingOfTheRetention() {
+  void refusedMessagesDoNotCountAgainstRetention() {
     var log = new MemoryLog();
     Engine full = Engine.on(log);
     Retention least = new Retention(10, 3_000, Duration.ZERO);

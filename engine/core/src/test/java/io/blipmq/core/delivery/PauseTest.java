@@ -66,7 +66,7 @@ class PauseTest extends BacklogFixture {
   }
 
   @Test
-  void whatIsInFlightCanBeSettledAndComesAgainOnlyLater() {
+  void inFlightMessagesCanBeSettledAndAreRedeliveredOnlyLater() {
     Reader reader = engine.reader("t", GROUP);
     publish("t", 0, 3);
     List<Got> got = reader.poll();

@@ -188,7 +188,7 @@ final class BrokerFindingsTest {
   }
 
   @Test
-  void whatExpiresIsNotMissed() {
+  void expiredMessagesAreNotReportedAsMissed() {
     Engine engine = Engine.inMemory();
     var reader = engine.reader("orders", BILLING);
     engine.publish("orders", Message.builder("m").ttl(Duration.ofSeconds(1)).build());

@@ -352,7 +352,7 @@ final class MessageExplanationTest {
   }
 
   @Test
-  void whatDoesNotExistIsNoExplanation() {
+  void aMessageThatDoesNotExistHasNoExplanation() {
     Engine engine = Engine.inMemory();
     var explainer = engine.broker.explainer();
     assertThatThrownBy(() -> explainer.message("t", 0, 0, Optional.empty(), true))

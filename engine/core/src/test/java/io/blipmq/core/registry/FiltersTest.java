@@ -16,7 +16,7 @@ class FiltersTest {
   private Engine engine = Engine.journaled();
 
   @Test
-  void whatSeveralFiltersMatchIsDeliveredOnce() {
+  void aMessageThatMatchesSeveralFiltersIsDeliveredOnce() {
     Reader reader = engine.setReader("", "a/+", "a/b", "#");
     engine.publish("a/b", "one");
     engine.publish("c", "two");

@@ -213,7 +213,7 @@ class MemoryReclaimerTest {
   }
 
   @Test
-  void whatAnOfflineSessionLeftUnacknowledgedGivesWayAndReturnsInOrder() {
+  void unackedMessagesOfAnOfflineSessionAreEvictedAndReturnInOrder() {
     Reader viewer = engine.setReader("viewer", "camera/#");
     List<Got> sent = new ArrayList<>();
     for (int i = 0; i < 100; i++) {

@@ -69,7 +69,7 @@ class RetryingLogTest {
   }
 
   @Test
-  void whatIsDeletedInTheMeantimeStaysDeleted() {
+  void aRetryDoesNotUndoALaterDeletion() {
     engine.publish("old", "x");
     engine.reader("old", GROUP).close();
     full(true);
@@ -103,7 +103,7 @@ class RetryingLogTest {
   }
 
   @Test
-  void whatAProgramChangesIsInTheLogWhenTheMethodReturns() {
+  void aProgramsChangeIsInTheLogWhenTheMethodReturns() {
     engine.publish("t", "a");
     log().automatic(false);
     for (Runnable change :

@@ -149,7 +149,7 @@ class TopicExpiryTest {
 
   @ParameterizedTest
   @EnumSource
-  void whatSomebodyNeedsStaysWhenMemoryIsShort(Restart how) {
+  void neededTopicsStayWhenMemoryIsShort(Restart how) {
     IntStream.range(0, 100).forEach(job -> publish("jobs", QoS.AT_LEAST_ONCE));
     engine.broker.admin().create("declared", TopicOptions.defaults());
     List<String> once = List.of("altered", "created-later", "retained", "read", "grouped");

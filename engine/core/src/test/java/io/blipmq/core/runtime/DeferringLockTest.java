@@ -14,7 +14,7 @@ class DeferringLockTest {
   private final List<String> done = Collections.synchronizedList(new ArrayList<>());
 
   @Test
-  void whatIsLeftWhileTheLockIsFreeIsDoneAtOnceAndUnderIt() {
+  void anActionDeferredWhileTheLockIsFreeRunsAtOnceUnderTheLock() {
     lock.leave(() -> done.add("held " + lock.isHeld()));
 
     assertThat(done).containsExactly("held true");
@@ -22,7 +22,7 @@ class DeferringLockTest {
   }
 
   @Test
-  void whatAnotherThreadLeavesIsDoneByTheHolderOnceItHasUnlockedAndDoesNotHoldThatThreadUp() {
+  void theHolderRunsAnotherThreadsActionAfterUnlockingWithoutBlockingThatThread() {
     Thread other =
         Thread.ofPlatform()
             .unstarted(() -> lock.leave(() -> done.add("by " + Thread.currentThread().getName())));
@@ -57,7 +57,7 @@ class DeferringLockTest {
   }
 
   @Test
-  void whatIsLeftIsNeverDoneInTheMiddleOfSomethingElse() {
+  void aDeferredActionNeverRunsInTheMiddleOfOtherWork() {
     lock.run(() -> {
       lock.run(() -> lock.leave(() -> done.add("left")));
       done.add("outer");

@@ -130,7 +130,7 @@ class BatchTest {
   }
 
   @Test
-  void whatIsSentAgainIsStoredOnce() {
+  void resentMessagesAreStoredOnce() {
     for (int i = 0; i < 2; i++) {
       publish(1, false, Message.of("a"), Message.of("b"));
       publish(2, false, Engine.qos0("c"), Message.of("d"));

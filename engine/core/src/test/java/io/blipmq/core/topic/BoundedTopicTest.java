@@ -126,7 +126,7 @@ class BoundedTopicTest {
   }
 
   @Test
-  void whatTheLastSubscriptionHasReadDoesNotCount() {
+  void messagesThatTheLastSubscriptionHasReadDoNotCount() {
     create("t", most(2, WhenFull.FAIL));
     Reader reader = engine.reader("t", EARLIEST);
     publish(0).confirmed();

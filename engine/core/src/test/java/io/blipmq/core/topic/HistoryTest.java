@@ -116,7 +116,7 @@ class HistoryTest extends BacklogFixture {
   }
 
   @Test
-  void whatIsTooOldLeavesAndIsCountedIfNobodyHasReadIt() {
+  void oldMessagesAreRemovedAndCountedIfUnread() {
     Reader audit = engine.reader("read", AUDIT);
     for (int day = 0; day < 10; day++) {
       for (int i = 0; i < 300; i++) {
@@ -181,7 +181,7 @@ class HistoryTest extends BacklogFixture {
 
   /** The log may have scattered messages before its history; nobody who comes late gets them. */
   @Test
-  void whatIsInMemoryOnlyIsThereUntilItLeavesMemory() {
+  void memoryOnlyMessagesAreReadableUntilTheyLeaveMemory() {
     publish("quiet", 0, 10);
     engine.needs().evict(1, 0, 4);
     engine.settle();

@@ -63,7 +63,7 @@ public abstract class ReadingContract extends BrokerContract {
   }
 
   @Test
-  void whatDoesNotMatchStaysInItsPlaceForTheNextReceiver() throws InterruptedException {
+  void aMessageThatDoesNotMatchKeepsItsPlaceForTheNextReceiver() throws InterruptedException {
     Topic topic = blip.topic("t");
     try (Consumer one = topic.subscribe("g")) {
       publish(topic, "a", "b", "c", "d");

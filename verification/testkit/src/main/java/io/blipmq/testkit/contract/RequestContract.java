@@ -81,7 +81,7 @@ public abstract class RequestContract extends BrokerContract {
   }
 
   @Test
-  void whatWaitsEndsWithItsRequester() {
+  void aPendingRequestEndsWithItsRequester() {
     Requester requester = blip.requester();
     CompletableFuture<Delivery> waiting = requester.requestAsync("q", Message.of("?"), LONG);
     requester.close();

@@ -258,7 +258,7 @@ public abstract class WritingContract extends BrokerContract {
   }
 
   @Test
-  void whoWaitsLearnsOfTheDeletion() {
+  void aWaitingCallerLearnsOfTheDeletion() {
     blip.topics().create("t", most(1, WhenFull.BLOCK));
     Topic topic = blip.topic("t");
     try (Consumer waiting = topic.subscribe("g")) {

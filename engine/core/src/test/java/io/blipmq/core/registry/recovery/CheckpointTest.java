@@ -66,7 +66,7 @@ class CheckpointTest extends BacklogFixture {
   }
 
   @Test
-  void whatWasPublishedDuringACheckpointIsThere() {
+  void messagesPublishedDuringACheckpointAreRecovered() {
     engine.reader("t", GROUP).close();
     publish("t", 0, 10);
     log().checkpointDue(true);
@@ -198,7 +198,7 @@ class CheckpointTest extends BacklogFixture {
   }
 
   @Test
-  void whatEverybodyHasSettledIsHistory() {
+  void messagesThatEveryGroupHasSettledBecomeHistory() {
     Reader reader = engine.reader("t", GROUP);
     publish("t", 0, 100);
     EngineNeeds needs = engine.needs();

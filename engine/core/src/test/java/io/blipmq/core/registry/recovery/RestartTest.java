@@ -53,7 +53,7 @@ class RestartTest {
   }
 
   @Test
-  void whatWasConfirmedIsThereAndWhatWasSettledIsNot() {
+  void confirmedMessagesReturnUnlessTheyWereSettled() {
     var reader = engine.reader("t", GROUP);
     for (int i = 0; i < 10; i++) {
       engine.publish("t", "m" + i);
@@ -70,7 +70,7 @@ class RestartTest {
 
   /** The size of a record does not grow with the number of messages that wait in between. */
   @Test
-  void whatIsSettledOutOfOrderIsWrittenAsDifferences() {
+  void outOfOrderSettlementsAreWrittenAsDifferences() {
     var reader = engine.reader("t", GROUP);
     List<String> left = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
@@ -105,7 +105,7 @@ class RestartTest {
   }
 
   @Test
-  void whatTheLogRefusedToRecordIsInItsNextRecord() {
+  void aChangeThatTheLogRefusedIsInItsNextRecord() {
     var reader = engine.reader("t", GROUP);
     for (int i = 0; i < 12; i++) {
       engine.publish("t", "m" + i);
@@ -256,7 +256,7 @@ class RestartTest {
   }
 
   @Test
-  void whatAProducerSendsAgainIsStoredOnce() {
+  void aMessageThatAProducerResendsIsStoredOnce() {
     engine.reader("t", GROUP);
     assertThat(send(engine, 7, 1, "a").confirmed().offset()).isZero();
     assertThat(send(engine, 7, 2, "b").confirmed().offset()).isEqualTo(1);
@@ -268,7 +268,7 @@ class RestartTest {
   }
 
   @Test
-  void whatWasRefusedIsNotTakenForStoredWhenItComesAgainBehindLaterOnes() {
+  void aRefusedMessageResentAfterLaterOnesIsNotTreatedAsStored() {
     engine.reader("t", GROUP);
     send(engine, 7, 1, "a");
     log.failWith(new BlipException.StorageFull("the disk is full; make room"));
