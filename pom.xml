@@ -57,6 +57,7 @@
     <module>verification/compatibility</module>
     <module>verification/system-tests</module>
     <module>verification/campaigns/stress</module>
+    <module>verification/campaigns/mutations</module>
     <module>verification/fuzz</module>
     <module>verification/threads</module>
     <module>verification/benchmarks</module>

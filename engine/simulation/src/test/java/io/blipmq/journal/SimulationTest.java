@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -56,6 +57,7 @@ final class SimulationTest {
   }
 
   /** The end at every operation of the disk, one after the other. */
+  @Tag("exhaustive")
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
   void keepsItsPromisesWhereverABrokerEnds() {
