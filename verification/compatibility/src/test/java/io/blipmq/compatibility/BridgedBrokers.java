@@ -51,7 +51,7 @@ record BridgedBrokers(Path folder) {
   private static void prepare(Session broker, String outgoing) throws Exception {
     broker.run("blipmq topics create up --retain-messages 100");
     broker.run("blipmq topics create down --retain-messages 100");
-    broker.run("blipmq pub " + outgoing + " value --retain");
+    broker.run("blipmq pub " + outgoing + " value --retain --ttl 36500d");
   }
 
   private static void awaitSettled(Session broker, String topic) throws Exception {

@@ -5,6 +5,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.Consumer;
 import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.Delivery;
@@ -26,6 +27,7 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Topics;
 import io.blipmq.api.WhenFull;
+import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.api.spi.TopicPatch;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,6 +65,8 @@ final class ClientScenario {
       runJobs(client);
       controlJobs(client);
       follow(client);
+      removeValues(client);
+      mirror(client);
     }
   }
 
@@ -234,6 +238,40 @@ final class ClientScenario {
     try (var audit =
         client.subscribe("flags/+", SubscribeOptions.group("audit").withPublicationOrder())) {
       audit.settle(new Settlement.Accept(List.of(expect("after a gap", audit.receive())))).join();
+    }
+  }
+
+  private static void removeValues(BlipMQ client) throws InterruptedException {
+    Topic price = client.topic("prices/hats");
+    price.publish(message("3").key("eu").retained().build());
+    SubscribeOptions options =
+        SubscribeOptions.unnamed()
+            .withQos(QoS.AT_MOST_ONCE)
+            .withFilter("key == 'eu'")
+            .withRemovals();
+    try (var copy = client.subscribe("prices/+", options)) {
+      expect("3", copy.receiveRetained(LONG).orElseThrow());
+      if (copy.receiveRetained(LONG).isPresent()) {
+        throw new AssertionError("expected only one value");
+      }
+      price.publish(message("4").key("us").retained().build());
+      expect("", copy.receive());
+    }
+  }
+
+  /** Sends the frames that only bridges use. */
+  @SuppressWarnings("unchecked") // a remote client implements it with these types
+  private static void mirror(BlipMQ client) throws InterruptedException {
+    var bridge = (BridgeClient<SubscribeOptions, Consumer>) client;
+    bridge.brokerId();
+    bridge.announce("shop", "first-run", false);
+    bridge.announce("shop", "first-run", true);
+    SubscribeOptions options = SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE);
+    try (var mirror = bridge.follow(List.of("flags/+", "prices/+"), options)) {
+      for (String topic : List.of("prices/hats", "flags/dark")) {
+        client.topic(topic).publish(message(topic).build());
+        expect(topic, mirror.receive());
+      }
     }
   }
 

@@ -26,9 +26,9 @@ import java.util.function.Consumer;
  *
  * <p>Released clients refuse a frame with an unknown type or with a byte too many, so the broker's
  * frames must stay the same byte for byte. Only texts for people, the figures of statistics and
- * results, the texts and number of bookmarks, and the grouping of deliveries into frames may
- * differ. The layouts are those of docs/protocol.md; today's codec is not used, because it would
- * change with the broker.
+ * results, the texts and number of bookmarks, the time of a removal, and the grouping of deliveries
+ * into frames may differ. The layouts are those of docs/protocol.md; today's codec is not used,
+ * because it would change with the broker.
  */
 final class Frames {
   private static final int NACK = 0x06;
@@ -42,6 +42,7 @@ final class Frames {
   private static final int RESULT = 0x3B;
   private static final int BOOKMARK = 0x3E;
   private static final int GAP = 0x3F;
+  private static final int RETAINED = 0x41;
   private static final int PATIENCE_MILLIS = 30_000;
   private static final String FIGURE = " has ";
   private static final HexFormat HEX = HexFormat.of();
@@ -158,6 +159,7 @@ final class Frames {
           facts.add(cursor + " " + hex(in, 12) + " " + message(in));
         }
       }
+      case RETAINED -> facts.add(head + " " + retained(in));
       case STATS_REPLY -> statistics(head, in, facts);
       case RESULT -> rows(head, in, facts);
       default -> facts.add((head + " " + hex(in, in.remaining())).strip());
@@ -197,6 +199,21 @@ final class Frames {
       }
     }
     facts.addAll(tags);
+  }
+
+  /** A removal has no offset or payload, and ends with the broker's time, which becomes 0 here. */
+  private static String retained(ByteBuffer in) {
+    int start = in.position();
+    in.getInt();
+    bytes(in, in.getShort());
+    in.getShort();
+    long offset = in.getLong();
+    in.get();
+    int payloadBytes = in.getInt();
+    if (offset == -1 && payloadBytes == 0 && in.remaining() >= Long.BYTES) {
+      in.putLong(in.limit() - Long.BYTES, 0);
+    }
+    return hex(in.position(start), in.remaining());
   }
 
   private static String message(ByteBuffer in) {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The {@link Behaviours} of subscribers and of requests. */
 record SubscriberBehaviours(Session session, BlipMQ client) {
@@ -28,6 +29,8 @@ record SubscriberBehaviours(Session session, BlipMQ client) {
         "a listener without an executor", SubscriberBehaviours::plainListener,
         "the order of a pattern's messages", SubscriberBehaviours::patternOrder,
         "retained values and their changes", SubscriberBehaviours::retainedValues,
+        "a value that leaves its filter", SubscriberBehaviours::removedValue,
+        "a handler that awaits the current values", SubscriberBehaviours::awaitedValues,
         "a subscriber whose connection is closed", SubscriberBehaviours::reconnect,
         "a subscriber that starts at a purged offset", SubscriberBehaviours::purgedStart,
         "a request from the command line", SubscriberBehaviours::request);
@@ -74,6 +77,34 @@ record SubscriberBehaviours(Session session, BlipMQ client) {
       seen.addAll(take(copy, 2));
       return "are %s, and without the option %s".formatted(seen, take(plain, 2));
     }
+  }
+
+  private String removedValue() throws InterruptedException {
+    retainWithKey("on", "eu");
+    SubscribeOptions options = SubscribeOptions.unnamed().withFilter("key == 'eu'");
+    try (Consumer copy = client.subscribe("flags/+", options.withRemovals());
+        Consumer plain = client.subscribe("flags/+", options.withRetained())) {
+      take(copy, 1);
+      take(plain, 1);
+      retainWithKey("off", "us");
+      List<String> removal = take(copy, 1);
+      retainWithKey("back", "eu");
+      return "is followed by %s, and without removals by %s".formatted(removal, take(plain, 1));
+    }
+  }
+
+  private String awaitedValues() throws InterruptedException {
+    retain("on");
+    List<String> seen = new CopyOnWriteArrayList<>();
+    try (Consumer copy = client.subscribe("flags/+", SubscribeOptions.unnamed().withRetained());
+        var listening = copy.onMessage(value -> seen.add(value.text()))) {
+      listening.awaitRetained(PATIENCE);
+      return "has handled " + seen;
+    }
+  }
+
+  private void retainWithKey(String value, String key) throws InterruptedException {
+    client.topic("flags/dark").publish(Message.builder(value).key(key).retained().build());
   }
 
   private void retain(String value) throws InterruptedException {
