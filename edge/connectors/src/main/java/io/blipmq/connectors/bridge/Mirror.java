@@ -94,7 +94,7 @@ final class Mirror {
       return ConnectionLoop.client(remote).follow(patterns, options);
     } catch (BlipException.InvalidRequest e) {
       throw new BlipException.InvalidRequest(
-          "a mirror needs a source of a release after 1.2.0, which this one may not be: "
+          "a mirror needs a source of release 1.3.0 or later, which this one may not be: "
               + e.getMessage());
     }
   }
