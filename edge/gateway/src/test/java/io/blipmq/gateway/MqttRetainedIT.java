@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.core.port.LogRecord;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** What a topic retains while the disk has no room for messages. */
+/** What a topic retains when it does not store a message. */
 final class MqttRetainedIT {
   /** Takes messages until it is full. */
   private static final class FillingLog extends ScriptedLog {
@@ -23,7 +26,7 @@ final class MqttRetainedIT {
   }
 
   @Test
-  void whatIsRefusedLeavesTheRetainedMessageAsItWas() {
+  void aRefusedPublishLeavesTheRetainedMessageUnchanged() {
     FillingLog log = new FillingLog();
     try (RunningGateway gateway = RunningGateway.withLog(log)) {
       MqttPeer writer = MqttPeer.five(gateway.port(), "w");
@@ -47,6 +50,29 @@ final class MqttRetainedIT {
           .subscribe("t", "00")
           .message(0x31, "t", 0, "old")
           .nothing();
+    }
+  }
+
+  @Test
+  void aDuplicateWritesNoValueThatACrashCouldBringBack() {
+    List<String> values = new CopyOnWriteArrayList<>();
+    var log =
+        new ScriptedLog() {
+          @Override
+          public void append(LogRecord record, Durability atLeast, AppendListener listener) {
+            if (record instanceof LogRecord.TablePut put && put.key().equals("t")) {
+              values.add(put.value().text());
+            }
+            super.append(record, atLeast, listener);
+          }
+        };
+    try (RunningGateway gateway = RunningGateway.withLog(log)) {
+      MqttPeer writer = MqttPeer.five(gateway.port(), "w");
+      String id = "26" + MqttPeer.text("blip-dedup-id") + MqttPeer.text("first");
+      writer.publish(3, "t", 1, id, "old").next();
+      writer.publish(3, "t", 2, "", "new").next();
+      writer.publish(3, "t", 3, id, "old").next();
+      assertThat(values).containsExactly("old", "new");
     }
   }
 }

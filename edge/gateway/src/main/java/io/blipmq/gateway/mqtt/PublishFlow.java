@@ -8,7 +8,6 @@ import io.blipmq.api.Routing;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
-import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PublishAnswers;
@@ -157,10 +156,8 @@ final class PublishFlow {
       if (incoming != null) {
         peer.hub().store().put(session, publish.packetId(), incoming);
       }
-      boolean kept = publish.retain() && peer.services().broker().sizeLimit().allows(message);
-      PublishListener listener =
-          kept ? peer.connection().checkedBroker().retain(topic, message, answer) : answer;
-      answers.publish(target, publication(message, incoming), answer, listener);
+      Publication publication = publication(message, incoming).withRetains(publish.retain());
+      answers.publish(target, publication, answer, answer);
     } catch (BlipException e) {
       answers.refuse(new Answer(publish, topic, false), e);
     }

@@ -176,10 +176,8 @@ final class Wills {
       services.refuseIfGoingDown();
       var checked = RemoteCaller.detached(services, access(clientId, will));
       var target = checked.topicToPublish(topic);
-      if (MessageMapping.retain(message)) {
-        listener = checked.retain(topic, message, listener);
-      }
-      target.publish(Publication.of(List.of(message)), listener);
+      target.publish(
+          Publication.of(List.of(message)).withRetains(MessageMapping.retain(message)), listener);
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
       if (e.code() != ErrorCode.SHUTTING_DOWN) {

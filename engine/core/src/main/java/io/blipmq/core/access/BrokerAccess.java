@@ -64,12 +64,6 @@ public final class BrokerAccess {
     target.publish(target.partitions().getFirst(), Publication.of(messages), listener);
   }
 
-  /** Retains a message that is about to be published; returns the listener to publish it with. */
-  public PublishListener retain(String topic, Message message, PublishListener listener) {
-    caller.checkPublish(topic);
-    return registry.tables().retained().retain(topic, message, listener);
-  }
-
   // ---- reading
 
   /** Returns a topic to read; creates it if it is missing and the broker allows that. */

@@ -24,20 +24,33 @@ final class Admission {
     return false;
   }
 
-  /** Retains the message of an admitted publication, and publishes it. */
-  static void retain(
-      TopicRules rules, Partition partition, Publication publication, PublishListener listener) {
-    BrokerTopic topic = partition.topic();
+  /** Publishes an admitted publication whose message asks to be retained. */
+  static void markRetained(Partition partition, Publication publication, PublishListener listener) {
     Publication marked;
-    PublishListener undoing;
     try {
       marked = publication.retained();
-      undoing = rules.retainer().retain(topic.name(), marked.messages().getFirst(), listener);
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
       return;
     }
-    topic.deduplicate(partition, marked, undoing);
+    partition.topic().deduplicate(partition, marked, listener);
+  }
+
+  /**
+   * Retains a message and stores it. This follows deduplication, because a crash could keep a
+   * duplicate's value and lose the record that undoes it.
+   */
+  static void retain(
+      TopicRules rules, Partition partition, Publication publication, PublishListener listener) {
+    BrokerTopic topic = partition.topic();
+    PublishListener undoing;
+    try {
+      undoing = rules.retainer().retain(topic.name(), publication.messages().getFirst(), listener);
+    } catch (BlipException e) {
+      listener.refused(e.code(), String.valueOf(e.getMessage()));
+      return;
+    }
+    topic.store(partition, publication.withRetains(false), undoing);
   }
 
   /** Returns the listener to publish with; null if the publication is refused or is a duplicate. */

@@ -303,7 +303,7 @@ public final class BrokerTopic implements TopicEntry {
     }
     PublishListener admitted = Admission.admit(rules, open, listener);
     if (admitted != null && open.asksToRetain()) {
-      Admission.retain(rules, partition, open, admitted);
+      Admission.markRetained(partition, open, admitted);
     } else if (admitted != null) {
       deduplicate(partition, open, admitted);
     }
@@ -356,6 +356,10 @@ public final class BrokerTopic implements TopicEntry {
   }
 
   void store(Partition partition, Publication publication, PublishListener listener) {
+    if (publication.retains()) {
+      Admission.retain(rules, partition, publication, listener);
+      return;
+    }
     ScheduledDeletion due = dueDeletion();
     if (due != null && !due.admitLate(partition.visible())) {
       listener.refused(ErrorCode.TOPIC_NOT_FOUND, "topic " + name + " has expired; publish again");

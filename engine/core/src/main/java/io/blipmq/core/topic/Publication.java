@@ -21,6 +21,7 @@ import java.util.function.Predicate;
  * @param routing how the partition is chosen
  * @param dedupMillis when the window of its deduplication ids begins; set by the engine, and 0 if
  *     it is not deduplicated
+ * @param retains whether its only message becomes the retained value, unless it is a duplicate
  */
 public record Publication(
     List<Message> messages,
@@ -29,7 +30,8 @@ public record Publication(
     long producer,
     long sequence,
     Routing routing,
-    long dedupMillis) {
+    long dedupMillis,
+    boolean retains) {
   /** How long a publication waits for room unless its publisher says otherwise. */
   public static final long DEADLINE_NANOS = PublishOptions.defaults().deadline().toNanos();
 
@@ -50,7 +52,7 @@ public record Publication(
       long producer,
       long sequence,
       Routing routing) {
-    this(messages, atLeast, deadlineNanos, producer, sequence, routing, 0);
+    this(messages, atLeast, deadlineNanos, producer, sequence, routing, 0, false);
   }
 
   /** Creates a publication without a producer, routed by key, with the default deadline. */
@@ -87,7 +89,8 @@ public record Publication(
     for (int i = 0; i < messages.size(); i++) {
       if (isRestricted(messages.get(i))) {
         List<Message> open = messages.stream().map(Publication::unrestricted).toList();
-        return new Publication(open, atLeast, deadlineNanos, producer, sequence, routing);
+        return new Publication(
+            open, atLeast, deadlineNanos, producer, sequence, routing, 0, retains);
       }
     }
     return this;
@@ -127,7 +130,14 @@ public record Publication(
             .headers(message.headers().without(BrokerTables.RETAIN))
             .header(BrokerTables.WAS_RETAINED, "1")
             .build();
-    return new Publication(List.of(marked), atLeast, deadlineNanos, producer, sequence, routing);
+    return new Publication(
+        List.of(marked), atLeast, deadlineNanos, producer, sequence, routing, 0, true);
+  }
+
+  /** Sets whether to retain the only message, which must already be marked as retained. */
+  public Publication withRetains(boolean wanted) {
+    return new Publication(
+        messages, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis, wanted);
   }
 
   private static Message unrestricted(Message message) {
@@ -148,14 +158,15 @@ public record Publication(
                         : one)
                 .toList();
         return new Publication(
-            safe, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis);
+            safe, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis, retains);
       }
     }
     return this;
   }
 
   Publication withDedupMillis(long millis) {
-    return new Publication(messages, atLeast, deadlineNanos, producer, sequence, routing, millis);
+    return new Publication(
+        messages, atLeast, deadlineNanos, producer, sequence, routing, millis, retains);
   }
 
   int count() {
