@@ -166,6 +166,12 @@ public final class Subscriber {
       throw new BlipException.InvalidRequest(
           "after the retained values, a subscriber gets new messages; omit the start position");
     }
+    if (options.hasRemovals() && !options.partitions().isEmpty()) {
+      throw new BlipException.InvalidRequest(
+          "a subscriber with removals reads all partitions, because a message in any of them can"
+              + " replace the topic's value; omit the partitions "
+              + options.partitions());
+    }
   }
 
   private static boolean isLive(StartPosition start) {
@@ -248,6 +254,9 @@ public final class Subscriber {
       if (state.takeRescan() && phase != Phase.BEFORE_SCAN) {
         enter(Phase.BEFORE_SCAN);
       }
+      if (removals != null) {
+        removals.checkDelayed(this::isCurrent);
+      }
       // An overflow lets a running scan finish, or steady overflows would keep it from ending.
       if (removals != null && phase == Phase.LIVE && removals.takeOverflow()) {
         enter(Phase.BEFORE_SCAN);
@@ -264,6 +273,21 @@ public final class Subscriber {
       }
       enter(Phase.SCAN);
     }
+  }
+
+  /** Returns whether a delayed message has the content of its topic's value. */
+  private boolean isCurrent(String topic, Message delayed) {
+    var value = registry.tables().retained().value(topic);
+    Message current = value.confirmed();
+    if (value.changing() || current == null) {
+      return !value.changing() && delayed.size() == 0;
+    }
+    if (current.referenceOrNull() != null || delayed.referenceOrNull() != null) {
+      return Objects.equals(current.referenceOrNull(), delayed.referenceOrNull());
+    }
+    return current.buffer().equals(delayed.buffer())
+        && current.key().equals(delayed.key())
+        && current.headers().without(Message.DELIVER_AT).equals(delayed.headers());
   }
 
   /** A value that ended before a scan has no removal, so its message must not follow the scan. */

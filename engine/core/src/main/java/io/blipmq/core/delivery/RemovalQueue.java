@@ -6,11 +6,14 @@ import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.MemoryBudget;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +49,10 @@ public final class RemovalQueue extends Timeout {
   private final Runnable ready;
   private final Queue<Entry> entries = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean signalDue = new AtomicBoolean();
+
+  /** The delayed changes that the running poll has delivered, by topic. Polling thread only. */
+  private final Map<String, Message> delayed = new HashMap<>();
+
   private long bytes;
   private volatile boolean overflowed;
   private boolean closed;
@@ -76,11 +83,13 @@ public final class RemovalQueue extends Timeout {
       @Override
       public boolean accept(Cursor cursor, long offset, int attempt, QoS qos, Message message) {
         boolean taken = sink.accept(cursor, offset, attempt, qos, message);
-        if (taken
-            && offset < cursor.position()
-            && message.size() > 0
-            && message.headers().getOrNull(BrokerTables.WAS_RETAINED) != null) {
-          ended(cursor.topic(), message, null);
+        if (taken && message.headers().getOrNull(BrokerTables.WAS_RETAINED) != null) {
+          if (offset < cursor.position() && message.size() > 0) {
+            ended(cursor.topic(), message, null);
+          }
+          if (message.isDelayed()) {
+            delayed.put(cursor.topic(), message);
+          }
         }
         return taken;
       }
@@ -95,6 +104,20 @@ public final class RemovalQueue extends Timeout {
         sink.gone(cursor);
       }
     };
+  }
+
+  /**
+   * Overflows if a poll has delivered a delayed change that is out of date. Such a message is
+   * retained when it is published, so it can follow its successor. Call it after each poll, outside
+   * the subscription's lock.
+   */
+  public void checkDelayed(BiPredicate<String, Message> isCurrent) {
+    for (Map.Entry<String, Message> change : delayed.entrySet()) {
+      if (!isCurrent.test(change.getKey(), change.getValue())) {
+        overflowed = true;
+      }
+    }
+    delayed.clear();
   }
 
   private synchronized void add(Entry entry) {

@@ -1,0 +1,86 @@
+package io.blipmq.core.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.Message;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.core.Engine;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A subscriber with removals ends with the broker's value, despite delays and partitions. */
+final class ValueCopyTest {
+  private static final SubscribeOptions COPY = SubscribeOptions.unnamed().withRemovals();
+
+  private final Engine engine = Engine.inMemory();
+  private final BlipMQ bus = new EmbeddedBroker(engine.broker);
+
+  private void set(String text, long delayMillis) {
+    engine.publish("t", Message.builder(text).retained().delayMillis(delayMillis).build());
+  }
+
+  private List<String> readForSeconds(Consumer consumer, int seconds) throws InterruptedException {
+    List<String> texts = new ArrayList<>();
+    for (int i = 0; i < seconds; i++) {
+      engine.advance(Duration.ofSeconds(1));
+      for (Optional<Delivery> next = consumer.receive(Duration.ZERO);
+          next.isPresent();
+          next = consumer.receive(Duration.ZERO)) {
+        texts.add(next.get().text());
+        consumer.ack(next.get());
+      }
+    }
+    return texts;
+  }
+
+  private Consumer synced() throws InterruptedException {
+    Consumer consumer = bus.subscribe("t", COPY);
+    readForSeconds(consumer, 1);
+    return consumer;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"old, new", "'', new", "old, ''"})
+  void aDelayedValueThatWasReplacedIsCorrected(String delayed, String newer) throws Exception {
+    Consumer copy = synced();
+    set(delayed, 2_000);
+    set(newer, 0);
+    assertThat(readForSeconds(copy, 5)).endsWith(newer);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"new", "''"})
+  void aDelayedValueThatIsCurrentComesOnce(String delayed) throws Exception {
+    set("old", 0);
+    Consumer copy = synced();
+    set(delayed, 2_000);
+    assertThat(readForSeconds(copy, 5)).containsExactly(delayed);
+  }
+
+  @Test
+  void valuesInSeveralPartitionsKeepTheirOrder() throws Exception {
+    bus.topics().create("t", TopicOptions.defaults().withPartitions(3));
+    Consumer copy = synced();
+    List<String> values = List.of("1", "2", "3", "4", "5", "6", "7");
+    values.forEach(text -> set(text, 0));
+    assertThat(readForSeconds(copy, 1)).isEqualTo(values);
+  }
+
+  @Test
+  void removalsNeedAllPartitions() {
+    assertThatThrownBy(() -> bus.subscribe("t", COPY.withPartitions(0)))
+        .isInstanceOf(BlipException.InvalidRequest.class)
+        .hasMessageContaining("partitions");
+  }
+}
