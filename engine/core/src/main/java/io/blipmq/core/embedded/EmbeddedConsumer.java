@@ -16,6 +16,7 @@ import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.internal.subscriber.ReceiveQueue;
 import io.blipmq.api.internal.subscriber.RetainedTopics;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.Subscriber;
 import io.blipmq.core.access.SubscriberSink;
 import io.blipmq.core.admin.LocalCaller;
@@ -483,7 +484,7 @@ final class EmbeddedConsumer extends ReceiveQueue
       acknowledged(accept.deliveries());
     }
     try {
-      return afterRecorded(new RecordedFuture(consumer.settle(settlement, reason)));
+      return answerOnceRecorded(new RecordedFuture(consumer.settle(settlement, reason)));
     } catch (BlipException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -537,6 +538,16 @@ final class EmbeddedConsumer extends ReceiveQueue
     return delivery.message().qos().min(options.qos()) == QoS.AT_LEAST_ONCE;
   }
 
+  /**
+   * A journal can refuse a record within a poll, whose locks a program's callback must not hold.
+   */
+  private RecordedFuture answerOnceRecorded(RecordedFuture future) {
+    consumer.afterRecorded(
+        Completion.of(failure ->
+            Callbacks.run(failure == null ? future::recorded : () -> future.failed(failure))));
+    return future;
+  }
+
   private RecordedFuture afterRecorded(RecordedFuture future) {
     consumer.afterRecorded(future);
     return future;
@@ -557,7 +568,7 @@ final class EmbeddedConsumer extends ReceiveQueue
     } finally {
       serve();
     }
-    return afterRecorded(new RecordedFuture());
+    return answerOnceRecorded(new RecordedFuture());
   }
 
   @Override
