@@ -12,10 +12,10 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.connectors.group.ConnectorGroups;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -24,8 +24,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>On the same broker, an operator has discarded the backlog, so nothing is fetched. Another
  * broker may have old messages, or copies of those that have crossed. Its offsets cannot tell them
  * from the missed ones, so the bridge remembers the latest creation time that it has received, and
- * skips the stored messages up to that time. A group that started at the time would also skip new
- * messages, from a publisher whose clock is behind.
+ * skips each partition's stored messages until one is later. A group that started at the time would
+ * also skip new messages, from a publisher whose clock is behind. So a late first start finds its
+ * place in the same way.
  */
 final class GroupRecovery {
   /** Holds the latest creation time in milliseconds; the rest of a name is a pattern. Version 1. */
@@ -36,10 +37,16 @@ final class GroupRecovery {
   private final BridgeState state;
   private final Warnings warnings;
   private final AtomicLong latestMillis = new AtomicLong();
-  private volatile History history = new History(0, Map.of());
+  private volatile History history = new History(0, 0, Map.of());
 
-  /** The ends of the partitions when the group was created again, and the latest time before. */
-  private record History(long crossedMillis, Map<List<?>, Long> ends) {}
+  /**
+   * The stored messages to skip.
+   *
+   * @param crossedMillis the latest creation time to skip
+   * @param plausibleMillis a later creation time says nothing about the messages behind it
+   * @param ends for each partition, the offset from which nothing is skipped
+   */
+  private record History(long crossedMillis, long plausibleMillis, Map<List<?>, Long> ends) {}
 
   GroupRecovery(String pattern, SubscribeOptions group, BridgeState state, Warnings warnings) {
     this.pattern = pattern;
@@ -56,9 +63,14 @@ final class GroupRecovery {
     // One publisher whose clock is ahead must not make all stored messages look old.
     latestMillis.accumulateAndGet(Math.min(created, System.currentTimeMillis()), Math::max);
     History old = history;
-    return created > old.crossedMillis()
-        || delivery.offset()
-            >= old.ends().getOrDefault(List.of(delivery.topic(), delivery.partition()), 0L);
+    List<?> partition = List.of(delivery.topic(), delivery.partition());
+    if (delivery.offset() >= old.ends().getOrDefault(partition, 0L)) {
+      return true;
+    }
+    if (created > old.crossedMillis() && created <= old.plausibleMillis()) {
+      old.ends().merge(partition, delivery.offset(), Math::min);
+    }
+    return created > old.crossedMillis();
   }
 
   /** Stores the latest time, if it has changed. */
@@ -75,16 +87,13 @@ final class GroupRecovery {
 
   /** Call this before a consumer joins, which would create the group at the latest message. */
   void check(BlipMQ remote, boolean replaced) {
-    try {
-      var ignored = remote.topics().groupSettings(pattern, group.group().orElseThrow());
-    } catch (BlipException.SubscriptionNotFound | BlipException.TopicNotFound e) {
-      if (replaced) {
-        recover(remote);
-      } else {
-        report("The bridge continues with new messages; earlier ones");
-      }
-    } catch (BlipException.InvalidRequest | BlipException.NotPermitted e) {
-      // The broker is too old to say, or will refuse the consumer too.
+    if (!isMissing(remote)) {
+      return;
+    }
+    if (replaced) {
+      recover(remote);
+    } else {
+      report("The bridge continues with new messages; earlier ones");
     }
   }
 
@@ -105,17 +114,46 @@ final class GroupRecovery {
         "The bridge fetches the stored messages that were created after "
             + Instant.ofEpochMilli(crossed)
             + "; others");
-    SubscribeOptions probe =
-        SubscribeOptions.unnamed()
-            .withPrefetch(0)
-            .from(StartPosition.at(Instant.ofEpochMilli(crossed)));
-    List<Position> starts;
-    try (Consumer reader = remote.subscribe(pattern, probe)) {
-      starts = reader.positions();
+    create(
+        remote,
+        positionsAt(remote, Instant.ofEpochMilli(crossed)),
+        crossed,
+        System.currentTimeMillis());
+  }
+
+  /** Returns whether the remote broker says that it lacks the group. */
+  boolean isMissing(BlipMQ remote) {
+    try {
+      var ignored = remote.topics().groupSettings(pattern, group.group().orElseThrow());
+      return false;
+    } catch (BlipException.SubscriptionNotFound | BlipException.TopicNotFound e) {
+      return true;
+    } catch (BlipException.InvalidRequest | BlipException.NotPermitted e) {
+      // The broker is too old to say, or will refuse the consumer too.
+      return false;
     }
-    Map<List<?>, Long> ends = new HashMap<>();
+  }
+
+  /** Creates the group at a time; returns whether any of its topics has had messages. */
+  boolean createAt(BlipMQ remote, Instant since) {
+    List<Position> starts = positionsAt(remote, since);
+    create(remote, starts, since.toEpochMilli() - 1, Long.MAX_VALUE);
+    return starts.stream().anyMatch(at -> at.end() > 0);
+  }
+
+  private List<Position> positionsAt(BlipMQ remote, Instant time) {
+    SubscribeOptions probe =
+        SubscribeOptions.unnamed().withPrefetch(0).from(StartPosition.at(time));
+    try (Consumer reader = remote.subscribe(pattern, probe)) {
+      return reader.positions();
+    }
+  }
+
+  private void create(
+      BlipMQ remote, List<Position> starts, long crossedMillis, long plausibleMillis) {
+    Map<List<?>, Long> ends = new ConcurrentHashMap<>();
     starts.forEach(at -> ends.put(List.of(at.topic(), at.partition()), at.end()));
-    history = new History(crossed, ends);
+    history = new History(crossedMillis, plausibleMillis, ends);
     try (Consumer member =
         ConnectorGroups.join(
             remote, pattern, group.from(StartPosition.earliest()), GroupSettings.unchanged())) {

@@ -31,6 +31,9 @@ final class RemoteGroups {
   /** Holds the time of the first start in milliseconds, until the group exists. Version 1. */
   private static final String SINCE_NOTE = "since-1 ";
 
+  /** Marks a new group that may still stand before the time of the first start. Version 1. */
+  private static final String CREATING_NOTE = "creating-1 ";
+
   /** Holds the random text that identifies the bridge's connections. Version 1. */
   private static final String TOKEN_NOTE = "token-1";
 
@@ -151,11 +154,37 @@ final class RemoteGroups {
       if (!note.isEmpty()) {
         Instant since = Instant.ofEpochMilli(state.corrected(Long.parseLong(note)));
         boolean missed = late || System.nanoTime() - startedNanos > PROMPT.toNanos();
-        SubscribeOptions options =
-            missed && since.isAfter(PLAUSIBLE) ? group.from(new StartPosition.Time(since)) : group;
-        ConnectorGroups.join(remote, pattern, options, GroupSettings.unchanged()).close();
+        boolean fetches = missed && since.isAfter(PLAUSIBLE);
+        if (!fetches || !createByOffsets(remote, pattern, since)) {
+          SubscribeOptions options = fetches ? group.from(new StartPosition.Time(since)) : group;
+          ConnectorGroups.join(remote, pattern, options, GroupSettings.unchanged()).close();
+        }
         state.put(SINCE_NOTE + pattern, "");
+        state.remove(CREATING_NOTE + pattern);
       }
+    }
+  }
+
+  /** Returns false if the group may have a backlog already, or the broker gives no positions. */
+  private boolean createByOffsets(BlipMQ remote, String pattern, Instant since) {
+    GroupRecovery recovery = Objects.requireNonNull(recoveries.get(pattern));
+    if (state.get(CREATING_NOTE + pattern).isEmpty() && !recovery.isMissing(remote)) {
+      return false;
+    }
+    state.put(CREATING_NOTE + pattern, "1");
+    try {
+      if (recovery.createAt(remote, since) && late) {
+        warnings.raise(
+            "subscribed-late",
+            "The bridge could not connect at its first start, so it fetches the stored messages"
+                + " that were created since "
+                + since
+                + ". If a publisher's clock is behind, publish its messages of that time again.",
+            Duration.ofDays(1));
+      }
+      return true;
+    } catch (BlipException.InvalidRequest | BlipException.NotPermitted | BlipException.TooLarge e) {
+      return false;
     }
   }
 

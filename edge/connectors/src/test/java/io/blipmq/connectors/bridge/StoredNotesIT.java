@@ -139,6 +139,24 @@ final class StoredNotesIT {
   }
 
   @Test
+  void anUnfinishedGroupIsMovedToTheFirstStart() throws Exception {
+    loadSample(5);
+    var group = SubscribeOptions.group("bridge-b").from(StartPosition.earliest());
+    RemoteGroups groups = new RemoteGroups("b", List.of("down/#"), group, state, new Warnings("b"));
+    groups.started();
+    try (BlipMQ far = BlipMQ.open()) {
+      far.topic("down/a").publish(Message.builder("before").createdMillis(1).build());
+      far.topic("down/a").publish("since");
+      far.subscribe("down/#", group).close();
+      groups.create(far);
+      try (Consumer consumer = far.subscribe("down/#", group)) {
+        assertThat(consumer.receive(LONG).orElseThrow().text()).isEqualTo("since");
+      }
+    }
+    assertThat(state.names("creating-1 ")).isEmpty();
+  }
+
+  @Test
   void onlyAnotherIdThanTheStoredOneIsAReplacement() throws Exception {
     for (String id : List.of("0123456789abcdef", "", "other")) {
       loadSample(4);
