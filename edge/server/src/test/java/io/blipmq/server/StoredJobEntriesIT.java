@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -30,7 +32,6 @@ import tools.jackson.databind.JsonNode;
 final class StoredJobEntriesIT {
   private static final Path FOLDER = Path.of("src/test/resources/stored-state-2");
   private static final Path ANSWERS = Path.of(FOLDER + ".txt");
-  private static final Path RESENT = Path.of("src/test/resources/stored-purged-copy-1");
 
   @Test
   void purgedAndCanceledJobsAreRemembered(@TempDir Path temp)
@@ -50,13 +51,16 @@ final class StoredJobEntriesIT {
   }
 
   /** This sample's text file holds the time of the kill, and the job's id. */
-  @Test
-  void aPurgedResentJobIsRemembered(@TempDir Path temp) throws IOException, InterruptedException {
-    if ("write".equals(System.getProperty("blipmq.fixture")) && !Files.exists(RESENT)) {
-      writeResent(temp.resolve("written"));
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aPurgedResentJobIsRemembered(int number, @TempDir Path temp)
+      throws IOException, InterruptedException {
+    Path folder = Path.of("src/test/resources/stored-purged-copy-" + number);
+    if ("write".equals(System.getProperty("blipmq.fixture")) && !Files.exists(folder)) {
+      writeResent(temp.resolve("written"), folder);
     }
-    List<String> answers = Files.readAllLines(Path.of(RESENT + ".txt"));
-    SampleBroker.copySegments(RESENT, temp.resolve("copy"));
+    List<String> answers = Files.readAllLines(Path.of(folder + ".txt"));
+    SampleBroker.copySegments(folder, temp.resolve("copy"));
     Instant start = Instant.parse(answers.getFirst()).plusSeconds(600);
 
     try (var sample = new SampleBroker(temp.resolve("copy"), start, MqttConfig.defaults())) {
@@ -66,7 +70,8 @@ final class StoredJobEntriesIT {
     }
   }
 
-  private static void writeResent(Path scratch) throws IOException, InterruptedException {
+  private static void writeResent(Path scratch, Path folder)
+      throws IOException, InterruptedException {
     try (var sample = new SampleBroker(scratch, Instant.now(), MqttConfig.defaults())) {
       String id = enqueue(sample, Message.builder("fails"));
       JsonNode got = sample.http.call(200, "POST", "topics/jobs/receive?group=workers&wait=5s", "");
@@ -78,8 +83,8 @@ final class StoredJobEntriesIT {
           "{\"dead_letter\":true,\"receipts\":[\"" + receipt + "\"]}");
       sample.broker.admin(LocalCaller.BROKER).resendDeadLetters("jobs", "workers");
       sample.broker.admin(LocalCaller.BROKER).purge("jobs", List.of());
-      SampleBroker.copySegments(scratch, RESENT);
-      Files.write(Path.of(RESENT + ".txt"), List.of(sample.now().toString(), id));
+      SampleBroker.copySegments(scratch, folder);
+      Files.write(Path.of(folder + ".txt"), List.of(sample.now().toString(), id));
     }
   }
 

@@ -29,6 +29,9 @@ record PurgedJobs(Registry registry) {
   /** A copy has its id in a header, which could hold any text. */
   private static final int MAX_ID_LENGTH = 100;
 
+  /** Begins the key of a copy, and gives its version. A key without it has the same meaning. */
+  private static final String COPY = "copy-1/";
+
   /** Returns the position of a job, as an id. */
   Optional<JobId> position(BrokerTopic topic, JobId id) {
     return entries().get(name(topic, id)).map(JobId::parse);
@@ -36,12 +39,15 @@ record PurgedJobs(Registry registry) {
 
   /** Returns the position of a job's copy that a group had not settled at the purge. */
   Optional<JobId> positionOfCopy(BrokerTopic topic, String jobId, String group) {
-    return entries().get(nameOfCopy(topic, jobId, group)).map(JobId::parse);
+    String name = nameOfCopy(topic, jobId, group);
+    return entries().get(COPY + name).or(() -> entries().get(name)).map(JobId::parse);
   }
 
   /** Forgets a purged copy, because the job is resent again. */
   void forgetCopy(BrokerTopic topic, String jobId, String group) {
-    entries().remove(nameOfCopy(topic, jobId, group));
+    String name = nameOfCopy(topic, jobId, group);
+    entries().remove(COPY + name);
+    entries().remove(name);
   }
 
   /**
@@ -98,7 +104,7 @@ record PurgedJobs(Registry registry) {
                 !(status instanceof MessageStatus.Acknowledged
                     || status instanceof MessageStatus.Passed));
     return jobId != null && jobId.length() <= MAX_ID_LENGTH && unsettled
-        ? nameOfCopy(topic, jobId, group)
+        ? COPY + nameOfCopy(topic, jobId, group)
         : null;
   }
 
