@@ -1,5 +1,6 @@
 package io.blipmq.core.delivery;
 
+import io.blipmq.api.internal.Warnings;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.topic.DropReason;
 import java.util.LinkedHashMap;
@@ -64,16 +65,17 @@ final class FailureLog {
   /** Warns that a group without a journal has lost messages, which its consumers are not told. */
   void skipped(String topic, DropReason reason) {
     if (skips.admit() >= 0) {
-      subscription.lock.later(() ->
-          LOG.warn(
-              "event=messages_skipped group=\"{}\" topic=\"{}\" reason={} the group is too far"
-                  + " behind, and its statistics count the loss as dropped; {}",
+      String line =
+          String.format(
+              "event=messages_skipped group=\"%s\" topic=\"%s\" reason=%s the group is too far"
+                  + " behind, and its statistics count the loss as dropped; %s",
               subscription.name(),
               topic,
               reason.name().toLowerCase(Locale.ROOT),
               reason == DropReason.RETENTION
                   ? "add consumers, or raise the topic's retention"
-                  : "use a journal and QoS 1, or the overflow policy block"));
+                  : "use a journal and QoS 1, or the overflow policy block");
+      subscription.lock.later(() -> Warnings.warn(FailureLog.class, line));
     }
   }
 
