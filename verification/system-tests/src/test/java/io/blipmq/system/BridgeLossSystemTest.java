@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerSettings;
+import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -278,5 +279,30 @@ final class BridgeLossSystemTest {
       }
     }
     expect(got, "two hats");
+  }
+
+  @Test
+  void aFlushReportsTheRefusalOfAnEarlierRunUntilItIsDiscarded(@TempDir Path folder)
+      throws Exception {
+    try (BlipMQ till = BlipMQ.open(EmbeddedOptions.journaled(folder));
+        Bridge _ = Bridge.start(till, options);
+        var other = till.subscribe("up/sales", "audit")) {
+      till.topic("up/sales").publish(Message.of(new byte[2_000]));
+      other.reject(other.receive(), "not the bridge's dead letter");
+      await().until(() -> till.admin().deadLetters("", 10).size() == 2);
+    }
+    try (BlipMQ till = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
+      try (Bridge bridge = Bridge.start(till, options)) {
+        assertThat(bridge.flush(LONG)).isFalse();
+        assertThat(bridge.warnings().get("message-refused")).contains("up/sales");
+        assertThat(bridge.flush(LONG)).isTrue();
+      }
+      till.admin()
+          .discardDeadLetters("up/sales", "bridge-" + options.name(), DeadLetterSelection.all());
+      try (Bridge bridge = Bridge.start(till, options)) {
+        assertThat(bridge.flush(LONG)).isTrue();
+        assertThat(bridge.warnings()).doesNotContainKey("message-refused");
+      }
+    }
   }
 }

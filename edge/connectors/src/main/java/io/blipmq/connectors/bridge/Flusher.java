@@ -3,6 +3,7 @@ package io.blipmq.connectors.bridge;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.Position;
 import io.blipmq.api.SubscribeOptions;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import java.util.stream.Stream;
 /** Watches the local groups of the {@code out} patterns, for {@link Bridge#flush}. Any thread. */
 final class Flusher {
   private static final long MAX_PAUSE_MILLIS = 50;
+  private static final int PAGE_SIZE = 100;
 
   /** Lets a flush with a short timeout find that nothing is waiting. */
   private static final long GRACE_NANOS = 1_000_000_000;
@@ -37,6 +39,12 @@ final class Flusher {
 
   /** The losses that the last complete flush has reported. */
   private volatile Losses reported = new Losses(0, Map.of());
+
+  /** Only the first complete flush looks for the dead letters of earlier runs. */
+  private volatile boolean hasReported;
+
+  /** What a complete flush has found in the local broker. */
+  private record Findings(Map<String, Long> skipped, Optional<DeadLetterSummary> deadLetters) {}
 
   /** How many messages the bridge has given up, and how many its groups have skipped by topic. */
   private record Losses(long refused, Map<String, Long> skipped) {
@@ -86,7 +94,7 @@ final class Flusher {
     try {
       return crossing
           .get(deadlineNanos - System.nanoTime() + GRACE_NANOS, TimeUnit.NANOSECONDS)
-          .map(skipped -> reportLosses(before, skipped))
+          .map(found -> reportLosses(before, found))
           .orElse(false);
     } catch (TimeoutException e) {
       return false;
@@ -95,10 +103,11 @@ final class Flusher {
     }
   }
 
-  /** Returns how many messages the groups have skipped by topic; empty after a timeout. */
-  private Optional<Map<String, Long>> awaitCrossing(
+  /** Returns the losses that the local broker knows of; empty after a timeout. */
+  private Optional<Findings> awaitCrossing(
       Supplier<List<Supplier<BooleanSupplier>>> stages, long deadlineNanos)
       throws InterruptedException {
+    boolean isFirst = !hasReported;
     Map<Partition, Long> ends = new HashMap<>();
     List<Consumer> groups = new ArrayList<>();
     try {
@@ -123,11 +132,37 @@ final class Flusher {
         .distinct()
         .forEach(topic -> skipped.put(topic, skipped(topic)));
     skipped.values().removeIf(count -> count == 0);
-    return Optional.of(skipped);
+    return Optional.of(new Findings(skipped, isFirst ? deadLetters() : Optional.empty()));
+  }
+
+  /** Returns the bridge's pending dead letters of one topic. They outlast the bridge's counters. */
+  private Optional<DeadLetterSummary> deadLetters() {
+    try {
+      return Stream.iterate(
+              local.admin().deadLetters("", PAGE_SIZE),
+              page -> !page.isEmpty(),
+              page -> local.admin().deadLetters(page.getLast().lettersTopic(), PAGE_SIZE))
+          .flatMap(List::stream)
+          .filter(letters -> letters.group().equals(options.group()))
+          .findFirst();
+    } catch (BlipException.NotPermitted e) {
+      // A bridge in another process works without the watch permission.
+      return Optional.empty();
+    }
   }
 
   /** Returns whether nothing was lost since an earlier report. */
-  private boolean reportLosses(Losses before, Map<String, Long> skipped) {
+  private boolean reportLosses(Losses before, Findings found) {
+    // A warning of this run is better, because it has the reason.
+    if (found.deadLetters().isPresent() && !warnings.current().containsKey("message-refused")) {
+      warnings.raise(
+          "message-refused",
+          "Messages that were refused earlier have not crossed: "
+              + found.deadLetters().get()
+              + ". Fix the cause and resend the dead letters, or discard them.",
+          Duration.ofHours(1));
+    }
+    Map<String, Long> skipped = found.skipped();
     skipped.forEach((topic, count) -> {
       if (!count.equals(before.skipped().get(topic))) {
         warnings.raise(
@@ -142,7 +177,8 @@ final class Flusher {
     });
     Losses now = new Losses(sent.refused().sum(), skipped);
     reported = now;
-    return now.hasNoneSince(before);
+    hasReported = true;
+    return now.hasNoneSince(before) && found.deadLetters().isEmpty();
   }
 
   private static Stream<Position> positions(List<Consumer> groups) {
