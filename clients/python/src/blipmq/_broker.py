@@ -270,7 +270,11 @@ class AsyncBroker(_BaseBroker[AsyncConsumer]):
         """Like `Broker.request`."""
         with self._requester.get().send(topic, encode_plain(data, headers, key), seconds_of(timeout)) as reply:
             answer = asyncio.wrap_future(reply)
-            await asyncio.wait([answer], timeout=seconds_of(timeout))
+            try:
+                await asyncio.wait([answer], timeout=seconds_of(timeout))
+            except asyncio.CancelledError:
+                answer.cancel()
+                raise
         return await answer
 
     async def reply(self, request: Message, data: object, *, headers: Mapping[str, str] | None = None) -> None:
