@@ -5,7 +5,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.IncomingJournal;
-import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.ProgressLine;
 import io.blipmq.cli.shell.CommandException;
@@ -146,7 +145,7 @@ public final class BackupCommand implements Callable<Integer> {
         .warning()
         .ifPresent(warning -> {
           json.name("warning").value(warning);
-          blipmq.shell().err().println("blipmq: warning: " + Printable.of(warning));
+          blipmq.warn(blipmq.json() ? warning : "warning: " + warning);
         });
     for (Path kept : IncomingJournal.kept(folder)) {
       if (backup.setAside().filter(now -> now.endsWith(folder.relativize(kept))).isEmpty()) {
@@ -166,6 +165,6 @@ public final class BackupCommand implements Callable<Integer> {
   /** Names an earlier backup on standard error. */
   static void noteKept(Blipmq blipmq, Path kept) {
     String note = "the earlier backup in " + kept + " may have messages that this backup lacks";
-    blipmq.shell().err().println("blipmq: note: " + Printable.of(note));
+    blipmq.warn(blipmq.json() ? note : "note: " + note);
   }
 }

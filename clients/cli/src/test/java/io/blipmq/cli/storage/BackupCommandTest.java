@@ -75,7 +75,7 @@ final class BackupCommandTest {
 
       Run usual = Run.connecting(BlipMQ::connect);
       assertThat(usual.exit("backup", backup, address, "--json")).isEqualTo(ExitCode.OK);
-      assertThat(usual.errText()).contains("warning: the broker has another journal");
+      assertThat(usual.errText()).startsWith("{\"warning\":\"the broker has another journal");
       assertThat(usual.outText()).contains("\"set_aside\":", "kept-");
 
       Run later = Run.connecting(BlipMQ::connect);
@@ -83,9 +83,11 @@ final class BackupCommandTest {
       assertThat(later.errText()).contains(Path.of(backup, "kept-").toString());
     }
     Run restore = Run.connecting(BlipMQ::connect);
-    assertThat(restore.exit("restore", backup, "--wal=" + folder.resolve("restored")))
+    assertThat(restore.exit("restore", backup, "--wal=" + folder.resolve("restored"), "--json"))
         .isEqualTo(ExitCode.OK);
-    assertThat(restore.errText()).contains(Path.of(backup, "kept-").toString());
+    assertThat(restore.errText())
+        .startsWith("{\"warning\":")
+        .contains(Path.of(backup, "kept-").toString());
   }
 
   private int backUp(Gateway gateway, int endedBackups) {
