@@ -45,6 +45,22 @@ final class BlipServerIT {
   }
 
   @Test
+  void servesMetricsToAClientThatHasClosedItsOutput() throws Exception {
+    try (BlipServer server = start(Map.of())) {
+      for (int i = 0; i < 10; i++) {
+        try (Socket netcat = new Socket(NetUtil.LOCALHOST4, server.httpPort().orElseThrow())) {
+          String request = "GET /metrics HTTP/1." + i % 2 + "\r\nHost: localhost\r\n\r\n";
+          netcat.getOutputStream().write(request.getBytes(UTF_8));
+          netcat.shutdownOutput();
+          assertThat(netcat.getInputStream().readAllBytes())
+              .asString(UTF_8)
+              .contains("process_start_time_seconds");
+        }
+      }
+    }
+  }
+
+  @Test
   void answersOnBothLoopbacksUnlessAnAddressIsSet() throws Exception {
     assumeTrue(canListen(NetUtil.LOCALHOST6), "this machine has no IPv6");
     try (BlipServer server = start(Map.of());

@@ -210,6 +210,11 @@ public final class Exchange {
     }
   }
 
+  /** Keeps the connection for the answer even if the peer closes its output, as netcat does. */
+  public void keepUntilAnswered() {
+    connection.oweAnswer();
+  }
+
   // ---- streamed responses
 
   /** Begins a response that continues until the peer disconnects. */

@@ -277,6 +277,10 @@ final class HttpConnection extends Connection {
 
   // ---- answering
 
+  void oweAnswer() {
+    requestGate.oweAnswer();
+  }
+
   void answer(Exchange answered, Response response) {
     response.problem().ifPresent(problem -> client().refused(problem.cause(), problem.detail()));
     transmission().answer(response).addListener(written -> sent(answered, written.isSuccess()));

@@ -46,6 +46,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
   private boolean decoderHasMore;
   private boolean pumping;
   private boolean discarding;
+  private boolean answerOwed;
 
   RequestGate(GatewayServices services, RequestDecoder decoder) {
     this.services = services;
@@ -112,8 +113,15 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
   void want(boolean more) {
     wanted = more;
     if (more) {
+      answerOwed = false;
       pump();
     }
+  }
+
+  /** Counts the current request as pending until it is answered. */
+  void oweAnswer() {
+    answerOwed = true;
+    pump();
   }
 
   /** Discards all further input. Reading continues only to notice the disconnect. */
@@ -153,7 +161,7 @@ final class RequestGate extends ChannelInboundHandlerAdapter {
     if (ctx != null) {
       ctx.channel().config().setAutoRead(waitingBytes <= MAX_WAITING_BYTES);
       boolean sentAhead = !waiting.isEmpty() || (!wanted && decoder.unreadBytes() > 0);
-      PendingInput.of(ctx.channel()).pending(sentAhead && !discarding);
+      PendingInput.of(ctx.channel()).pending((sentAhead || answerOwed) && !discarding);
     }
   }
 

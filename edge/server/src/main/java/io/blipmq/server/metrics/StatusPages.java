@@ -89,12 +89,17 @@ public final class StatusPages implements AutoCloseable {
     return new Routes(
         List.of(
             new Route(HttpMethod.GET, "/", true, false, this::home),
-            // The figures need locks that a stalled thread may hold, and the probes must answer.
-            new Route(HttpMethod.GET, "/metrics", true, false, e -> e.answerSlowly(this::metrics)),
+            new Route(HttpMethod.GET, "/metrics", true, false, this::scrape),
             Route.page("/healthz", this::health),
             Route.page("/readyz", this::readiness),
             Route.page("/leaderz", this::leadership)),
         HINT);
+  }
+
+  /** The figures need locks that a stalled thread may hold, and the probes must still answer. */
+  private void scrape(Exchange exchange) {
+    exchange.keepUntilAnswered();
+    exchange.answerSlowly(this::metrics);
   }
 
   /** Starts watching for stalls, until {@link #close}. */
