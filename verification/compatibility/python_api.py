@@ -47,7 +47,10 @@ def print_facts(source: str, *modules: str) -> None:
     sys.path.insert(0, source)
     for module in map(importlib.import_module, modules):
         assert module.__file__.startswith(source), module.__file__
+        aliased = re.findall(r"import (\w+) as \1$", inspect.getsource(module), re.MULTILINE)
         for name in module.__all__:
+            print(f"{module.__name__}.{name} comes with import *")
+        for name in (*module.__all__, *aliased):
             print(*describe(f"{module.__name__}.{name}", getattr(module, name)), sep="\n")
 
 

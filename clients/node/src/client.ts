@@ -68,6 +68,8 @@ interface Pending {
 export const ANSWER_MILLIS = 10_000;
 /** The broker sends heartbeats, so a stream that is silent for this long is broken. */
 const SILENCE_MILLIS = 6 * ANSWER_MILLIS;
+/** A start is not late if the nodes that are down fail within this time, and another one answers. */
+const PROMPT_MILLIS = 1_000;
 export const NO_GROUP = 410;
 const MAX_CONNECTIONS = 64;
 const MAX_SHARED_CLIENTS = 100;
@@ -290,6 +292,8 @@ export class Client {
   async *events(topic: string, reader: EventReader, signal: AbortSignal): AsyncGenerator<StreamEvent[], void> {
     const target = path(['topics', topic, 'messages'], reader.query);
     const { unref, isAwaited } = reader.options;
+    const began = performance.now();
+    let failures = 0;
     let redirects = 0;
     while (!signal.aborted) {
       const node = this.nodes.current;
@@ -310,6 +314,10 @@ export class Client {
         redirects = error instanceof Redirected ? redirects + 1 : 0;
         if (redirects === 1) continue;
         if (!signal.aborted && !reader.forgetsIdAfter(error)) reader.failure = this.#temporary(node, error);
+        if (!reader.hasOpened) {
+          reader.isLate = ++failures >= this.nodes.all.length || performance.now() - began >= PROMPT_MILLIS;
+          if (!reader.isLate) continue;
+        }
       }
       await sleep(MAX_PAUSE_MILLIS / 2, undefined, { signal, ref: !unref }).catch(() => {});
     }

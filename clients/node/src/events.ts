@@ -97,6 +97,8 @@ export class EventReader {
   readonly options: StreamOptions;
   /** The last failure that was more than a redirect. */
   failure: Error | undefined;
+  /** Whether failures have delayed the first connection. */
+  isLate = false;
   #lastId: string | undefined;
   /** Whether the last response had bookmarks; undefined before the first. */
   #hadBookmarks: boolean | undefined;
@@ -127,7 +129,7 @@ export class EventReader {
     const had = this.#hadBookmarks;
     this.#hadBookmarks = BOOKMARKS in headers;
     this.#rest = '';
-    if (had === undefined && this.failure && this.query.from === 'latest') yield new Gap(false, 'the broker could not be reached at first');
+    if (had === undefined && this.isLate && this.query.from === 'latest') yield new Gap(false, 'the broker could not be reached at first');
     if (had && !this.#hadBookmarks) this.#lastId = undefined;
     if (had !== undefined && !(had && this.#lastId)) {
       yield new Gap(false, 'the connection was lost, and the broker had sent no bookmark to resume from');

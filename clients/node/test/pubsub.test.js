@@ -115,6 +115,20 @@ describe('connect', { concurrency: 4 }, () => {
     }
   });
 
+  brokerTest('a node that is down causes a gap only if it delays the start', async ({ broker, topic, proxy, run }) => {
+    await broker.publish(topic, 'value', { retain: true });
+    for (const [refusals, stepMillis, gaps] of [[0, 0, 0], [1, 0, 1], [0, 1000, 1]]) {
+      const address = `${await proxy({ refusals: Infinity })},${await proxy({ refusals })}`;
+      const program = run(`
+        import { Topic } from 'blipmq';
+        let gaps = 0, now = 0;
+        performance.now = () => (now += ${stepMillis});
+        await new Topic(topic, { address: '${address}' }).follow('latest', { retained: true, onGap: () => gaps++ }).next();
+        console.log(gaps + ' gaps');`);
+      assert.equal(Number((await program.expect(/(\d+) gaps/))[1]), gaps);
+    }
+  });
+
   brokerTest('a follower waits longer than a consumer for its first answer', async ({ broker, topic, client, store }) => {
     await store(['a']);
     const timeouts = [];

@@ -136,6 +136,29 @@ class PubSubTest(BrokerTest):
         self.run_async(lambda _: anext(topic.afollow(on_gap=on_gap)))
         self.assertEqual(gaps, [False, False])
 
+    def test_a_node_that_is_down_causes_a_gap_only_if_it_delays_the_start(self):
+        self.blip.publish(self.name, "value", retain=True)
+        for refusals, prompt_seconds, expected in (0, PATIENCE, 0), (1, PATIENCE, 1), (0, 0, 1):
+            gaps = []
+            client = blipmq.Client([self.proxy(refusals=-1).address, self.proxy(refusals=refusals).address])
+            with mock.patch("blipmq._events.PROMPT_SECONDS", prompt_seconds):
+                follower = Topic(self.name, client).follow(retained=True, on_gap=gaps.append)
+                self.addCleanup(follower.close)
+                next(follower)
+            self.assertEqual(len(gaps), expected)
+
+    def test_a_wildcard_import_hides_none_of_these_names(self):
+        names = {"connect", "aconnect", "Broker", "AsyncBroker", "Consumer", "AsyncConsumer", "Delivery", "Closed"}
+        self.assertLessEqual(names, set(dir(blipmq)))
+        self.assertEqual(names & set(blipmq.__all__), set())
+
+    def test_a_subclass_of_queue_keeps_its_own_filter_method(self):
+        class Mail(Queue):
+            def _filter(self):
+                return "own"
+
+        self.assertEqual(Mail(self.name, self.client)._filter(), "own")
+
     def test_a_follower_waits_longer_than_a_consumer_for_its_first_answer(self):
         self.store("a")
         with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:

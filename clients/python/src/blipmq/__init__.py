@@ -1,11 +1,16 @@
 """Publish and subscribe, and background jobs, on a BlipMQ broker."""
 
-from ._broker import AsyncBroker, Broker, aconnect, connect
+from ._broker import AsyncBroker as AsyncBroker
+from ._broker import Broker as Broker
+from ._broker import aconnect as aconnect
+from ._broker import connect as connect
 from ._client import Client
-from ._consumer import AsyncConsumer, Consumer
+from ._consumer import AsyncConsumer as AsyncConsumer
+from ._consumer import Consumer as Consumer
 from ._dead_letters import DeadLetter, DeadLetterPage
-from ._delivery import Delivery
-from ._errors import BlipError, Closed, JobFailed, Refused, Reject, RetryLater, Unavailable
+from ._delivery import Delivery as Delivery
+from ._errors import BlipError, JobFailed, Refused, Reject, RetryLater, Unavailable
+from ._errors import Closed as Closed
 from ._events import Follower, Gap
 from ._handle import Cancellation, JobHandle, Status
 from ._job import Job
@@ -14,18 +19,13 @@ from ._payload import Message
 from ._queue import Queue, Topic, run
 from ._worker import Worker
 
+# Export new names with `as`, and leave them out here: `import *` would hide a program's own `connect`.
 __all__ = [
-    "AsyncBroker",
-    "AsyncConsumer",
     "BlipError",
-    "Broker",
     "Cancellation",
     "Client",
-    "Closed",
-    "Consumer",
     "DeadLetter",
     "DeadLetterPage",
-    "Delivery",
     "Follower",
     "Gap",
     "Job",
@@ -42,7 +42,5 @@ __all__ = [
     "Topic",
     "Unavailable",
     "Worker",
-    "aconnect",
-    "connect",
     "run",
 ]

@@ -33,6 +33,8 @@ LAST_EVENT_ID = "Last-Event-ID"
 WAS_RETAINED = "mqtt-retain"
 # Without removals, no message reports that a value has expired. A follower forgets all but this many of those.
 KEPT_EXPIRED = 1024
+# A start is not late if the nodes that are down fail within this time, and another one answers.
+PROMPT_SECONDS = 1.0
 
 _read_json = json.JSONDecoder().raw_decode
 
@@ -119,7 +121,9 @@ class EventStream:
         self.failure: BlipError | None = None
         #: Whether a call with a timeout waits for the first connection.
         self.is_awaited = False
-        self._redirects = 0
+        self._redirects = self._failures = 0
+        self._began = 0.0
+        self._is_late = False
         # Whether the last response had bookmarks; None before the first.
         self._had_bookmarks: bool | None = None
         self._retained: _RetainedTopics | None = None
@@ -164,6 +168,7 @@ class EventStream:
 
     def batches(self) -> Generator[list[Event], None, None]:
         """Yields the events of each read from the socket."""
+        self._began = time.monotonic()
         while not self._cancelled.is_set():
             node = self._transport.current
             connection = self._transport.connect(node, self._opening_seconds)
@@ -187,6 +192,7 @@ class EventStream:
 
     async def abatches(self) -> AsyncGenerator[list[Event], None]:
         """Like `batches`, on an event loop."""
+        self._began = time.monotonic()
         while not self._cancelled.is_set():
             node = self._transport.current
             writer = None
@@ -228,7 +234,8 @@ class EventStream:
 
     @property
     def _pause_seconds(self) -> float:
-        return 0 if self._redirects == 1 else MAX_PAUSE_SECONDS / 2
+        is_starting = self._had_bookmarks is None and not self._is_late
+        return 0 if is_starting or self._redirects == 1 else MAX_PAUSE_SECONDS / 2
 
     def _request(self, node: Node) -> bytes:
         lines = [f"GET {node.prefix}{self._target} HTTP/1.1".encode(), f"Host: {node.authority}".encode()]
@@ -243,7 +250,7 @@ class EventStream:
         self._redirects = 0
         had, has = self._had_bookmarks, BOOKMARKS in headers
         self._had_bookmarks = has
-        if had is None and self.failure and self._starts_at_latest:
+        if had is None and self._is_late and self._starts_at_latest:
             yield Gap(False, "the broker could not be reached at first")
         if had and not has:
             self._headers.pop(LAST_EVENT_ID, None)
@@ -300,6 +307,10 @@ class EventStream:
                 self.failure = error
         elif not self._cancelled.is_set():
             self.failure = self._transport.unavailable(node, error)
+        if self._redirects != 1:
+            self._failures += 1
+            is_slow = time.monotonic() - self._began >= PROMPT_SECONDS
+            self._is_late = is_slow or self._failures >= len(self._transport.nodes)
 
 
 class _Response:

@@ -76,7 +76,7 @@ class Queue:
 
     # The pickles of earlier releases lack these fields.
     _publication_order = False
-    _filter: str | None = None
+    _group_filter: str | None = None
 
     def __init__(
         self,
@@ -91,7 +91,7 @@ class Queue:
         if publication_order and priorities:
             raise ValueError("priorities contradict publication_order; use one of them")
         self._publication_order = publication_order
-        self._filter = filter
+        self._group_filter = filter
         self.name = name
         self.group = group
         self.client = client or Client()
@@ -301,7 +301,7 @@ class Queue:
         seconds = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
         source = self.client, self._pattern, self.group, list(self._topics.values())
         running = handler, concurrency, seconds, on_stuck
-        return Worker(*source, *running, publication_order=self._publication_order, filter=self._filter)
+        return Worker(*source, *running, publication_order=self._publication_order, filter=self._group_filter)
 
     @property
     def _dead_letters(self) -> DeadLetters:
