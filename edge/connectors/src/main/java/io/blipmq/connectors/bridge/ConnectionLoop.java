@@ -123,21 +123,28 @@ final class ConnectionLoop {
    * a way that lets the broker discard duplicates.
    */
   BlipMQ connect(ConnectOptions how, Consumer<ConnectionEvent> listener) {
-    return BlipMQ.connect(
-        how.withReconnectLimit(ConnectorGroups.FOREVER)
-            .withListener(event -> {
-              listener.accept(event);
-              noteInterruption();
-              outage =
-                  switch (event) {
-                    case ConnectionEvent.Connected ignored -> Optional.empty();
-                    case ConnectionEvent.Disconnected lost -> Optional.of(lost.why());
-                  };
-              if (connected) {
-                outage.ifPresentOrElse(this::logInterrupted, this::logConnected);
-              }
-              how.listener().ifPresent(own -> own.accept(event));
-            }));
+    BlipMQ remote =
+        BlipMQ.connect(
+            how.withReconnectLimit(ConnectorGroups.FOREVER)
+                .withListener(event -> {
+                  listener.accept(event);
+                  noteInterruption();
+                  outage =
+                      switch (event) {
+                        case ConnectionEvent.Connected ignored -> Optional.empty();
+                        case ConnectionEvent.Disconnected lost -> Optional.of(lost.why());
+                      };
+                  if (connected) {
+                    outage.ifPresentOrElse(this::logInterrupted, this::logConnected);
+                  }
+                  how.listener().ifPresent(own -> own.accept(event));
+                }));
+    if (closed) {
+      // The bridge's successor may be preparing the same groups.
+      remote.close();
+      throw new BlipException.Closed("the bridge was closed while it connected");
+    }
+    return remote;
   }
 
   /** Returns the operations for bridges of a client from {@link #connect}. */
