@@ -12,6 +12,7 @@ import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.ArrivalMark;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Missed;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +20,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class EpochsTest {
   private MemoryLog log = new MemoryLog();
@@ -277,5 +280,89 @@ class EpochsTest {
     assertThat(missed(new Bookmark(7, new ArrivalMark(41, 5, 1)), "a")).isEqualTo(Missed.CERTAIN);
     assertThat(missed(new Bookmark(7, new ArrivalMark(41, 6, 1)), "a")).isEqualTo(Missed.NONE);
     assertThat(missed(new Bookmark(9, new ArrivalMark(41, 6, 1)), "a")).isEqualTo(Missed.POSSIBLE);
+  }
+
+  @Test
+  void trustsTheLast64Runs() {
+    Bookmark first = bookmark();
+    for (int run = 2; run <= 65; run++) {
+      stopAndStart();
+      bookmark();
+      assertThat(missed(first, "t")).isEqualTo(run <= 64 ? Missed.NONE : Missed.POSSIBLE);
+    }
+  }
+
+  @Test
+  void storesOneEntryARunOnceItHasIssuedABookmark() {
+    checkpoint();
+    stopAndStart();
+    assertThat(log.records()).noneMatch(LogRecord.TablePut.class::isInstance);
+
+    bookmark();
+    bookmark();
+    assertThat(log.records()).filteredOn(LogRecord.TablePut.class::isInstance).hasSize(1);
+    open(log.crash(0));
+    bookmark();
+    assertThat(log.records()).filteredOn(LogRecord.TablePut.class::isInstance).hasSize(2);
+  }
+
+  @Test
+  void aForeignBookmarkIsLoweredToTheStartOfTheRunAndStillFindsDeletedTopics() {
+    long foreign = bookmark().epoch + 1;
+    long start = engine.services().arrivals().start();
+    engine.publish("t", "m");
+    engine.broker.admin().delete("t");
+
+    Epochs.Resumption resumed = epochs().resume(foreign, new ArrivalMark(start, 3, start + 9), "t");
+    assertThat(resumed.mark()).isEqualTo(new ArrivalMark(start, Long.MAX_VALUE, start));
+    assertThat(resumed.missed()).isEqualTo(Missed.CERTAIN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void aDeletedTopicWithSeveralPartitionsIsAPossibleGap(int partition) {
+    engine.broker.admin().create("t", TopicOptions.defaults().withPartitions(3));
+    BrokerTopic topic = engine.broker.topic("t");
+    Bookmark before = bookmark();
+    assertThat(topic.publishAtOnce(topic.partitions().get(partition), List.of(Engine.qos0("m"))))
+        .isTrue();
+    Bookmark after = bookmark();
+    engine.broker.admin().delete("t");
+
+    assertThat(missed(before, "t")).isEqualTo(Missed.POSSIBLE);
+    assertThat(missed(after, "t")).isEqualTo(Missed.NONE);
+  }
+
+  @Test
+  void aDeletedDormantTopicIsAGapUpToItsLastMessage() {
+    long epoch = bookmark().epoch;
+    engine.publish("t", Message.of("a"), Message.of("b"));
+    long batch = engine.services().arrivals().last();
+    epochs()
+        .deleted(
+            engine.broker.topic("t").partitions().getFirst().recovery().dormant().orElseThrow());
+
+    assertThat(missed(new Bookmark(epoch, new ArrivalMark(batch, 1, batch)), "t"))
+        .isEqualTo(Missed.CERTAIN);
+    assertThat(missed(new Bookmark(epoch, new ArrivalMark(batch, 2, batch)), "t"))
+        .isEqualTo(Missed.NONE);
+  }
+
+  @Test
+  void theEndOfAnOlderReleasesMessagesStaysFixedAfterACheckpoint() {
+    open(
+        new MemoryLog(
+            List.of(
+                new LogRecord.TopicCreated(1, "t", TopicOptions.defaults()),
+                new LogRecord.Publish(1, 0, 0, 0, 0, List.of(Message.of("a"))))));
+    long end = engine.services().arrivals().start();
+    checkpoint();
+    open(log.crashAfterCheckpoint());
+    long epoch = bookmark().epoch;
+
+    assertThat(missed(new Bookmark(epoch, new ArrivalMark(end - 1, 0, end)), "t"))
+        .isEqualTo(Missed.POSSIBLE);
+    assertThat(missed(new Bookmark(epoch, new ArrivalMark(end, 0, end)), "t"))
+        .isEqualTo(Missed.NONE);
   }
 }

@@ -3,7 +3,9 @@ package io.blipmq.api.internal.subscriber;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Gap;
+import io.blipmq.api.GapListener;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.NonBlocking;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,5 +80,45 @@ final class GapReporterTest {
 
     assertThat(told).containsExactly(Gap.certain("one"), Gap.certain("two"));
     assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void aDelayedWarningDescribesTheLastGapAndBeginsAnotherMinute() {
+    GapReporter reporter = reporter(SubscribeOptions.unnamed());
+    List.of("one", "two", "three").forEach(reason -> reporter.report(Gap.possible(reason)));
+    minuteEnds.remove().run();
+    reporter.report(Gap.possible("four"));
+    assertThat(warnings).hasSize(2).last().asString().contains("three");
+
+    minuteEnds.remove().run();
+    assertThat(warnings).hasSize(3).last().asString().contains("four");
+  }
+
+  @Test
+  void aListenersExceptionGoesToTheThreadsHandler() throws InterruptedException {
+    var failure = new IllegalStateException("broken");
+    GapReporter reporter =
+        reporter(
+            SubscribeOptions.unnamed()
+                .withGapListener(_ -> {
+                  throw failure;
+                }));
+    List<Throwable> handled = new ArrayList<>();
+    Thread.ofPlatform()
+        .uncaughtExceptionHandler((_, thrown) -> handled.add(thrown))
+        .start(() -> List.of(Gap.certain("one"), Gap.certain("two")).forEach(reporter::report))
+        .join();
+
+    assertThat(handled).containsExactly(failure, failure);
+  }
+
+  @Test
+  void mayBlockUnlessTheListenerIsTheLibrarysOwn() {
+    SubscribeOptions options = SubscribeOptions.unnamed();
+    GapListener own = (GapListener & NonBlocking) _ -> {};
+
+    assertThat(reporter(options).mayBlock()).isTrue();
+    assertThat(reporter(options.withGapListener(_ -> {})).mayBlock()).isTrue();
+    assertThat(reporter(options.withGapListener(own)).mayBlock()).isFalse();
   }
 }
