@@ -1,7 +1,10 @@
 package io.blipmq.codecs;
 
+import com.fasterxml.jackson.annotation.JacksonAnnotation;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import java.io.Serializable;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Modifier;
 import java.time.ZoneId;
 import java.util.Arrays;
@@ -66,7 +69,8 @@ final class FinalFields extends ValueDeserializerModifier {
       if (Modifier.isFinal(field.getModifiers())
           && isGetterOf(getter, field.getName())
           && field.getRawType().equals(getter.getRawType())
-          && holdsData(field)) {
+          && holdsData(field)
+          && !isCollaborator(config, field, getter)) {
         AnnotationMap annotations =
             AnnotationMap.of(
                 Stream.of(
@@ -95,6 +99,24 @@ final class FinalFields extends ValueDeserializerModifier {
         ? passed || isValue(field.getType())
         : passed
             && owner.getModule().isOpen(owner.getPackageName(), BeanDescription.class.getModule());
+  }
+
+  /** Returns whether a field has an abstract type, such as a clock, with no sign of being data. */
+  private static boolean isCollaborator(
+      DeserializationConfig config, AnnotatedField field, AnnotatedMethod getter) {
+    JavaType type = field.getType();
+    Class<?> raw = type.getRawClass();
+    return !type.isConcrete()
+        && !config.mapAbstractType(type).isConcrete()
+        && !type.hasContentType()
+        && !raw.isSealed()
+        && Stream.of(Serializable.class, Comparable.class, Iterable.class, CharSequence.class)
+            .noneMatch(data -> data.isAssignableFrom(raw))
+        && Stream.<AnnotatedElement>concat(
+                Stream.<AnnotatedElement>of(raw, field.getAnnotated(), getter.getAnnotated()),
+                Stream.of(raw.getDeclaredMethods()))
+            .flatMap(each -> Stream.of(each.getAnnotations()))
+            .noneMatch(each -> each.annotationType().isAnnotationPresent(JacksonAnnotation.class));
   }
 
   /** Jackson also writes types that it cannot read, such as Kotlin's regular expressions. */

@@ -107,4 +107,36 @@ final class FinalFieldsTest {
         .extracting(Flag::getSecret, Flag::getOwner, Flag::getVersion)
         .containsExactly("unset", "nobody", 2);
   }
+
+  static final class Tick {
+    private final Clock clock;
+    private final Number count;
+
+    Tick() {
+      this(Clock.systemUTC(), 0);
+    }
+
+    Tick(Clock clock, Number count) {
+      this.clock = clock;
+      this.count = count;
+    }
+
+    public Clock getClock() {
+      return clock;
+    }
+
+    public Number getCount() {
+      return count;
+    }
+  }
+
+  @Test
+  void anImmutableClassKeepsAnAbstractCollaborator() {
+    Codec<Tick> codec = Codec.json(Tick.class);
+    byte[] json = codec.encode(new Tick(Clock.systemUTC(), 7));
+
+    assertThat(codec.decode(json, 0, json.length))
+        .extracting(Tick::getClock, Tick::getCount)
+        .containsExactly(Clock.systemUTC(), 7);
+  }
 }
