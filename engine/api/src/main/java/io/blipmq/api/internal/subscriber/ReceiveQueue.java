@@ -251,8 +251,14 @@ public abstract class ReceiveQueue {
       }
       List<Delivery> batch = new ArrayList<>(Math.min(max, buffer.size() + 1));
       batch.add(first);
-      for (Delivery next; batch.size() < max && (next = buffer.peek()) != null && !isGap(next); ) {
-        if (admit(buffer.remove())) {
+      for (Delivery next; batch.size() < max && (next = buffer.peek()) != null; ) {
+        if (isGap(next)) {
+          if (!SYNCED.equals(gaps.peek())) {
+            break;
+          }
+          buffer.remove();
+          report(gaps.remove(), true);
+        } else if (admit(buffer.remove())) {
           batch.add(took(next));
         }
       }
