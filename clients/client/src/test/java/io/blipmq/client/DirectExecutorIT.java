@@ -3,15 +3,20 @@ package io.blipmq.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.DeliveryListener;
+import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -82,5 +87,38 @@ final class DirectExecutorIT {
             });
     client.publish("a", "x");
     assertThat(ended).succeedsWithin(LONG).isEqualTo(true);
+  }
+
+  private static DeliveryListener slowlyAddingTo(BlockingQueue<String> seen) {
+    return delivery -> {
+      LockSupport.parkNanos(30_000_000);
+      seen.add(delivery.text());
+    };
+  }
+
+  @Test
+  void aJournalConfirmsAMessageAfterItsHandlerHasRun(@TempDir Path folder) throws Exception {
+    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+    try (BlipMQ bus = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
+      bus.subscribe("a", "g").listen(Runnable::run, slowlyAddingTo(seen));
+      for (int i = 1; i <= 3; i++) {
+        bus.publish("a", "x");
+        assertThat(seen).hasSize(i);
+      }
+    }
+  }
+
+  @Test
+  void aListenerDoesNotOvertakeTheBacklogOfAnother() throws Exception {
+    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+    client.subscribe("a").listen(Runnable::run, slowlyAddingTo(seen));
+    client.subscribe("b").listen(Runnable::run, slowlyAddingTo(seen));
+    String[] topics = {"a", "a", "a", "a", "a", "a", "b"};
+    for (String topic : topics) {
+      client.publish(topic, topic);
+    }
+    for (String topic : topics) {
+      assertThat(seen.take()).isEqualTo(topic);
+    }
   }
 }

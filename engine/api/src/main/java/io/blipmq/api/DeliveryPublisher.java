@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
-import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +68,7 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
     @Override
     void schedule() {
       tasks.submit(this::resume, this::refused);
+      tasks.awaitRelay();
     }
 
     /** Unsettled deliveries return when the consumer closes. */
@@ -96,8 +96,8 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
         LibraryThreads.yieldCarrier();
         return false;
       }
-      if (ForkJoinTask.inForkJoinPool()) {
-        LibraryThreads.resubmit(this::schedule);
+      if (tasks.yieldWithNextTask()) {
+        schedule();
         return true;
       }
       return tasks.requeue(this::resume);

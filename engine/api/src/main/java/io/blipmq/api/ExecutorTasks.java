@@ -1,15 +1,19 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.LibraryThreads;
+import io.blipmq.api.internal.Relay;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,7 +42,10 @@ final class ExecutorTasks {
   private volatile @Nullable Thread lastThread;
 
   /** The {@link LibraryThreads#relay} that was last given a task. */
-  private volatile @Nullable Executor relay;
+  private volatile @Nullable Relay relay;
+
+  /** Whether the next task goes behind the other work of a fork-join pool. */
+  private volatile boolean yielding;
 
   private volatile long finishedNanos = System.nanoTime() - FINISHING_NANOS;
 
@@ -47,12 +54,54 @@ final class ExecutorTasks {
   }
 
   void submit(Runnable work, java.util.function.Consumer<Throwable> refused) {
-    enqueue(new Task(work, refused)).offer(true);
+    Task task = enqueue(new Task(work, refused));
+    if (!yielding || !submitFromOutside(task)) {
+      task.offer(true);
+    }
+  }
+
+  /** On a worker of a fork-join executor, lets its other work go before the next task. */
+  boolean yieldWithNextTask() {
+    boolean onWorker = executor.equals(ForkJoinTask.getPool());
+    yielding = onWorker;
+    return onWorker;
+  }
+
+  /**
+   * The worker waits, so the pool never looks idle in between. Returns false if the pool has shut
+   * down, and so accepts tasks only from its workers.
+   */
+  private boolean submitFromOutside(Task task) {
+    yielding = false;
+    if (!executor.equals(ForkJoinTask.getPool())) {
+      return false;
+    }
+    var accepted = new AtomicBoolean();
+    var done = new Semaphore(0);
+    LibraryThreads.resubmit(() -> {
+      accepted.set(task.execute() == null);
+      done.release();
+    });
+    done.acquireUninterruptibly();
+    return accepted.get();
+  }
+
+  /** Lets a broker's thread wait for the tasks that it has passed on, but not for a pool's. */
+  void awaitRelay() {
+    Relay last = relay;
+    if (last != null && !(executor instanceof ThreadPoolExecutor)) {
+      last.awaitHandlers();
+    }
+  }
+
+  boolean isWorking() {
+    return unfinished.values().stream()
+        .anyMatch(task -> ThreadActivity.isWorking(task.owner.get()));
   }
 
   /** Submits work from the current thread's relay, behind the work that waits there. */
   private void submitFromRelay(Runnable work, java.util.function.Consumer<Throwable> refused) {
-    Executor next = LibraryThreads.relay();
+    Relay next = LibraryThreads.relay();
     relay = next;
     Task task = enqueue(new Task(work, refused));
     task.relayed = true;
@@ -175,10 +224,18 @@ final class ExecutorTasks {
         && !(known.getRejectedExecutionHandler() instanceof ThreadPoolExecutor.CallerRunsPolicy);
   }
 
-  /** Passes the queued tasks to the executor once more; returns false if it throws. */
+  /** Passes the queued tasks to the executor once more; returns false if it has terminated. */
   private boolean offerAgain() {
-    return queued().stream()
-        .allMatch(task -> task.relayed || task.submitter != null || task.execute() == null);
+    for (Task task : queued()) {
+      Throwable failure = task.relayed || task.submitter != null ? null : task.execute();
+      if (failure != null) {
+        // Behind a wrapper, only the text tells a terminated pool from a full one.
+        return !(failure + " " + failure.getCause())
+            .toLowerCase(Locale.ROOT)
+            .contains("terminated");
+      }
+    }
+    return true;
   }
 
   private void refuseQueued() {
@@ -192,12 +249,19 @@ final class ExecutorTasks {
     if (queued.isEmpty() || queued.size() < unfinished.size()) {
       return false;
     }
-    if (Thread.currentThread().equals(lastThread) || isOnRelay()) {
+    if (mayRunHere() || isOnRelay()) {
       queued.forEach(Task::run);
     } else if (isPool(ExecutorService::isTerminated)) {
       refuseQueued();
     }
     return !queued().isEmpty();
+  }
+
+  /** A wrapper may add context or exclusion, so its pool's other workers go first. */
+  private boolean mayRunHere() {
+    Thread self = Thread.currentThread();
+    return self.equals(lastThread)
+        && (isStandardPool() || !ThreadActivity.hasOtherBusyWorker(self));
   }
 
   /** Offers stuck tasks again; returns false if the current thread must not wait for them. */
@@ -206,26 +270,43 @@ final class ExecutorTasks {
     boolean hasOtherThread =
         last == null
             ? relay != null
-            : (last.isVirtual() || last.isAlive()) && !isIn(last, Listening.class, "close");
-    if (!hasOtherThread && mayBeWorker()) {
+            : (last.isVirtual() || last.isAlive()) && !ThreadActivity.isClosing(last);
+    if (!hasOtherThread && hasNoWorkerLeft(last)) {
       return false;
     }
     boolean accepted = isPool(pool -> !hasRoom(pool)) || offerAgain();
     return accepted || hasOtherThread || isPool(pool -> !pool.isTerminated());
   }
 
-  /** Only a fork-join pool tells which threads are its own. */
-  private boolean mayBeWorker() {
-    if (executor instanceof ForkJoinPool || ForkJoinTask.inForkJoinPool()) {
-      return executor.equals(ForkJoinTask.getPool());
+  /**
+   * Only a fork-join pool tells which threads are its own. Any other executor that starts nothing
+   * must be waiting for this thread or an exiting one, if that is of the right kind, and no other
+   * worker is busy.
+   */
+  private boolean hasNoWorkerLeft(@Nullable Thread last) {
+    if (executor instanceof ForkJoinPool) {
+      return executor.equals(ForkJoinTask.getPool()) && !ThreadActivity.hasOtherForkJoinWorker();
     }
-    return isIn(Thread.currentThread(), ThreadPoolExecutor.class, "runWorker");
+    Stream<Thread> held = ThreadActivity.currentAndExiting();
+    boolean rightKind =
+        executor instanceof ExecutorService
+            ? isStandardPool()
+                && !hasVirtualWorkers()
+                && held.anyMatch(ThreadActivity::isPoolWorker)
+            : (last == null || ThreadActivity.isUiThread(last))
+                && held.anyMatch(ThreadActivity::isUiThread);
+    return rightKind && !ThreadActivity.hasOtherBusyWorker(last);
   }
 
-  private static boolean isIn(Thread thread, Class<?> type, String method) {
-    return Stream.of(thread.getStackTrace())
-        .anyMatch(call ->
-            call.getClassName().equals(type.getName()) && call.getMethodName().equals(method));
+  private boolean isStandardPool() {
+    return executor instanceof ThreadPoolExecutor
+        || executor.getClass().getEnclosingClass() == Executors.class;
+  }
+
+  /** Virtual threads cannot be listed. */
+  private boolean hasVirtualWorkers() {
+    return executor instanceof ThreadPoolExecutor pool
+        && Thread.ofVirtual().factory().getClass().isInstance(pool.getThreadFactory());
   }
 
   private final class Task implements Runnable {

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -149,13 +148,13 @@ public final class Listening implements AutoCloseable {
   /**
    * Stops taking deliveries and waits until those already taken have been handled. If the calling
    * thread is interrupted, this method returns early with the interrupt status set. If called from
-   * the listener itself, it does not wait, and in a callback on one of the broker's threads it
-   * waits for at most a second. Closing again has no effect.
+   * the listener itself, it does not wait. In a callback on one of the broker's threads, it returns
+   * once the calls have waited for another thread for a second. Closing again has no effect.
    *
    * <p>On the executor's thread that ran the last call, this method runs the queued calls itself.
    * If the executor starts none of them for five seconds, this method submits them again, and each
-   * still runs once. It returns and leaves them queued only if it knows of no thread that could run
-   * them, and the executor rejects them or the caller may be one of its workers.
+   * still runs once. It returns and leaves them queued only if the executor has terminated, or all
+   * its threads appear to be in this method or in {@code System.exit}.
    *
    * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
    * will be lost.
@@ -173,7 +172,7 @@ public final class Listening implements AutoCloseable {
           && !ended.isDone()
           && !intake.needsCurrentThread()
           && !quiet.await(CHECK_NANOS, TimeUnit.NANOSECONDS)) {
-        leftNanos -= CHECK_NANOS;
+        leftNanos -= intake.isWorking() ? 0 : CHECK_NANOS;
         stuckNanos = tasks.runOrFindStuck() ? stuckNanos + CHECK_NANOS : 0;
         if (stuckNanos >= patienceNanos) {
           if (!tasks.revive()) {
@@ -197,6 +196,16 @@ public final class Listening implements AutoCloseable {
       return isInLoop() || tasks.isInTask();
     }
 
+    boolean isWorking() {
+      return tasks.isWorking();
+    }
+
+    @Override
+    void schedule() {
+      loop();
+      tasks.awaitRelay();
+    }
+
     @Override
     boolean wants() {
       return lanes.hasRoom();
@@ -214,11 +223,9 @@ public final class Listening implements AutoCloseable {
 
     @Override
     boolean yieldThread() {
-      if (ForkJoinTask.inForkJoinPool() && tasks.isOnExecutor()) {
-        LibraryThreads.resubmit(this::resume);
-        return true;
+      if (!tasks.yieldWithNextTask()) {
+        LibraryThreads.yieldCarrier();
       }
-      LibraryThreads.yieldCarrier();
       return false;
     }
 
@@ -299,8 +306,13 @@ public final class Listening implements AutoCloseable {
 
   /** Runs one call at a time on new threads, which needs no lanes and no rules for executors. */
   private final class ThreadPerCallIntake extends Intake {
-    /** The thread of the running call. Others only compare it with themselves. */
+    /** The thread of the running call. Others may see a stale value. */
     private @Nullable Thread calling;
+
+    @Override
+    boolean isWorking() {
+      return ThreadActivity.isWorking(calling);
+    }
 
     @Override
     boolean needsCurrentThread() {

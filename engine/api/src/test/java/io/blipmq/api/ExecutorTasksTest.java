@@ -1,10 +1,15 @@
 package io.blipmq.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -82,5 +87,110 @@ final class ExecutorTasksTest {
       assertThat(new ExecutorTasks(noQueue).requeue(() -> {})).isFalse();
     }
     assertThat(new ExecutorTasks(pool).requeue(() -> {})).isTrue();
+  }
+
+  private static boolean anotherWorkerStopsWaiting(ExecutorTasks tasks) throws Exception {
+    try (ExecutorService another = Executors.newSingleThreadExecutor()) {
+      return another.submit(() -> stopsWaiting(tasks)).get();
+    }
+  }
+
+  private static boolean uiThreadStopsWaiting(ExecutorTasks tasks) throws Exception {
+    var stops = new FutureTask<>(() -> stopsWaiting(tasks));
+    Thread.ofPlatform().name("AWT-EventQueue-0").start(stops);
+    return stops.get();
+  }
+
+  @Test
+  void anotherPoolsWorkerWaitsForTheFirstCallOfABusyPool() throws Exception {
+    var tasks = new ExecutorTasks(pool);
+    queueBehindOtherWork(tasks);
+
+    assertThat(anotherWorkerStopsWaiting(tasks)).isFalse();
+  }
+
+  @Test
+  void aWorkerWaitsForAnExecutorOfUnknownKind() throws Exception {
+    var tasks = new ExecutorTasks(_ -> {});
+    tasks.submit(() -> {}, refused::complete);
+
+    assertThat(anotherWorkerStopsWaiting(tasks)).isFalse();
+  }
+
+  @Test
+  void theOnlyWorkerDoesNotWaitForTheFirstCall() throws Exception {
+    var tasks = new ExecutorTasks(pool);
+    pool.submit(
+            () -> {
+              tasks.submit(() -> {}, refused::complete);
+              await().pollInSameThread().until(() -> stopsWaiting(tasks));
+            })
+        .get();
+  }
+
+  @Test
+  void aUiThreadWaitsForTheFirstCallOnlyWhileAPoolIsBusy() throws Exception {
+    var tasks = new ExecutorTasks(_ -> {});
+    queueBehindOtherWork(tasks);
+    assertThat(uiThreadStopsWaiting(tasks)).isFalse();
+
+    otherWork.complete(null);
+    await().pollInSameThread().until(() -> uiThreadStopsWaiting(tasks));
+  }
+
+  @Test
+  void aFullExecutorIsNotStuck() {
+    var tasks = new ExecutorTasks(new ArrayBlockingQueue<Runnable>(1)::add);
+    tasks.submit(() -> {}, refused::complete);
+
+    assertThat(stopsWaiting(tasks)).isFalse();
+  }
+
+  @Test
+  void aWorkerLeavesTheCallsOfAWrapperToItsBusySibling() throws Exception {
+    BlockingQueue<Runnable> queue = new LinkedBlockingQueue<>();
+    var tasks = new ExecutorTasks(queue::add);
+    var began = new CompletableFuture<Void>();
+    try (ExecutorService two = Executors.newFixedThreadPool(2)) {
+      two.execute(() -> {
+        began.complete(null);
+        otherWork.join();
+      });
+      began.join();
+      tasks.submit(() -> {}, refused::complete);
+      two.submit(queue.take()).get();
+      tasks.submit(() -> {}, refused::complete);
+
+      boolean stillQueued = two.submit(tasks::runOrFindStuck).get();
+
+      otherWork.complete(null);
+      assertThat(stillQueued).isTrue();
+    }
+  }
+
+  @Test
+  void aShutdownHookDoesNotWaitForTheUiThreadThatExits() throws Exception {
+    String java = ProcessHandle.current().info().command().orElseThrow();
+    String path = System.getProperty("java.class.path");
+    Process program = new ProcessBuilder(java, "-cp", path, Exit.class.getName()).start();
+
+    assertThat(program.waitFor()).isZero();
+  }
+
+  /** Exits with 0 if its hook stops waiting. */
+  static final class Exit {
+    private Exit() {}
+
+    public static void main(String[] args) {
+      Thread.currentThread().setName("AWT-EventQueue-0");
+      BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
+      var tasks = new ExecutorTasks(events::add);
+      tasks.submit(() -> {}, _ -> {});
+      events.remove().run();
+      tasks.submit(() -> {}, _ -> {});
+      Runtime runtime = Runtime.getRuntime();
+      runtime.addShutdownHook(new Thread(() -> runtime.halt(stopsWaiting(tasks) ? 0 : 1)));
+      runtime.exit(2);
+    }
   }
 }

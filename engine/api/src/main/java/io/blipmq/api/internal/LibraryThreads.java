@@ -5,7 +5,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
@@ -57,7 +56,7 @@ public final class LibraryThreads {
   /** Long enough for a task that yields to leave its thread. */
   private static final long YIELD_NANOS = 20_000;
 
-  private static final ThreadLocal<@Nullable ThreadPoolExecutor> RELAY = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Relay> RELAY = new ThreadLocal<>();
 
   private LibraryThreads() {}
 
@@ -76,12 +75,12 @@ public final class LibraryThreads {
    * Returns the relay of the current broker's thread: one thread that runs handlers in its place,
    * so that they may block and still never overlap. On a relay, returns that relay.
    */
-  public static ThreadPoolExecutor relay() {
-    ThreadPoolExecutor known = RELAY.get();
+  public static Relay relay() {
+    Relay known = RELAY.get();
     if (known != null) {
       return known;
     }
-    var relay = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
+    var relay = new Relay();
     relay.setThreadFactory(worker ->
         daemons(CALLBACK)
             .newThread(() -> {

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.DeliveryListener;
 import io.blipmq.api.Listening;
+import io.blipmq.api.Message;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -14,7 +16,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -32,6 +36,10 @@ final class ListenerCloseTest {
   private final Future<Integer> busy = threads.submit(this::closeBehindOtherWork);
   private final Future<Integer> stopped = threads.submit(this::closeAfterHiddenShutdown);
   private final Future<Integer> crosswise = threads.submit(this::closeOnAllWorkers);
+  private final Future<Boolean> working =
+      threads.submit(() -> endsWithinCallback(_ -> LockSupport.parkNanos(3_000_000_000L)));
+  private final Future<Boolean> waiting =
+      threads.submit(() -> endsWithinCallback(_ -> threads.awaitTermination(1, TimeUnit.MINUTES)));
 
   @AfterAll
   void close() {
@@ -52,6 +60,31 @@ final class ListenerCloseTest {
   @Test
   void returnsIfEveryWorkerIsClosingAListener() {
     assertThat(crosswise).succeedsWithin(LONG).isEqualTo(4);
+  }
+
+  @Test
+  void aCallbackWaitsForAHandlerThatIsWorking() {
+    assertThat(working).succeedsWithin(LONG).isEqualTo(true);
+  }
+
+  @Test
+  void aCallbackDoesNotWaitForAHandlerThatWaitsForAnotherThread() {
+    assertThat(waiting).succeedsWithin(LONG).isEqualTo(false);
+  }
+
+  /** Closes a listener on the broker's timer thread; returns whether it has ended by then. */
+  private static boolean endsWithinCallback(DeliveryListener handler) throws Exception {
+    try (BlipMQ own = BlipMQ.open()) {
+      Listening listening = own.subscribe("t").listen(handler);
+      Future<Boolean> ended =
+          own.subscribe("stop")
+              .receiveAsync()
+              .thenRun(listening::close)
+              .thenApply(_ -> listening.ended().isDone());
+      own.publish("t", "x");
+      own.topic("stop").publish(Message.builder("x").delayMillis(200).build());
+      return ended.get();
+    }
   }
 
   private Listening listenToOneMessage(String topic, Executor executor, AtomicInteger calls)
