@@ -302,12 +302,26 @@ final class HttpBookmarksIT {
   }
 
   @Test
-  void aStreamNamesItsCharsetExceptToBrowsers() {
+  void theTypeOfAStreamHasNoParameter() {
     for (String target : List.of(ONE, "events?topics=t/a", "live")) {
       try (Events program = new Events(target);
           Events browser = new Events(target, "User-Agent: Mozilla/5.0")) {
-        assertThat(program.head).contains(": text/event-stream; charset=utf-8\r\n");
+        assertThat(program.head).contains(": text/event-stream\r\n");
         assertThat(browser.head).contains(": text/event-stream\r\n");
+      }
+    }
+  }
+
+  @Test
+  void onlyAClientThatAssumesLatin1GetsEscapes() {
+    retain("a", "café 🙂");
+    for (String target : List.of(ONE + "?from=earliest", ONE + "?retained=true")) {
+      try (Events python = new Events(target, "User-Agent: python-requests/2.32.3");
+          Events other = new Events(target)) {
+        assertThat(python.next(1)).isEqualTo(other.next(1)).containsExactly("café 🙂");
+        assertThat(python.lastText).isASCII();
+        assertThat(python.head).contains(": text/event-stream\r\n");
+        assertThat(other.lastText).contains("café");
       }
     }
   }

@@ -68,7 +68,8 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     this.request = request;
     this.heartbeatMillis = heartbeatMillis;
     this.cache = cache;
-    this.part = new EventBuffer(cache, exchange.access().principal().payloads());
+    this.part =
+        new EventBuffer(cache, exchange.access().principal().payloads(), assumesLatin1(exchange));
   }
 
   static void begin(Exchange exchange, EventRequest request, EventCache cache, Duration heartbeat) {
@@ -97,8 +98,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
             ? Ids.OFFSETS
             : otherIds();
     boolean confirmed = request.asksForBookmarks() && ids != Ids.OFFSETS;
-    exchange.stream(
-        contentType(exchange), confirmed ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
+    exchange.stream(TYPE, confirmed ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
     if (isBrowser(exchange)) {
       part.retry();
     }
@@ -114,11 +114,11 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   }
 
   /**
-   * Returns the type of a stream. Some clients assume Latin-1 without a charset. Browsers never do,
-   * and pages that use fetch-event-source commonly compare the whole header with {@link #TYPE}.
+   * Returns whether the client reads text without a charset as Latin-1. Naming the charset is no
+   * remedy, because programs compare the whole header with {@link #TYPE}.
    */
-  static String contentType(Exchange exchange) {
-    return isBrowser(exchange) ? TYPE : TYPE + "; charset=utf-8";
+  static boolean assumesLatin1(Exchange exchange) {
+    return exchange.request().header("User-Agent").orElse("").startsWith("python-requests/");
   }
 
   private static boolean isBrowser(Exchange exchange) {

@@ -38,7 +38,7 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
 
   void begin() {
     exchange.hold(this);
-    exchange.stream(EventStream.contentType(exchange), Map.of());
+    exchange.stream(EventStream.TYPE, Map.of());
   }
 
   /** Offers a new update. Any thread. */
@@ -52,7 +52,10 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
     ByteBuffer event = last;
     last = null;
     if (event != null && exchange.writable()) {
-      exchange.send(Unpooled.wrappedBuffer(event.duplicate()));
+      exchange.send(
+          EventStream.assumesLatin1(exchange)
+              ? Unpooled.wrappedBuffer(EventBuffer.escape(event.duplicate()))
+              : Unpooled.wrappedBuffer(event.duplicate()));
     }
   }
 

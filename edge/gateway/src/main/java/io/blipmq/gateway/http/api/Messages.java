@@ -36,7 +36,7 @@ record Messages(HttpConfig config, Receipts receipts, EventCache cache) {
       FetchParameters.checkRead(exchange.request().query(), events);
     }
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
-      answerHead(exchange, events ? EventStream.contentType(exchange) : Response.JSON);
+      answerHead(exchange, events ? EventStream.TYPE : Response.JSON);
     } else if (events) {
       EventStream.begin(
           exchange, EventRequest.forTopic(exchange.request()), cache, config.heartbeat());
@@ -52,7 +52,7 @@ record Messages(HttpConfig config, Receipts receipts, EventCache cache) {
         EventRequest.forTopics(exchange.request(), exchange.access().principal());
     request.topics().forEach(exchange.access()::subscribe);
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
-      answerHead(exchange, EventStream.contentType(exchange));
+      answerHead(exchange, EventStream.TYPE);
     } else {
       EventStream.begin(exchange, request, cache, config.heartbeat());
     }
