@@ -1,5 +1,6 @@
 package io.blipmq.core.admin;
 
+import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.registry.RecordedFuture;
@@ -64,7 +65,8 @@ public final class ClientAdministration {
     return change(
         new AuditEvent(CLEARED, topic, Map.of()),
         recorded ->
-            retained.matching(topic, "").anyMatch(one -> remove(topic, one.getValue(), recorded)));
+            retained.matching(topic, "").anyMatch(one -> remove(topic, one.getValue(), recorded))
+                || clearExpired(topic, recorded));
   }
 
   /** Clears the retained messages that a pattern matches, except those created after a time. */
@@ -83,6 +85,9 @@ public final class ClientAdministration {
         bytes += message.size();
       }
     }
+    if (!dryRun) {
+      retained.takeExpired(pattern).forEach(this::tellSubscribers);
+    }
     if (last != null && !dryRun) {
       // The log stores the removals in order, so it is enough to wait for the last one.
       AuditEvent event = new AuditEvent(CLEARED, pattern, Map.of("count", count));
@@ -100,8 +105,26 @@ public final class ClientAdministration {
   }
 
   private boolean remove(String topic, Message message, RecordedFuture recorded) {
-    return retained.remove(topic, message, recorded)
-        && registry.locked(() -> {
+    boolean removed = retained.remove(topic, message, recorded);
+    if (removed) {
+      tellSubscribers(topic);
+    }
+    return removed;
+  }
+
+  /** Clears a value that only subscribers still have, so there is nothing to record. */
+  private boolean clearExpired(String topic, RecordedFuture recorded) {
+    if (retained.takeExpired(topic).isEmpty()) {
+      return false;
+    }
+    tellSubscribers(topic);
+    recorded.appended(Durability.MEMORY);
+    return true;
+  }
+
+  private void tellSubscribers(String topic) {
+    var ignored =
+        registry.locked(() -> {
           registry.subscriptions().retainedCleared(topic);
           return true;
         });

@@ -8,6 +8,9 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.Engine;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A subscriber gets the current values, then the changes, and the values again after a gap. */
@@ -88,6 +91,33 @@ final class RetainedFirstTest {
     clear("f/c");
     page.heartbeat();
     assertThat(page.reconnect().read()).containsExactly("SYNCING", "SYNCED");
+  }
+
+  @Test
+  void clearingAnExpiredValueLeadsToAScan() {
+    long now = engine.services().millis();
+    for (String topic : List.of("f/a", "f/b", "f/c")) {
+      engine.publish(
+          topic, Message.builder("1").retained().createdMillis(now).ttlMillis(2_000).build());
+    }
+    page.connect(engine).read();
+    for (int i = 0; i < 10; i++) {
+      engine.advance(Duration.ofSeconds(1));
+    }
+    var admin = engine.broker.admin().clients();
+    assertThat(admin.retained("#", "")).isEmpty();
+    admin.clearRetained("f/#", Instant.MAX, true);
+    admin.clearRetained("other/#", Instant.MAX, false);
+    assertThat(page.read()).isEmpty();
+
+    clear("f/a");
+    assertThat(page.read()).containsExactly("SYNCING", "SYNCED");
+    assertThat(admin.clearRetained("f/a")).isFalse();
+    set("c", "");
+    page.read();
+    assertThat(admin.clearRetained("f/c")).isFalse();
+    admin.clearRetained("f/#", Instant.MAX, false);
+    assertThat(page.read()).containsExactly("SYNCING", "SYNCED");
   }
 
   private void clear(String topic) {

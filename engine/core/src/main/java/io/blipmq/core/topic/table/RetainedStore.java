@@ -12,9 +12,11 @@ import io.blipmq.core.topic.TopicRules;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
@@ -37,6 +39,11 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   private static final int MAX_REMOVED = 20_000;
 
+  /** The limits of {@link #expiredTopics}, whose memory is not counted. */
+  private static final int MAX_EXPIRED_TOPICS = 1_024;
+
+  private static final int MAX_EXPIRED_CHARS = 128 << 10;
+
   private final Table table;
 
   /**
@@ -56,6 +63,11 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   /** The topic after which the pass continues; empty between passes. Timer thread only. */
   private String swept = "";
+
+  /** The latest topics whose values were swept. Subscribers keep those until they are cleared. */
+  private final SequencedSet<String> expiredTopics = new LinkedHashSet<>();
+
+  private int expiredChars;
 
   private final List<BiConsumer<String, Message>> expiryWatchers = new CopyOnWriteArrayList<>();
 
@@ -126,6 +138,7 @@ public final class RetainedStore implements TopicRules.Retainer {
     int index = candidates == null ? -1 : candidates.indexOf(message);
     if (candidates != null && index > 0) {
       ended(topic, candidates.subList(0, index), message);
+      forgetExpired(topic);
       candidates.subList(0, index).clear();
       forgetIfSettled(topic, candidates);
       places.compute(topic, (key, before) -> message.size() == 0 ? null : place);
@@ -289,7 +302,26 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   /** An unconfirmed value stays, because its refusal must still restore the previous one. */
   private synchronized boolean removeIfConfirmed(String topic, Message value) {
-    return !unconfirmed.containsKey(topic) && remove(topic, value, Table.NOBODY);
+    if (unconfirmed.containsKey(topic) || !remove(topic, value, Table.NOBODY)) {
+      return false;
+    }
+    expiredChars += expiredTopics.add(topic) ? topic.length() : 0;
+    while (expiredTopics.size() > MAX_EXPIRED_TOPICS || expiredChars > MAX_EXPIRED_CHARS) {
+      forgetExpired(expiredTopics.getFirst());
+    }
+    return true;
+  }
+
+  private void forgetExpired(String topic) {
+    expiredChars -= expiredTopics.remove(topic) ? topic.length() : 0;
+  }
+
+  /** Returns the matching topics whose values have expired lately, and forgets them. */
+  public synchronized List<String> takeExpired(String pattern) {
+    List<String> topics =
+        expiredTopics.stream().filter(topic -> TopicName.matches(pattern, topic)).toList();
+    topics.forEach(this::forgetExpired);
+    return topics;
   }
 
   /** Returns whether a value is older than its time to live. */

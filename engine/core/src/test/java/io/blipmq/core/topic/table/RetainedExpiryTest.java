@@ -61,6 +61,17 @@ final class RetainedExpiryTest {
   }
 
   @Test
+  void onlyTheLatestExpiredValuesCanStillBeCleared() {
+    for (int i = 1_000; i <= 2_024; i++) {
+      retain("t" + i, 1);
+    }
+    assertThat(retainedAfter(10)).isEmpty();
+
+    assertThat(engine.broker.admin().clients().clearRetained("t1000")).isFalse();
+    assertThat(engine.broker.admin().clients().clearRetained("t1001")).isTrue();
+  }
+
+  @Test
   void aJumpOfTheClockRemovesNothing() {
     retain("t", 60);
     engine.time.jumpWall(Duration.ofDays(1));
