@@ -10,6 +10,9 @@ import java.util.Optional;
  * @param <C> the API's consumer
  */
 public interface BridgeClient<O, C> {
+  /** The retries that every release's bridges ask for. A broker recognizes their groups by it. */
+  int MAX_RETRIES = 1_000_000;
+
   /** Separates several patterns in one SUBSCRIBE. No pattern contains it. */
   String SEPARATOR = "\0";
 

@@ -55,6 +55,7 @@ final class Consumers {
         subscription.filter.restored(consumers.isEmpty());
       } else {
         subscription.filter.request(parsed, consumers.isEmpty(), subscription.services().nanos());
+        subscription.journal().attached(options);
       }
       consumers.add(consumer);
       subscription.stalls.asked();

@@ -2,7 +2,9 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.delivery.outcome.SettlementRecorder;
 import io.blipmq.core.port.LogRecord;
@@ -26,6 +28,10 @@ public final class SubscriptionJournal {
 
   private final Subscription subscription;
   private final DeferringLock lock;
+
+  /** Whether a program other than a bridge has used a bridge's group name. */
+  private boolean readByProgram;
+
   private final Cursors cursors;
   final @Nullable SettlementRecorder recorder;
 
@@ -83,12 +89,28 @@ public final class SubscriptionJournal {
 
   /** Records a new cursor's position. */
   void added(Cursor cursor) {
+    keepOffsetsIfNeeded(cursor);
+    changed(cursor);
+  }
+
+  /** Notes a new consumer. The name alone proves no bridge, because any group may have it. */
+  void attached(SubscribeOptions options) {
+    if (!readByProgram && hasBridgeName() && options.maxRetries() != BridgeClient.MAX_RETRIES) {
+      readByProgram = true;
+      cursors.all().forEach(this::keepOffsetsIfNeeded);
+    }
+  }
+
+  private boolean hasBridgeName() {
+    return subscription.named() && subscription.name().startsWith(BRIDGE_GROUP_PREFIX);
+  }
+
+  private void keepOffsetsIfNeeded(Cursor cursor) {
     if (subscription.services().journaled()
         && subscription.settings().recordsQos0Offsets()
         && mayResumeByOffset()) {
       tail(cursor).disable(lock::later);
     }
-    changed(cursor);
   }
 
   /**
@@ -99,7 +121,7 @@ public final class SubscriptionJournal {
     String pattern = subscription.pattern();
     return !pattern.isEmpty()
         && (subscription.named()
-            ? !subscription.name().startsWith(BRIDGE_GROUP_PREFIX)
+            ? readByProgram || !hasBridgeName()
             : !TopicName.isPattern(pattern));
   }
 

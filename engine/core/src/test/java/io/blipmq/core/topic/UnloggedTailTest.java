@@ -34,7 +34,7 @@ final class UnloggedTailTest extends JobsFixture {
   void byDefaultBridgesAndSessionsDeferUntilAReaderMayStoreOffsets() {
     for (SubscribeOptions options : List.of(GROUP, SubscribeOptions.unnamed())) {
       engine = Engine.journaled();
-      worker = engine.reader("t", SubscribeOptions.group("bridge-shop"));
+      worker = engine.reader("t", SubscribeOptions.group("bridge-shop").withMaxRetries(1_000_000));
       Engine.Reader session = engine.setReader("session", "t");
       engine.reader("#", SubscribeOptions.unnamed());
       int before = records().size();
@@ -47,6 +47,22 @@ final class UnloggedTailTest extends JobsFixture {
       pass(2);
       assertThat(engine.restart().publish("t", "next").confirmed().offset()).isEqualTo(7);
     }
+  }
+
+  @Test
+  void aGroupThatIsOnlyNamedLikeABridgeRecordsItsOffsets() {
+    engine = Engine.journaled();
+    engine.publish("t", "first").confirmed();
+    Engine.Reader reader = engine.reader("#", SubscribeOptions.group("bridge-to-erp"));
+    reader.ackAll(reader.poll());
+    engine.publish("t", Engine.qos0("x")).confirmed();
+    engine.publish("later", Engine.qos0("x")).confirmed();
+    assertThat(reader.poll()).hasSize(2);
+
+    engine = engine.restart();
+
+    assertThat(engine.publish("t", "next").confirmed().offset()).isEqualTo(2);
+    assertThat(engine.publish("later", "next").confirmed().offset()).isEqualTo(1);
   }
 
   @Test

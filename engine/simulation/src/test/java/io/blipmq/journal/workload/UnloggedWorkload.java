@@ -6,6 +6,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationWorkload;
@@ -69,7 +70,10 @@ public final class UnloggedWorkload implements SimulationWorkload {
     if (!world.broker().hasTopic(TOPIC)) {
       return;
     }
-    var options = SubscribeOptions.group(group).withQos(QoS.AT_MOST_ONCE);
+    var options =
+        SubscribeOptions.group(group)
+            .withMaxRetries(BridgeClient.MAX_RETRIES)
+            .withQos(QoS.AT_MOST_ONCE);
     ConsumerState reader = world.broker().subscribe(TOPIC, options, () -> {});
     try {
       reader.addCredit(Integer.MAX_VALUE, 0);
@@ -85,7 +89,12 @@ public final class UnloggedWorkload implements SimulationWorkload {
     passed.clear();
     recorded.forEach((group, least) -> {
       ConsumerState reader =
-          world.broker().subscribe(TOPIC, SubscribeOptions.group(group), () -> {});
+          world
+              .broker()
+              .subscribe(
+                  TOPIC,
+                  SubscribeOptions.group(group).withMaxRetries(BridgeClient.MAX_RETRIES),
+                  () -> {});
       Position position = reader.positions().getFirst();
       world.broker().unsubscribe(reader);
       world.check(
