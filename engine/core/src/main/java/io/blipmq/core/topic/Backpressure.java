@@ -108,7 +108,7 @@ final class Backpressure {
    * Returns the offset from which the history must stay in memory, at most {@code visible}. A topic
    * that holds publishers back keeps its unread messages, and the log has none with QoS 0.
    */
-  long heldInMemoryFrom(long visible) {
+  long heldInMemoryFrom(long visible, EngineServices services) {
     PartitionReader last = topicHoldsBack() ? last() : null;
     if (last == null || last.position() >= visible) {
       return visible;
@@ -117,23 +117,49 @@ final class Backpressure {
         chunk != null && chunk.droppableBefore < chain.droppable();
         chunk = chunk.next) {
       Chunk next = chunk.next;
-      if (next == null
-          || (next.base > last.position() && next.droppableBefore > chunk.droppableBefore)) {
+      if ((next == null || next.droppableBefore > chunk.droppableBefore)
+          && hasUnexpiredQos0(chunk, last.position(), services.nanos())) {
         return Math.min(visible, chunk.base);
       }
     }
     return visible;
   }
 
+  private boolean hasUnexpiredQos0(Chunk chunk, long from, long nowNanos) {
+    long end = Math.min(chunk.end, chain.next());
+    for (long offset = Math.max(from, chunk.base); offset < end; offset++) {
+      long deadline = chunk.deadline(offset);
+      if (chunk.has(offset)
+          && !chunk.isAtLeastOnce(offset)
+          && (deadline == 0 || nowNanos < deadline)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether a reader in this chunk would miss a message if it switched to the log. */
+  boolean awaitsQos0(Chunk first, long position, long nowNanos) {
+    for (Chunk chunk = first;
+        chunk != null && chunk.droppableBefore < chain.droppable();
+        chunk = chunk.next) {
+      if (hasUnexpiredQos0(chunk, position, nowNanos)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /**
    * Whether memory is nearly full, and more than a backlog's share of it holds unread messages that
    * cannot give way. The topic then counts as full, which leaves room for the others.
    */
-  boolean crowdsOutOthers(MemoryBudget budget, long visible) {
+  boolean crowdsOutOthers(EngineServices services, long visible) {
+    MemoryBudget budget = services.budget();
     if (!topicHoldsBack() || budget.usedBytes() <= budget.limitBytes() / 8 * 7) {
       return false;
     }
-    long held = heldInMemoryFrom(visible);
+    long held = heldInMemoryFrom(visible, services);
     return held < visible
         && chain.bytes() - Math.max(history.bytesBefore(held), bytesBefore(last()))
             > budget.backlogShareBytes();

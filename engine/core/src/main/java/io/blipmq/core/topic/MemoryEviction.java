@@ -98,10 +98,15 @@ public final class MemoryEviction {
     // Messages may be packed, so adding up their sizes would be slow.
     double share = (double) (chain.next() - position) / Math.max(1, chain.next() - chunk.base);
     long bytes = (long) (Math.min(1, share) * (chain.bytes() - chunk.bytesBefore));
-    boolean mayLose = partition.topic().options().whenFull() == WhenFull.EVICT_OLDEST;
-    boolean evictable =
-        reader.isPassive() || isJournaled(chunk) || (mayLose && partition.services().journaled());
+    boolean evictable = isEvictable(reader, chunk, position);
     return new Unread(reader, position, partition.visible(), bytes, isJournaled(chunk), evictable);
+  }
+
+  private boolean isEvictable(PartitionReader reader, Chunk chunk, long position) {
+    boolean mayLose = partition.topic().options().whenFull() == WhenFull.EVICT_OLDEST;
+    return reader.isPassive()
+        || (partition.services().journaled()
+            && (mayLose || !partition.awaitsQos0(chunk, position)));
   }
 
   private boolean isJournaled(Chunk from) {
@@ -215,7 +220,8 @@ public final class MemoryEviction {
     if (passed > 0 || idle == Idle.FIXED || chunk == null || position >= backlog.end()) {
       return passed > 0 ? passed : -1;
     }
-    if (backlog.journaled() && !partition.locked(() -> isJournaled(chunk))) {
+    if (!partition.locked(
+        () -> backlog.journaled() ? isJournaled(chunk) : isEvictable(reader, chunk, position))) {
       return -1;
     }
     long bytes =

@@ -799,7 +799,12 @@ public final class Partition {
 
   /** Returns the offset from which the history must stay in memory. Requires the lock. */
   long heldInMemoryFrom() {
-    return services.journaled() ? backpressure.heldInMemoryFrom(visible) : visible;
+    return services.journaled() ? backpressure.heldInMemoryFrom(visible, services) : visible;
+  }
+
+  /** See {@link Backpressure#awaitsQos0}. Requires the lock. */
+  boolean awaitsQos0(Chunk chunk, long position) {
+    return backpressure.awaitsQos0(chunk, position, services.nanos());
   }
 
   private boolean isBusy() {

@@ -437,7 +437,7 @@ final class PartitionAppender {
   private boolean fitsRetention(int messages, long cost) {
     long visible = partition.visible();
     return backpressure.fitsRetention(messages, cost, visible)
-        && !(services.journaled() && backpressure.crowdsOutOthers(services.budget(), visible));
+        && !(services.journaled() && backpressure.crowdsOutOthers(services, visible));
   }
 
   /**

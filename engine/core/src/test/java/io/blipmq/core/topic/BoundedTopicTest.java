@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -337,6 +338,39 @@ class BoundedTopicTest {
       small.advance(Duration.ofMillis(5));
     }
     (policy == WhenFull.BLOCK ? last : small.publish("t", Engine.qos0("x"))).confirmed();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"read", "expired", "expired among the others"})
+  void aQos0MessageThatNobodyAwaitsKeepsNoBacklogInMemory(String state) {
+    Engine small = Engine.on(BrokerConfig.defaults(8 << 20), new MemoryLog());
+    small.broker.admin().create("t", most(10_000, WhenFull.FAIL));
+    Reader reader = small.reader("t", SubscribeOptions.group("g"));
+    Message brief = Message.builder("ping").qos(QoS.AT_MOST_ONCE).ttlMillis(10).build();
+    if (state.equals("read")) {
+      small.publish("t", Engine.qos0("ping")).confirmed();
+      assertThat(reader.poll()).hasSize(1);
+    } else {
+      small.publish("t", brief).confirmed();
+    }
+    reader.close();
+    for (int i = 0; i < 400; i++) {
+      small.publish("t", Message.of(new byte[50_000])).confirmed();
+      if (state.endsWith("others") && i % 50 == 0) {
+        small.publish("t", brief).confirmed();
+      }
+      small.advance(Duration.ofMillis(5));
+    }
+
+    reader = small.reader("t", SubscribeOptions.group("g"));
+    int received = 0;
+    for (int i = 0; i < 1_000; i++) {
+      List<Engine.Got> some = reader.poll(100);
+      received += some.size();
+      reader.ackAll(some);
+      small.advance(Duration.ofMillis(5));
+    }
+    assertThat(received).isEqualTo(400);
   }
 
   /** With journaled messages first, the group is reading the journal when the others arrive. */
