@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The table entry goes to the log before the message, so the message's confirmation covers it.
  * Until then, readers get the last confirmed value, and a refusal restores the previous one.
+ *
+ * <p>Concurrent publishers can reach the table and the partition in different orders. Subscribers
+ * keep the partition's last message, so the confirmed offsets decide, and the table is corrected.
  */
 public final class RetainedStore implements TopicRules.Retainer {
   /** A placeholder for the absence of a retained message. */
@@ -51,6 +54,9 @@ public final class RetainedStore implements TopicRules.Retainer {
    * ones, which may still be refused. Guarded by this, like the maps below.
    */
   private final Map<String, List<Message>> unconfirmed = new HashMap<>();
+
+  /** The publishes that are still in progress although a later one has been confirmed. */
+  private final Map<String, List<Message>> overtaken = new HashMap<>();
 
   /** The position of each confirmed message in its topic; unknown after a restart. */
   private final Map<String, Place> places = new HashMap<>();
@@ -86,6 +92,10 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   private record Place(int partition, long offset) {
     static final Place UNKNOWN = new Place(0, -1);
+
+    boolean follows(Place other) {
+      return partition == other.partition && other.offset >= 0 && offset > other.offset;
+    }
   }
 
   /**
@@ -130,23 +140,66 @@ public final class RetainedStore implements TopicRules.Retainer {
       candidates.add(before == null ? NONE : before);
     }
     candidates.add(message);
-    return new Kept(topic, message, listener);
+    return new Kept(topic, message, placeOf(topic), listener);
   }
 
-  private synchronized void confirmed(String topic, Message message, Place place) {
+  private Place placeOf(String topic) {
+    return places.getOrDefault(topic, Place.UNKNOWN);
+  }
+
+  /** Applies a confirmation. {@code began} is the place of the value when the publish began. */
+  private synchronized void confirmed(String topic, Message message, Place began, Place place) {
     List<Message> candidates = unconfirmed.get(topic);
     int index = candidates == null ? -1 : candidates.indexOf(message);
-    if (candidates != null && index > 0) {
-      ended(topic, candidates.subList(0, index), message);
+    Place current = placeOf(topic);
+    // Only concurrent publishes are compared, because a topic that is created again starts at 0.
+    boolean outdated = !current.equals(began) && current.follows(place);
+    if (candidates != null && index > 0 && !outdated) {
+      ended(topic, candidates.subList(0, 1), message);
       forgetExpired(topic);
+      if (index > 1) {
+        overtaken
+            .computeIfAbsent(topic, key -> new ArrayList<>())
+            .addAll(candidates.subList(1, index));
+      }
       candidates.subList(0, index).clear();
       forgetIfSettled(topic, candidates);
-      places.compute(topic, (key, before) -> message.size() == 0 ? null : place);
+      places.put(topic, place);
+    } else if (place.follows(current) && forgetOvertaken(topic, message)) {
+      ended(topic, List.of(confirmedValue(topic)), message);
+      if (candidates == null) {
+        restore(topic, message, Table.NOBODY);
+      } else {
+        candidates.set(0, message);
+      }
+      places.put(topic, place);
+    } else {
+      withdraw(topic, message, Table.NOBODY);
     }
     answered(topic);
   }
 
+  private boolean forgetOvertaken(String topic, Message message) {
+    List<Message> messages = overtaken.get(topic);
+    boolean found = messages != null && messages.remove(message);
+    overtaken.remove(topic, List.of());
+    return found;
+  }
+
+  private Message confirmedValue(String topic) {
+    List<Message> candidates = unconfirmed.get(topic);
+    Message message = candidates == null ? table.get(topic) : candidates.getFirst();
+    return message == null ? NONE : message;
+  }
+
+  private boolean isChanging(String topic) {
+    return unconfirmed.containsKey(topic) || overtaken.containsKey(topic);
+  }
+
   private void answered(String topic) {
+    if (!isChanging(topic) && table.get(topic) == null) {
+      places.remove(topic);
+    }
     Set<Runnable> due = waiting.remove(topic);
     if (due != null) {
       due.forEach(Runnable::run);
@@ -155,14 +208,10 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   /** Returns the current retained value of a topic. */
   public synchronized Value value(String topic) {
-    List<Message> candidates = unconfirmed.get(topic);
-    Message message = candidates == null ? table.get(topic) : candidates.getFirst();
-    Place place = places.getOrDefault(topic, Place.UNKNOWN);
+    Message message = confirmedValue(topic);
+    Place place = message.size() == 0 ? Place.UNKNOWN : placeOf(topic);
     return new Value(
-        message == null || message.size() == 0 ? null : message,
-        place.partition(),
-        place.offset(),
-        candidates != null);
+        message.size() == 0 ? null : message, place.partition(), place.offset(), isChanging(topic));
   }
 
   /** Returns whether a topic has an accepted value, either confirmed or still being published. */
@@ -172,7 +221,10 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   private List<Message> candidates(String topic) {
     Message value = table.get(topic);
-    return unconfirmed.getOrDefault(topic, value == null ? List.of() : List.of(value));
+    List<Message> ordered =
+        unconfirmed.getOrDefault(topic, value == null ? List.of() : List.of(value));
+    List<Message> others = overtaken.get(topic);
+    return others == null ? ordered : Stream.concat(ordered.stream(), others.stream()).toList();
   }
 
   /** Runs a task once the topic's value may differ from {@code seen}; the task must not block. */
@@ -184,7 +236,7 @@ public final class RetainedStore implements TopicRules.Retainer {
     }
   }
 
-  /** Undoes {@link #retain} for a message that its topic has not stored. */
+  /** Undoes {@link #retain} for a message that is not stored, or has a successor already. */
   private synchronized void withdraw(
       String topic, Message message, MessageLog.AppendListener restored) {
     List<Message> candidates = unconfirmed.get(topic);
@@ -192,16 +244,24 @@ public final class RetainedStore implements TopicRules.Retainer {
     if (candidates != null && candidates.remove(message)) {
       ended(topic, List.of(message), null);
       forgetIfSettled(topic, candidates);
+    } else if (forgetOvertaken(topic, message)) {
+      ended(topic, List.of(message), null);
     }
     if (candidates == null || !current) {
       restored.appended(Durability.MEMORY);
-    } else if (candidates.getLast().size() == 0) {
-      table.remove(topic, restored);
     } else {
-      table.putBack(topic, candidates.getLast(), restored);
-      noteTtl(candidates.getLast());
+      restore(topic, candidates.getLast(), restored);
     }
     answered(topic);
+  }
+
+  private void restore(String topic, Message value, MessageLog.AppendListener restored) {
+    if (value.size() == 0) {
+      table.remove(topic, restored);
+    } else {
+      table.putBack(topic, value, restored);
+      noteTtl(value);
+    }
   }
 
   private void forgetIfSettled(String topic, List<Message> candidates) {
@@ -214,11 +274,13 @@ public final class RetainedStore implements TopicRules.Retainer {
   private final class Kept implements PublishListener {
     private final String topic;
     private final Message message;
+    private final Place began;
     private final PublishListener listener;
 
-    Kept(String topic, Message message, PublishListener listener) {
+    Kept(String topic, Message message, Place began, PublishListener listener) {
       this.topic = topic;
       this.message = message;
+      this.began = began;
       this.listener = listener;
     }
 
@@ -230,7 +292,8 @@ public final class RetainedStore implements TopicRules.Retainer {
 
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
-      RetainedStore.this.confirmed(topic, message, new Place(Math.max(0, partition), firstOffset));
+      RetainedStore.this.confirmed(
+          topic, message, began, new Place(Math.max(0, partition), firstOffset));
       listener.confirmed(partition, firstOffset, count, durability);
     }
 
@@ -302,7 +365,7 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   /** An unconfirmed value stays, because its refusal must still restore the previous one. */
   private synchronized boolean removeIfConfirmed(String topic, Message value) {
-    if (unconfirmed.containsKey(topic) || !remove(topic, value, Table.NOBODY)) {
+    if (isChanging(topic) || !remove(topic, value, Table.NOBODY)) {
       return false;
     }
     expiredChars += expiredTopics.add(topic) ? topic.length() : 0;
@@ -367,6 +430,7 @@ public final class RetainedStore implements TopicRules.Retainer {
     ended(topic, candidates(topic), null);
     // If its publish is refused later, the previous message is not restored.
     unconfirmed.remove(topic);
+    overtaken.remove(topic);
     places.remove(topic);
     table.remove(topic, stored);
     answered(topic);
