@@ -9,6 +9,7 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.connectors.group.ConnectorGroups;
@@ -46,7 +47,7 @@ public final class Bridge implements AutoCloseable {
   /** Applies only to an older broker, which does not extend the deadline while the bridge waits. */
   private static final Duration ACK_DEADLINE = Duration.ofHours(1);
 
-  private static final int MANY_RETRIES = 1_000_000;
+  private static final int MANY_RETRIES = BridgeClient.MAX_RETRIES;
 
   private final BlipMQ local;
   private final BridgeOptions options;
