@@ -38,6 +38,7 @@ public final class MemoryLog implements MessageLog {
   private int reads;
   private int messagesRead;
   private volatile boolean olderMember;
+  private volatile Durability durability = Durability.LOG;
   private int replayFrom;
 
   /** What follows the log in a replay. */
@@ -102,7 +103,7 @@ public final class MemoryLog implements MessageLog {
       return false;
     }
     if (refused == null) {
-      next.listener().appended(Durability.LOG);
+      next.listener().appended(durability);
     } else {
       next.listener().failed(refused);
     }
@@ -303,6 +304,12 @@ public final class MemoryLog implements MessageLog {
     refusal = reason;
   }
 
+  /** Makes the log act as the log of a cluster. */
+  public MemoryLog replicated() {
+    durability = Durability.REPLICATED;
+    return this;
+  }
+
   /** Whether the log acts as a cluster with a member of an older release. */
   public void olderMember(boolean present) {
     olderMember = present;
@@ -315,7 +322,7 @@ public final class MemoryLog implements MessageLog {
 
   @Override
   public Durability durability() {
-    return Durability.LOG;
+    return durability;
   }
 
   @Override

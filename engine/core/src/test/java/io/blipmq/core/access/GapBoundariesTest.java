@@ -21,6 +21,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The last loss that is no gap, and the first loss that is one. */
 final class GapBoundariesTest extends BacklogFixture {
@@ -227,5 +228,66 @@ final class GapBoundariesTest extends BacklogFixture {
     engine.advance(Duration.ofSeconds(2));
 
     assertThat(read(page.connect(engine))).isEqualTo(events);
+  }
+
+  @Test
+  void withPrioritiesAPurgeBeforeAReplayIsNoCertainGap() {
+    publish("o/a", 0, 2);
+    purge("o/a", 1);
+    Page page = new Page(REPLAY.withPriority("o/a"), "o/#").connect(engine);
+
+    assertThat(read(page.reconnect())).isEqualTo("GAP?");
+  }
+
+  @Test
+  void aHeartbeatDoesNotPassAHoleInTheLog() {
+    Page page = new Page(unnamed(), "t").connect(engine);
+    publish("t", 0, 1);
+    page.read();
+    page.cut();
+    engine.publish("t", qos0("lost"));
+    leaveMemory("t");
+    page.connect(engine);
+    engine.advance(Duration.ofSeconds(2));
+    page.heartbeat();
+
+    assertThat(read(page.reconnect())).isEqualTo("GAP");
+  }
+
+  @Test
+  void aHoleBeforeTheBookmarkIsNoGapAlthoughALaterHoleIsOne() {
+    Page page = new Page(unnamed(), "t").connect(engine);
+    List.of(qos0("0"), Message.of("1"), Message.of("2"), qos0("3"))
+        .forEach(one -> engine.publish("t", one));
+    page.read(2);
+    page.cut();
+    leaveMemory("t");
+    page.connect(engine).heartbeat();
+
+    assertThat(read(page)).isEqualTo("2 GAP");
+  }
+
+  @Test
+  void anOldQos0MessageInAStoredBatchIsNotSkipped() {
+    engine.publish("t", Message.of("0"), qos0("1"), Message.of("2")).confirmed();
+    upgrade(0);
+    Page page = new Page(REPLAY, "t").connect(engine);
+
+    assertThat(page.read(1)).containsExactly("0");
+    assertThat(read(page.reconnect())).isEqualTo("1 2");
+  }
+
+  @ParameterizedTest(name = "{0} were read")
+  @ValueSource(ints = {1, 2, 3, 4, 5})
+  void oldMessagesWithFallingNumbersComeOnce(int read) {
+    for (int i = 0; i < 6; i++) {
+      publish("o/" + i % 2, i, i + 1);
+    }
+    upgrade(1, 2, 0, 4, 5, 0);
+    Page page = new Page(REPLAY, "o/#").connect(engine);
+    List<String> got = new ArrayList<>(page.read(read));
+    got.addAll(page.reconnect().read());
+
+    assertThat(got).containsExactly("0", "2", "1", "3", "5", "4");
   }
 }

@@ -2,6 +2,7 @@ package io.blipmq.core.delivery;
 
 import static io.blipmq.api.SubscribeOptions.unnamed;
 import static io.blipmq.core.Engine.qos0;
+import static io.blipmq.core.topic.Missed.NONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
@@ -11,12 +12,14 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine;
 import io.blipmq.core.topic.ArrivalClock;
+import io.blipmq.core.topic.Missed;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a subscriber is signalled, and when its bookmark moves. */
@@ -103,7 +106,8 @@ final class SubscriberStateTest implements DeliverySink {
     assertThat(poll(9)).containsExactly("1");
     engine.broker.admin().delete("o/a");
 
-    assertThat(poll(9)).contains("GAP?", "gone o/a");
+    assertThat(poll(0)).containsExactly("GAP?");
+    assertThat(poll(9)).containsExactly("gone o/a");
   }
 
   @Test
@@ -178,5 +182,32 @@ final class SubscriberStateTest implements DeliverySink {
 
     assertThat(reader.signals).isEqualTo(waits ? 1 : 0);
     assertThat(state.hasReached(clock.last())).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aResumeSaysWhetherItHasAGapToTell(Missed missed) {
+    subscribe(unnamed());
+    assertThat(state.resume(state.bookmark(1), missed, "lost", false)).isEqualTo(missed != NONE);
+  }
+
+  @Test
+  void aBookmarkOmitsAReplayThatHasCaughtUp() {
+    subscribe(unnamed());
+    state.begin(StartPosition.earliest(), clock.next());
+    assertThat(state.bookmark(1).replay()).isNotNull();
+    state.advance();
+    assertThat(state.bookmark(1).replay()).isNull();
+  }
+
+  @Test
+  void withPrioritiesTheBookmarkWaitsForMessagesThatAFullBacklogKept() {
+    subscribe(unnamed().withPriority("o/a").withCapacity(2).withOverflow(OverflowPolicy.DROP_NEW));
+    long start = finished();
+    for (int i = 0; i < 5; i++) {
+      engine.publish("o/a", qos0("" + i));
+    }
+    assertThat(poll(1)).containsExactly("GAP", "0");
+    assertThat(finished()).isEqualTo(start);
   }
 }

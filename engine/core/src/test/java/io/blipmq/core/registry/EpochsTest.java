@@ -365,4 +365,14 @@ class EpochsTest {
     assertThat(missed(new Bookmark(epoch, new ArrivalMark(end, 0, end)), "t"))
         .isEqualTo(Missed.NONE);
   }
+
+  @Test
+  void aLeaderStoresItsEntryAtOnceAndItsCleanStopIsNotTrusted() {
+    open(new MemoryLog().replicated());
+    assertThat(log.records()).anyMatch(LogRecord.TablePut.class::isInstance);
+    Bookmark bookmark = bookmark();
+    stopAndStart();
+
+    assertThat(missed(bookmark, "t")).isEqualTo(Missed.POSSIBLE);
+  }
 }

@@ -111,7 +111,7 @@ final class MissedOffsetsTest {
     assertThat(landmarkOffsets()).startsWith(16L, 24L);
     purge(20);
 
-    assertThat(Stream.of(15, 16, 23, 24).map(next -> arrivals().missed(0, 20, before(next))))
+    assertThat(Stream.of(16, 17, 23, 24).map(next -> arrivals().missed(0, 20, before(next))))
         .containsExactly(CERTAIN, POSSIBLE, POSSIBLE, NONE);
     purge(30);
     assertThat(landmarkOffsets()).startsWith(24L);
@@ -255,5 +255,59 @@ final class MissedOffsetsTest {
     publish(1);
     assertThat(engine.services().arrivals().lastUnnumbered()).isEqualTo(start);
     assertThat(arrivals().seek(new ArrivalMark(start, 0, start)).from()).isEqualTo(5);
+  }
+
+  @ParameterizedTest(name = "the purged message has the number {0}")
+  @CsvSource({"0, POSSIBLE", "5, NONE", "6, CERTAIN"})
+  void onlyANumberInMemoryIsMoreExactThanALaterLandmark(long number, Missed missed) {
+    partition().recover(0, Collections.nCopies(16, Message.of("purged")), number);
+    partition().recover(16, List.of(Message.of("kept")), 7);
+    partition()
+        .recover(
+            new LogRecord.PartitionState(
+                1, 0, 17, 0, 0, List.of(), 0, List.of(), List.of(17L, 7L)));
+    purge(16);
+
+    assertThat(arrivals().missed(0, 16, new ArrivalMark(5, Long.MAX_VALUE, 5))).isEqualTo(missed);
+  }
+
+  @Test
+  void aPurgeInsideALoggedBatchIsCertainOnlyBeforeItsEnd() {
+    publishBatch(20, QoS.AT_LEAST_ONCE);
+    publish(20);
+    leaveMemory();
+    purge(18);
+
+    assertThat(arrivals().missed(0, 18, before(17))).isEqualTo(CERTAIN);
+    assertThat(arrivals().missed(0, 18, before(18))).isNotEqualTo(CERTAIN);
+  }
+
+  @Test
+  void theOffsetsBeforeATopicsFirstOneAreNoGap() {
+    engine =
+        Engine.on(
+            new MemoryLog(
+                List.of(
+                    new LogRecord.TopicCreated(
+                        1, "t", TopicOptions.defaults(), LogRecord.TopicOrigin.IMPLICIT, 5, 0))));
+    publish(1);
+
+    assertThat(arrivals().seek(before(0)).from()).isEqualTo(5);
+  }
+
+  @Test
+  void theLastLandmarkIsAtTheEndAfterSkippedOffsets() {
+    publish(1);
+    partition().skipTo(100);
+
+    assertThat(partition().locked(arrivals()::landmarks)).endsWith(100L, numbers.getLast());
+  }
+
+  @Test
+  void aSubscriberDoesNotResumeInAChunkThatRetentionHasPassed() {
+    keepTwoOfFive();
+    publish(15);
+
+    assertThat(arrivals().seek(before(2)).position()).isEqualTo(partition().place(18));
   }
 }
