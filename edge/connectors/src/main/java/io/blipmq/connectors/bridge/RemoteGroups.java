@@ -174,13 +174,12 @@ final class RemoteGroups {
     state.put(CREATING_NOTE + pattern, "1");
     try {
       if (recovery.createAt(remote, since) && late) {
-        warnings.raise(
+        warnings.log(
             "subscribed-late",
             "The bridge could not connect at its first start, so it fetches the stored messages"
                 + " that were created since "
                 + since
-                + ". If a publisher's clock is behind, publish its messages of that time again.",
-            Duration.ofDays(1));
+                + ". If a publisher's clock is behind, publish its messages of that time again.");
       }
       return true;
     } catch (BlipException.InvalidRequest | BlipException.NotPermitted | BlipException.TooLarge e) {

@@ -56,7 +56,8 @@ final class Warnings {
     }
   }
 
-  private void log(String code, String text) {
+  /** Logs an event without raising a warning. */
+  void log(String code, String text) {
     LOG.warn("event=bridge_{} bridge={} reason=\"{}\"", code.replace('-', '_'), bridge, text);
   }
 

@@ -74,12 +74,12 @@ final class SlowClocksTest {
   }
 
   @Test
-  void aLateBridgeReportsThatItChoseByTime() throws Exception {
+  void aLateBridgeChoosesByTimeAndStaysHealthy() throws Exception {
     publish("before", -10);
     publish("since", 1);
     publish("slow", -5);
     assertThat(crossing(connectLate())).containsExactly("since", "slow");
-    assertThat(warnings.current()).containsOnlyKeys("subscribed-late");
+    assertThat(warnings.current()).isEmpty();
   }
 
   @Test
