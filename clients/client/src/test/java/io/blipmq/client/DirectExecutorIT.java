@@ -1,6 +1,7 @@
 package io.blipmq.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.DeliveryListener;
@@ -105,6 +106,37 @@ final class DirectExecutorIT {
         bus.publish("a", "x");
         assertThat(seen).hasSize(i);
       }
+    }
+  }
+
+  @Test
+  void aCallbackThatHoldsTheHandlersLockDoesNotWaitForIt() throws Exception {
+    Object lock = new Object();
+    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+    try (BlipMQ bus = BlipMQ.open();
+        var trigger = client.subscribe("go")) {
+      bus.subscribe("a")
+          .listen(
+              Runnable::run,
+              delivery -> {
+                synchronized (lock) {
+                  seen.add(delivery.text());
+                }
+              });
+      CompletableFuture<Duration> took =
+          trigger
+              .receiveAsync()
+              .thenApply(_ -> {
+                long beganNanos = System.nanoTime();
+                synchronized (lock) {
+                  // AssertJ stands in for the program, because this test is in BlipMQ's package.
+                  assertThatCode(() -> bus.publish("a", "x")).doesNotThrowAnyException();
+                }
+                return Duration.ofNanos(System.nanoTime() - beganNanos);
+              });
+      client.publish("go", "x");
+      assertThat(seen.take()).isEqualTo("x");
+      assertThat(took.get()).as("the relay's time limit").isLessThan(Duration.ofSeconds(5));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.blipmq.api.internal;
 
+import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class Relay extends ThreadPoolExecutor {
   private static final long MAX_WAIT_NANOS = 5_000_000_000L;
   private static final long MIN_PAUSE_NANOS = 50_000;
+  private static final List<String> OWN_PACKAGES =
+      List.of("io.blipmq.", "io.netty.", "java.", "jdk.", "sun.");
 
   private final Thread owner = Thread.currentThread();
   private final AtomicInteger unfinished = new AtomicInteger();
@@ -63,15 +66,29 @@ public final class Relay extends ThreadPoolExecutor {
     LockSupport.unpark(owner);
   }
 
-  /** A lock does not count, because its holder is not the owner. */
+  /** A lock counts only if the owner may hold it. */
   private boolean handlerWaits() {
     Thread thread = running;
     if (thread == null) {
       return false;
     }
     Object blocker = LockSupport.getBlocker(thread);
-    return blocker == null
-        ? thread.getState() == Thread.State.WAITING && LockSupport.getBlocker(thread) == null
-        : !blocker.getClass().getName().startsWith("java.util.concurrent.locks.Reentrant");
+    if (blocker != null) {
+      return !blocker.getClass().getName().startsWith("java.util.concurrent.locks.Reentrant")
+          || isInProgram();
+    }
+    Thread.State state = thread.getState();
+    return state == Thread.State.BLOCKED
+        ? isInProgram()
+        : state == Thread.State.WAITING && LockSupport.getBlocker(thread) == null;
+  }
+
+  /** Returns whether the current thread is within a program's callback, which may hold locks. */
+  private static boolean isInProgram() {
+    return StackWalker.getInstance()
+        .walk(calls ->
+            calls
+                .map(StackWalker.StackFrame::getClassName)
+                .anyMatch(name -> OWN_PACKAGES.stream().noneMatch(name::startsWith)));
   }
 }
