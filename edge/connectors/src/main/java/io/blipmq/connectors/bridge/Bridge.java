@@ -398,7 +398,7 @@ public final class Bridge implements AutoCloseable {
         consumer,
         delivery -> {
           Message message = state.withTrueAge(delivery.message());
-          long ttlMillis = state.ttlMillis(delivery.topic(), message);
+          long ttlMillis = state.lifeMillis(delivery, message);
           to.forward(repair.track(incoming(consumer, delivery, message, ttlMillis)));
           to.awaitRoom();
         });

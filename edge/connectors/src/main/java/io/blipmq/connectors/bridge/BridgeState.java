@@ -2,6 +2,7 @@ package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.BridgeHost;
 import io.blipmq.api.internal.BrokerTables;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class BridgeState {
   /** A smaller difference is only the time between two readings of the clock, not a jump. */
   private static final long JUMP_MILLIS = 1_000;
+
+  /** A younger message is not worth a look-up of its arrival. */
+  private static final long FRESH_MILLIS = 100;
 
   private final @Nullable BrokerTables<Message> tables;
   private final @Nullable MessageAges ages;
@@ -60,9 +64,22 @@ final class BridgeState {
     return Optional.ofNullable(host);
   }
 
-  /** Returns the TTL of a local message, which may be its topic's default; 0 for none. */
-  long ttlMillis(String topic, Message message) {
-    return host == null ? message.ttlMillis() : host.ttlMillis(topic, message);
+  /**
+   * Returns the time from a local message's creation to its expiry; 0 for never. The TTL may be the
+   * topic's default, and the broker counts it from the arrival, whatever the publisher's clock
+   * says.
+   */
+  long lifeMillis(Delivery delivery, Message message) {
+    if (host == null) {
+      return message.ttlMillis();
+    }
+    long ttl = host.ttlMillis(delivery.topic(), message);
+    long age = ttl == 0 ? 0 : System.currentTimeMillis() - message.createdMillis();
+    if (age < FRESH_MILLIS) {
+      return ttl;
+    }
+    long left = host.ttlLeftMillis(delivery.topic(), delivery.partition(), delivery.offset());
+    return left == 0 ? ttl : Math.max(ttl, age + left);
   }
 
   /** Returns a note; empty if there is none. */

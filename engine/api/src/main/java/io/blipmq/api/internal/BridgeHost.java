@@ -17,4 +17,7 @@ public interface BridgeHost<M> {
 
   /** Returns the message's own TTL, or else the topic's; 0 for none. */
   long ttlMillis(String topic, M message);
+
+  /** Returns the rest of a message's TTL; 0 if it has none left, or is not in memory. */
+  long ttlLeftMillis(String topic, int partition, long offset);
 }

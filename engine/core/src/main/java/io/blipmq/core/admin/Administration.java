@@ -41,7 +41,9 @@ import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.search.Lookup;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.ReadPosition;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import io.blipmq.core.topic.schedule.Scheduler;
 import java.nio.file.Path;
@@ -314,6 +316,21 @@ public final class Administration
         .awake(topic)
         .map(one -> one.ttlMillis(message))
         .orElse(message.ttlMillis());
+  }
+
+  @Override
+  public long ttlLeftMillis(String topic, int partition, long offset) {
+    var partitions = registry.topics().awake(topic).map(BrokerTopic::partitions).orElse(List.of());
+    if (partition >= partitions.size()) {
+      return 0;
+    }
+    ReadPosition place = partitions.get(partition).resume(offset);
+    Chunk chunk = place.chunk();
+    if (chunk == null || place.offset() != offset || offset >= chunk.end()) {
+      return 0;
+    }
+    long deadline = chunk.deadline(offset);
+    return deadline == 0 ? 0 : Math.max(0, deadline - registry.services().nanos()) / 1_000_000;
   }
 
   // ---- groups
