@@ -122,7 +122,7 @@ def run_tests(folder: Path, sample: list[Mutation], arguments: argparse.Namespac
     results = pit(
         folder, classes, set(tests), "--jvmArgs=" + ",".join(jvm),
         "--features=+sample", f"--pluginConfiguration=seconds={arguments.seconds}",
-        "--excludedGroups=campaign,exhaustive", "--skipFailingTests=true",
+        "--skipFailingTests=true",
         "--threads=2", f"--timeoutConst={1000 * arguments.timeout}", "--timeoutFactor=3",
     )
     if len(results) != len(sample):

@@ -18,7 +18,6 @@
   <properties>
     <main.release>${java.release}</main.release>
     <pitest.version>1.30.2</pitest.version>
-    <pitest-junit.version>1.2.3</pitest-junit.version>
   </properties>
 
   <dependencies>
@@ -28,15 +27,8 @@
       <version>${pitest.version}</version>
     </dependency>
     <dependency>
-      <groupId>org.pitest</groupId>
-      <artifactId>pitest-junit5-plugin</artifactId>
-      <version>${pitest-junit.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.blipmq</groupId>
