@@ -57,11 +57,13 @@ public final class JupiterTests implements TestPluginFactory {
 
     private List<TestUnit> methodsOf(Class<?> type) {
       var tags = TagFilter.excludeTags("campaign", "exhaustive");
-      TestPlan plan = launcher.discover(request().selectors(selectClass(type)).filters(tags).build());
+      TestPlan plan =
+          launcher.discover(request().selectors(selectClass(type)).filters(tags).build());
       return plan.getRoots().stream()
           .flatMap(root -> plan.getDescendants(root).stream())
           .filter(test -> test.getSource().filter(MethodSource.class::isInstance).isPresent())
-          .<TestUnit>map(test -> new TestMethod(launcher, new Description(test.getUniqueId(), type)))
+          .<TestUnit>map(
+              test -> new TestMethod(launcher, new Description(test.getUniqueId(), type)))
           .toList();
     }
 
@@ -86,7 +88,8 @@ public final class JupiterTests implements TestPluginFactory {
     public void execute(ResultCollector results) {
       var listener = new SummaryGeneratingListener();
       results.notifyStart(description);
-      launcher.execute(request().selectors(selectUniqueId(description.getName())).build(), listener);
+      launcher.execute(
+          request().selectors(selectUniqueId(description.getName())).build(), listener);
       var failures = listener.getSummary().getFailures();
       if (failures.isEmpty()) {
         results.notifyEnd(description);
