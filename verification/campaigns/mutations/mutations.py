@@ -128,7 +128,7 @@ def run_tests(folder: Path, sample: list[Mutation], arguments: argparse.Namespac
     if len(results) != len(sample):
         sys.exit(f"PIT ran {len(results)} of {len(sample)} mutations: see {folder}/pit.log")
     # Some tests need their module's own class path or folder.
-    for test in re.findall(r"name=(.*)\] did not pass without mutation", (folder / "pit.log").read_text()):
+    for test in re.findall(r"fails without a mutation: (.*)", (folder / "pit.log").read_text()):
         print(f"left out, because it fails here without a mutation: {test}")
     return results
 

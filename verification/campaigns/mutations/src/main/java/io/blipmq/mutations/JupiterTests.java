@@ -29,6 +29,10 @@ import org.pitest.testapi.TestUnitFinder;
  * JVM that it starts, which takes several times as long as a sample's mutations.
  */
 public final class JupiterTests implements TestPluginFactory {
+  /** Whether this is PIT's first run, whose failing tests it leaves out without naming them. */
+  private static final boolean UNMUTATED =
+      System.getProperty("sun.java.command", "").contains("CoverageMinion");
+
   @Override
   public String name() {
     return "jupiter";
@@ -94,6 +98,9 @@ public final class JupiterTests implements TestPluginFactory {
       if (failures.isEmpty()) {
         results.notifyEnd(description);
       } else {
+        if (UNMUTATED) {
+          System.err.println("fails without a mutation: " + description.getName());
+        }
         results.notifyEnd(description, failures.getFirst().getException());
       }
     }
