@@ -301,4 +301,32 @@ final class MemoryReclaimerPassTest extends MemoryFixture {
     makeRoomAt(LIMIT, 50_000);
     assertThat(freed(Step.HISTORY)).isEqualTo(2_000);
   }
+
+  @Test
+  void aJournaledBacklogGivesWayBeforeALargerOneThatWouldBeLost() {
+    Reader reader = reader("t");
+    publish("t", 1, 700_000, QOS0);
+    hold(Kind.JOURNALED_BACKLOG);
+    makeRoomAt(LIMIT, 50_000);
+    assertThat(freed(Step.JOURNALED)).isEqualTo(500_000);
+    assertThat(offsets(reader)).containsExactly(0L);
+  }
+
+  @Test
+  void aBacklogIsEvictedUntilAWholeChunkIsFree() {
+    reader("t");
+    publish("t", 10, 25_000, QOS0);
+    makeRoomAt(LIMIT, 50_000);
+    assertThat(freed(Step.BACKLOG)).isEqualTo(250_000);
+  }
+
+  @Test
+  void anOfflineSessionWithUnreadQos0MessagesGivesWayOnlyAtTheLimit() {
+    hold(Kind.OFFLINE_SESSION);
+    publish(Kind.OFFLINE_SESSION.name(), 1, 1_000, QOS0);
+    relieveAt(LIMIT);
+    assertThat(holders()).containsExactly(Kind.OFFLINE_SESSION);
+    makeRoomAt(LIMIT, 50_000);
+    assertThat(holders()).isEmpty();
+  }
 }

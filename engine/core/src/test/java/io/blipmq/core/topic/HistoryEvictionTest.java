@@ -21,6 +21,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which history the journal must keep, and which messages count as dropped unread. */
 final class HistoryEvictionTest extends MemoryFixture {
@@ -152,9 +153,12 @@ final class HistoryEvictionTest extends MemoryFixture {
     }
   }
 
-  @Test
-  void deadLettersBeyondTheirLimitAreCountedOnce() {
-    engine = Engine.on(Configs.with(engine.config, "maxDeadLetters", 2), new MemoryLog());
+  /** Once the numbers of topics have wrapped around, a new topic begins at a high offset. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, Integer.MAX_VALUE})
+  void deadLettersBeyondTheirLimitAreCountedOnce(int lastNumber) {
+    var earlier = new MemoryLog(List.of(new LogRecord.CheckpointBegin(1, lastNumber, 0, 0)));
+    engine = Engine.on(Configs.with(engine.config, "maxDeadLetters", 2), earlier);
     Reader worker = engine.reader("t", SubscribeOptions.group("g"));
     for (int i = 1; i <= 5; i++) {
       publish("t", 1, 200, QOS1);
@@ -164,7 +168,20 @@ final class HistoryEvictionTest extends MemoryFixture {
       Partition letters = engine.topics().require("$dlq/t/g").partitions().getFirst();
       letters.maintain(MemoryPressure.NONE);
       assertDroppedUnread("$dlq/t/g", Math.max(0, i - 2));
-      assertThat(letters.need(i - 1, i - 1)).isEqualTo(Need.REQUIRED);
+      long newest = letters.visible() - 1;
+      assertThat(letters.need(newest, newest)).isEqualTo(Need.REQUIRED);
     }
+  }
+
+  @Test
+  void anEvictionMakesASessionRecordTheQos0MessagesThatItHasRead() {
+    Reader session = engine.setReader("session", "t");
+    publish("t", 1, 200, QOS1);
+    session.ackAll(session.poll());
+    assertThat(eviction().need(0, 0)).isEqualTo(Need.HISTORY);
+    publish("t", 4, 200, QOS0);
+    session.poll();
+    eviction().evict(1);
+    assertThat(engine.restart().publish("t", "next").confirmed().offset()).isEqualTo(5);
   }
 }

@@ -146,4 +146,22 @@ final class PartitionMemoryTest extends MemoryFixture {
     engine.broker.admin().delete("t");
     assertThat(usedBytes() - state.usedBytes()).isEqualTo(empty);
   }
+
+  @Test
+  void aReaderOfEvictedHistorySwitchesToTheJournalOnlyWhenMemoryHasRunOut() {
+    publishChunks("t", 1, 1_000, QOS1);
+    Chunk chunk = chunkAt(0);
+    partition("t").evict(1);
+    publish("t", 1, 900_000, QOS1);
+    assertThat(partition("t").isBehindMemory(chunk, MemoryPressure.HIGH)).isFalse();
+    assertThat(partition("t").isBehindMemory(chunk, MemoryPressure.OUT)).isTrue();
+  }
+
+  @Test
+  void withoutAJournalHistoryIsDroppedWhenMemoryHasRunOut() {
+    useJournal(false);
+    publish("t", 3, 1_000, QOS1);
+    partition("t").maintain(MemoryPressure.OUT);
+    assertThat(bytesInMemory("t")).isZero();
+  }
 }
