@@ -2,11 +2,16 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.FsyncPolicy;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.journal.Journal;
+import io.blipmq.journal.JournalConfig;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class AdmissionTest {
   private static final LogRecord AGREED = new LogRecord.TopicDeleted(1);
@@ -109,5 +114,27 @@ final class AdmissionTest {
     raft.base = new LogPosition(1, 4);
     assertThat(admission.lacksRecords(journal(ENTRY_OF_TWO, AGREED, AGREED))).isFalse();
     assertThat(admission.lacksRecords(journal(ENTRY_OF_TWO, AGREED))).isTrue();
+  }
+
+  @Test
+  void anUnreadableEntryDoesNotShowThatANodeRanAlone() {
+    agreeOnTwoRecords();
+    raft.entry.ifPresent(entry -> entry.limit(entry.limit() - 1));
+    assertThat(admission.ranAlone(journal(ENTRY_OF_TWO, AGREED, ALONE))).isFalse();
+  }
+
+  @Test
+  void admittingAJournalSealsItAndNotesWhetherItHasRecords(@TempDir Path folder) {
+    try (Journal journal = Journal.open(JournalConfig.of(folder, new FsyncPolicy.None()))) {
+      var store = new LocalStore(journal, new SystemThreads());
+      store.replay((_, _) -> {}, _ -> {});
+      admission.admit(store);
+      assertThat(raft.admitted).isEqualTo(StoredRaft.Admitted.EMPTY);
+
+      store.position().see(ALONE);
+      admission.admit(store);
+      assertThat(raft.admitted).isEqualTo(StoredRaft.Admitted.RECORDS);
+      assertThat(new Admission(raft).ranAlone(store.position())).isFalse();
+    }
   }
 }

@@ -2,13 +2,9 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -19,52 +15,10 @@ final class CopierTest {
   private int entriesPerWait;
   private Copier copier;
 
-  /** A single thread, whose waits move the clock and the Raft log. */
-  private final class Threads implements NodeThreads, Monitor {
-    private long nanos;
-
-    @Override
-    public void start(String name, Runnable body) {
-      body.run();
-    }
-
-    @Override
-    public Monitor monitor() {
-      return this;
-    }
-
-    @Override
-    public long nanos() {
-      return nanos;
-    }
-
-    @Override
-    public InstantSource wall() {
-      return InstantSource.fixed(Instant.EPOCH);
-    }
-
-    @Override
-    public <T> T locked(Supplier<T> action) {
-      return action.get();
-    }
-
-    @Override
-    public void wake() {}
-
-    @Override
-    public <T> Optional<T> await(Supplier<Optional<T>> attempt, long timeoutNanos) {
-      Optional<T> result = attempt.get();
-      if (result.isEmpty()) {
-        nanos += timeoutNanos;
-        others.committed += entriesPerWait;
-      }
-      return result;
-    }
-  }
-
   @BeforeEach
   void damage() {
-    var threads = new Threads();
+    var threads = new SteppedThreads();
+    threads.duringWait = () -> others.committed += entriesPerWait;
     var sources = new CopySources();
     var journal = new OwnJournal(sources, threads, Map::of);
     journal.unusable("is too damaged to be opened");

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 
 /** A cluster whose other nodes say of themselves what a test wants. */
 final class OtherNodes implements Replicator {
@@ -23,6 +24,13 @@ final class OtherNodes implements Replicator {
 
   /** What the others have applied; a node that is missing does not answer. */
   final Map<String, Long> theirs = new HashMap<>(Map.of("a", 0L, "c", 0L));
+
+  /** The conditions of their journals, other than healthy. */
+  final Map<String, JournalCondition> conditions = new HashMap<>();
+
+  /** Answers the questions about a snapshot, which has no files by default. */
+  BiFunction<String, Question, CompletableFuture<ByteBuffer>> snapshots =
+      (_, _) -> CompletableFuture.completedFuture(ByteBuffer.allocate(Long.BYTES));
 
   String keys = "";
   int format = FormatLevel.NEWEST;
@@ -56,8 +64,7 @@ final class OtherNodes implements Replicator {
   @Override
   public CompletableFuture<ByteBuffer> ask(String node, ByteBuffer question) {
     if (!(Question.decode(question) instanceof Question.Introduce introduce)) {
-      // A snapshot without files.
-      return CompletableFuture.completedFuture(ByteBuffer.allocate(Long.BYTES));
+      return snapshots.apply(node, Question.decode(question));
     }
     return theirs.containsKey(node)
         ? CompletableFuture.completedFuture(
@@ -69,7 +76,7 @@ final class OtherNodes implements Replicator {
                     true,
                     keys,
                     format,
-                    JournalCondition.HEALTHY)
+                    conditions.getOrDefault(node, JournalCondition.HEALTHY))
                 .encode(introduce))
         : new CompletableFuture<>();
   }

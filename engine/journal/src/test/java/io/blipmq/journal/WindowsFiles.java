@@ -55,12 +55,21 @@ final class WindowsFiles extends FileSystemProvider {
   /** How often a change was refused because a file was open. */
   final AtomicInteger sharingViolations = new AtomicInteger();
 
+  /** The syncs, moves and deletions so far, each as a verb and a path. */
+  final List<String> steps = new CopyOnWriteArrayList<>();
+
   private final FileSystemProvider real = FileSystems.getDefault().provider();
   private final FileSystem system = new Volume();
   private final List<Path> open = new CopyOnWriteArrayList<>();
   private volatile @Nullable String writeFailure;
   private volatile long freeBytes = 1L << 40;
   private volatile boolean hasMountTable = true;
+  private volatile boolean posix;
+
+  /** Allows syncing folders and read-only files, so that {@link #steps} shows Unix's syncs. */
+  void syncAsUnix() {
+    posix = true;
+  }
 
   /** Makes looking up a file's disk fail, as it does in a chroot. */
   void hideMountTable() {
@@ -132,7 +141,7 @@ final class WindowsFiles extends FileSystemProvider {
   public synchronized FileChannel newFileChannel(
       Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
-    if (Files.isDirectory(real(path))) {
+    if (!posix && Files.isDirectory(real(path))) {
       throw new AccessDeniedException(path.toString());
     }
     var channel = real.newFileChannel(real(path), options, attributes);
@@ -177,6 +186,7 @@ final class WindowsFiles extends FileSystemProvider {
   public synchronized void delete(Path path) throws IOException {
     refuseIfOpen(path);
     real.delete(real(path));
+    steps.add("delete " + path);
   }
 
   @Override
@@ -184,6 +194,7 @@ final class WindowsFiles extends FileSystemProvider {
     refuseIfOpen(from);
     refuseIfOpen(to);
     real.move(real(from), real(to), options);
+    steps.add("move to " + to);
   }
 
   @Override
@@ -225,8 +236,8 @@ final class WindowsFiles extends FileSystemProvider {
   }
 
   @Override
-  public boolean isSameFile(Path one, Path other) {
-    throw new UnsupportedOperationException();
+  public boolean isSameFile(Path one, Path other) throws IOException {
+    return real.isSameFile(real(one), real(other));
   }
 
   @Override
@@ -274,10 +285,11 @@ final class WindowsFiles extends FileSystemProvider {
 
     @Override
     public void force(boolean metadata) throws IOException {
-      if (!writable) {
+      if (!posix && !writable) {
         throw new AccessDeniedException(path.toString());
       }
       file.force(metadata);
+      steps.add("sync " + path);
     }
 
     @Override
@@ -425,7 +437,7 @@ final class WindowsFiles extends FileSystemProvider {
 
     @Override
     public Set<String> supportedFileAttributeViews() {
-      return Set.of("basic", "dos", "acl", "owner", "user");
+      return posix ? Set.of("basic", "posix") : Set.of("basic", "dos", "acl", "owner", "user");
     }
 
     @Override
