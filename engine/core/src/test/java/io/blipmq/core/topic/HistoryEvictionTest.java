@@ -184,4 +184,21 @@ final class HistoryEvictionTest extends MemoryFixture {
     eviction().evict(1);
     assertThat(engine.restart().publish("t", "next").confirmed().offset()).isEqualTo(5);
   }
+
+  @Test
+  void anAcknowledgedDeadLetterIsEvictedInTheNextRound() {
+    Reader worker = engine.reader("t", SubscribeOptions.group("g"));
+    publish("t", 2, 200, QOS1);
+    worker.consumer.settle(worker.poll().getFirst().cursor(), 0, 1, new Disposition.Reject(""));
+    engine.settle();
+    Reader auditor = engine.reader("$dlq/t/g", SubscribeOptions.group("audit"));
+    auditor.ackAll(auditor.poll(1));
+    Partition letters = engine.topics().require("$dlq/t/g").partitions().getFirst();
+    assertThat(letters.need(0, 0)).isEqualTo(Need.UNREAD_HISTORY);
+
+    letters.evict(1);
+    engine.advance(Duration.ofSeconds(1));
+    assertThat(letters.need(0, 0)).isEqualTo(Need.NONE);
+    assertThat(letters.need(1, 1)).isEqualTo(Need.REQUIRED);
+  }
 }
