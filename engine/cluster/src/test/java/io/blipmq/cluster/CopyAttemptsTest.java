@@ -108,7 +108,7 @@ final class CopyAttemptsTest {
     others.theirs.remove("a");
     assertThat(copy("c").exceptionNow()).hasMessageContaining("no node that answers");
     assertThat(copier.isOrdered()).isFalse();
-    assertThat(threads.elapsed()).hasSeconds(3 + 1);
+    assertThat(threads.elapsed()).isEqualTo(Duration.ofSeconds(3 + 1));
 
     others.theirs.put("a", 0L);
     repair();
@@ -170,7 +170,7 @@ final class CopyAttemptsTest {
   void aRepairWaitsTenSecondsForTheRaftLog() {
     others.theirs.put("a", 1L);
     repair();
-    assertThat(threads.elapsed()).hasSeconds(10);
+    assertThat(threads.elapsed()).isEqualTo(Duration.ofSeconds(10));
     assertThat(terms).isEmpty();
   }
 
@@ -204,10 +204,10 @@ final class CopyAttemptsTest {
   void waitsAMinuteForAnAnswerAndPausesASecondAfterAFailure() {
     answer = new CompletableFuture<>();
     assertThat(copy("a").exceptionNow()).hasMessage("a stopped sending its journal: timed out");
-    assertThat(threads.elapsed()).hasSeconds(61);
+    assertThat(threads.elapsed()).isEqualTo(Duration.ofSeconds(61));
 
     threads.duringWait = () -> answer.completeExceptionally(new IOException("reset"));
     assertThat(copy("a").exceptionNow()).hasMessage("a stopped sending its journal: reset");
-    assertThat(threads.elapsed()).hasSeconds(62);
+    assertThat(threads.elapsed()).isEqualTo(Duration.ofSeconds(62));
   }
 }

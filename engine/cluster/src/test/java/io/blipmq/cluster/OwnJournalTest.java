@@ -17,6 +17,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -84,7 +85,7 @@ final class OwnJournalTest {
     List<Runnable> checks = new ArrayList<>();
     threads.executor = checks::add;
     own.opened(store);
-    assertThat(threads.elapsed()).as("the wait for a slow check").hasSeconds(5);
+    assertThat(threads.elapsed()).as("the wait for a slow check").isEqualTo(Duration.ofSeconds(5));
     checks.removeFirst().run();
     damage();
     own.opened(store);
