@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
@@ -258,6 +259,45 @@ final class TaskOutcomesTest {
     assertThat(yielded).succeedsWithin(LONG).isEqualTo(true);
     assertThat(events).hasToString(offers);
     forkJoin.shutdown();
+  }
+
+  @Test
+  void anotherThreadSubmitsAsUsualAfterAWorkerHasYielded() {
+    try (var forkJoin = new ForkJoinPool(1)) {
+      tasks = new ExecutorTasks(forkJoin);
+      assertThat(CompletableFuture.supplyAsync(tasks::yieldWithNextTask, forkJoin))
+          .succeedsWithin(LONG)
+          .isEqualTo(true);
+      submit("a");
+    }
+
+    assertThat(events).containsExactly("ran a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"AWT-EventQueue-0, false", "former-worker, true"})
+  void aUiThreadWaitsOnlyForAnExecutorWithOtherThreads(String lastThread, boolean waits)
+      throws Exception {
+    tasks = new ExecutorTasks(task -> pool.execute(task));
+    submit("a");
+    Thread.ofPlatform().name(lastThread).start(pool::runNext).join();
+
+    assertThat(start("AWT-EventQueue-0", tasks::revive)).succeedsWithin(LONG).isEqualTo(waits);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWorkerWaitsForAPoolWithoutVisibleWorkersOnlyIfTheyAreVirtual(boolean virtual)
+      throws Exception {
+    submit("a");
+    Thread.ofPlatform().name("former-worker").start(pool::runNext).join();
+    if (virtual) {
+      pool.setThreadFactory(Thread.ofVirtual().factory());
+    }
+
+    try (var closer = Executors.newSingleThreadExecutor()) {
+      assertThat(closer.submit(tasks::revive).get()).isEqualTo(virtual);
+    }
   }
 
   private ManualPool watched(
