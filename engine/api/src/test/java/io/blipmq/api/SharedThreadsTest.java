@@ -175,7 +175,7 @@ final class SharedThreadsTest {
         flow,
         () -> {
           while (broker.isAlive() && broker.getState() != Thread.State.TIMED_WAITING) {
-            Thread.yield();
+            Thread.onSpinWait();
           }
           waited.complete(broker.isAlive());
         });

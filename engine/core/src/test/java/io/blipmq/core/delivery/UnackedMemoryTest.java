@@ -62,7 +62,7 @@ final class UnackedMemoryTest {
   @Test
   void aKeyAndTheLastErrorCostExtra() {
     UnackedMessage entry = charge(Engine.keyed("key", "m"));
-    long keyed = ENTRY + 330 + entry.message.memoryBytes();
+    long keyed = ENTRY + 330L + entry.message.memoryBytes();
     assertCharged(keyed);
     for (String error : List.of("the database is down", "timeout")) {
       memory.keepFailure(entry, new Failure("nack", error, 0));

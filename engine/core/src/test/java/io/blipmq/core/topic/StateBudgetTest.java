@@ -19,9 +19,12 @@ final class StateBudgetTest {
 
   private final MemoryBudget memory = new MemoryBudget(LIMIT, 50_000);
   private final StateBudget state = memory.state();
-  private final LongConsumer session = bytes -> state.check(bytes, "a session");
-  private final LongConsumer topic = bytes -> state.checkContent(bytes, "a topic");
-  private final LongConsumer borrow = bytes -> state.take(bytes, true);
+  
+private void session(long bytes) { state.check(bytes, "a session"); }
+  
+private void topic(long bytes) { state.checkContent(bytes, "a topic"); }
+  
+private void borrow(long bytes) { state.take(bytes, true); }
 
   private static void assertRoom(LongConsumer check, long bytes) {
     check.accept(bytes);
@@ -33,15 +36,15 @@ final class StateBudgetTest {
   }
 
   private String add(long bytes) {
-    session.accept(bytes);
+    session(bytes);
     return "added";
   }
 
   @Test
   void stateGetsHalfOfTheLimitAndTopicsLeaveRoomForSessions() {
     state.take(1_000_000, false);
-    assertRoom(session, 2_200_000);
-    assertRoom(topic, 2_200_000 - RESERVE / 4);
+    assertRoom(this::session, 2_200_000);
+    assertRoom(this::topic, 2_200_000 - RESERVE / 4);
     assertThat(state.refusals()).isEqualTo(2);
     assertThat(state.finalRefusals()).isEqualTo(2);
     assertThat(state.usedBytes()).isEqualTo(1_000_000).isEqualTo(memory.usedBytes());
@@ -50,8 +53,8 @@ final class StateBudgetTest {
   @Test
   void stateAndConsumersMayExceedALimitThatMessagesHaveFilled() {
     memory.take(LIMIT);
-    assertRoom(topic, LIMIT / 8 - RESERVE);
-    assertRoom(session, LIMIT / 8);
+    assertRoom(this::topic, LIMIT / 8 - RESERVE);
+    assertRoom(this::session, LIMIT / 8);
     assertRoom(state::checkConsumer, LIMIT / 4);
     assertThat(state.refusals()).isZero();
     assertThat(state.finalRefusals()).isEqualTo(3);
@@ -62,34 +65,34 @@ final class StateBudgetTest {
   void retainedMessagesTakeFromTheShareOnlyBeyondTheirAllowance(long retained, long room) {
     state.takeRetained(retained);
     assertThat(state.retainedBytes()).isEqualTo(retained);
-    assertRoom(session, room);
+    assertRoom(this::session, room);
   }
 
   @Test
   void borrowedStateKeepsOutOnlyOtherBorrowers() {
-    borrow.accept(1_000_000);
+    borrow(1_000_000);
     assertThat(state.fixedBytes()).isZero();
-    assertRoom(session, SHARE);
-    assertRoom(topic, SHARE - RESERVE / 4);
+    assertRoom(this::session, SHARE);
+    assertRoom(this::topic, SHARE - RESERVE / 4);
     assertRoom(bytes -> state.check(bytes, "a visitor", true), 2_200_000);
   }
 
   @Test
   void borrowedStateTakesRoomFromMessagesOnlyBeyondASixteenth() {
-    borrow.accept(100_000);
+    borrow(100_000);
     assertThat(memory.ceilingBytes()).isEqualTo(LIMIT + 100_000);
-    borrow.accept(300_001);
+    borrow(300_001);
     assertThat(memory.ceilingBytes()).isEqualTo(LIMIT + 400_000);
     assertThat(state.hasLentTooMuch()).isFalse();
     memory.take(LIMIT);
     assertThat(state.hasLentTooMuch()).isTrue();
-    borrow.accept(-1);
+    borrow(-1);
     assertThat(state.hasLentTooMuch()).isFalse();
   }
 
   @Test
   void stateIsOverdrawnOnlyIfSomeIsBorrowed() {
-    assertThat(Threshold.of(borrow, state::isOverdrawn)).isEqualTo(3_600_001);
+    assertThat(Threshold.of(this::borrow, state::isOverdrawn)).isEqualTo(3_600_001);
     state.take(LIMIT);
     assertThat(state.isOverdrawn()).isFalse();
   }
@@ -98,7 +101,7 @@ final class StateBudgetTest {
   void anOverdraftEndsWithItsAction() {
     assertThat(state.overdraw(() -> add(3_600_000))).isEqualTo("added");
     assertRefused(() -> state.overdraw(() -> add(3_600_001)));
-    assertRoom(session, SHARE);
+    assertRoom(this::session, SHARE);
   }
 
   @Test
@@ -155,17 +158,17 @@ final class StateBudgetTest {
     state.recovered();
     assertThat(state.isRefusing()).isTrue();
     assertThat(state.hasRoomForSession()).isTrue();
-    assertRefused(() -> topic.accept(1));
+    assertRefused(() -> topic(1));
     state.take(50_000);
-    assertRoom(session, 150_000);
+    assertRoom(this::session, 150_000);
     assertThat(memory.ceilingBytes()).isEqualTo(10_800_000);
 
     state.take(-2_050_000);
-    assertRoom(session, 200_000);
+    assertRoom(this::session, 200_000);
     assertThat(memory.ceilingBytes()).isEqualTo(8_800_000);
 
     state.take(SHARE - 8_000_000);
-    assertRoom(session, 0);
+    assertRoom(this::session, 0);
     assertThat(memory.ceilingBytes()).isEqualTo(LIMIT);
   }
 }

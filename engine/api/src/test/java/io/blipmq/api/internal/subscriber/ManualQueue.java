@@ -86,6 +86,7 @@ public final class ManualQueue extends ReceiveQueue {
 
   @Override
   @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // The check takes super.lock for another lock.
   protected boolean fetch(int count, boolean lingers) {
     fetchCounts.add(count);
     Delivery next = source.poll();
@@ -95,6 +96,7 @@ public final class ManualQueue extends ReceiveQueue {
 
   @Override
   @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // The check takes super.lock for another lock.
   protected long block(boolean picks, long nanos) throws InterruptedException {
     waits.release(nanos > 0 ? 1 : 0);
     return super.block(picks, nanos);

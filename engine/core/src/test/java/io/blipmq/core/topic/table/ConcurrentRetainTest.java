@@ -49,8 +49,7 @@ final class ConcurrentRetainTest {
         for (String name : List.of("a", "b", "c")) {
           publishes.put(name, retain(topic, name.replace(clearing, "")));
         }
-        for (char letter : answered.toCharArray()) {
-          String name = String.valueOf(letter);
+        for (String name : answered.chars().mapToObj(Character::toString).toList()) {
           if (name.equals(refused)) {
             publishes.get(name).refused(ErrorCode.QUEUE_FULL, "full");
           } else {
