@@ -86,6 +86,7 @@ final class ClockJumps {
       dueTimesChanged.set(true);
     }
     partitions().forEach(PartitionRecovery::shortenTtls);
+    registry.subscriptions().removals().clockJumped();
   }
 
   private Stream<PartitionRecovery> partitions() {

@@ -163,6 +163,12 @@ public final class RemovalQueue extends Timeout {
     return passed;
   }
 
+  /** Makes the subscriber scan all values again. */
+  public void requestScan() {
+    overflowed = true;
+    signalAfter(0);
+  }
+
   /** Returns whether removals were dropped since the last call; the caller must then scan. */
   public boolean takeOverflow() {
     if (!overflowed) {

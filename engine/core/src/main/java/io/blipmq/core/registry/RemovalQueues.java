@@ -40,6 +40,11 @@ public final class RemovalQueues implements RetainedStore.EndListener {
     return queue;
   }
 
+  /** Makes every subscriber scan again, because a value that it skipped may no longer be expired. */
+  public void clockJumped() {
+    queues.values().forEach(RemovalQueue::requestScan);
+  }
+
   void forget(Subscription subscription) {
     RemovalQueue queue = queues.remove(subscription);
     if (queue != null) {

@@ -7,6 +7,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
+import io.blipmq.core.MemoryLog;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -77,6 +78,20 @@ final class RemovalsTest {
     engine.send("f/a", value("us", "2").qos(QoS.AT_MOST_ONCE).build());
     assertThat(page.readAtOnce()).containsExactly("0");
     assertThat(readAfter(1)).startsWith("1").endsWith("f/a=");
+  }
+
+  @Test
+  void aValueThatLookedExpiredArrivesOnceTheClockIsCorrected() {
+    var log = new MemoryLog();
+    engine = Engine.on(engine.config, log);
+    engine.publish("f/a", value("eu", "1").ttlMillis(60_000).build());
+    MemoryLog stored = log.crash(0);
+    engine.time.jumpWall(Duration.ofDays(1));
+    engine = Engine.on(engine.config, stored, engine.time);
+    assertThat(page.connect(engine).read()).containsExactly("SYNCING", "SYNCED");
+
+    engine.time.jumpWall(Duration.ofDays(-1));
+    assertThat(readAfter(2)).containsExactly("SYNCING", "f/a=1", "SYNCED");
   }
 
   @Test
