@@ -100,13 +100,14 @@ record JobLookup(
       return missing(jobs, group, "it is no longer stored");
     }
     // After the clock was set back, the times no longer show that.
-    EngineClock clock = registry.services().clock();
-    boolean unproven =
-        message == null
-            && id.createdMillis() > clock.millis() + (clock.hasJumped() ? 0 : MAX_AHEAD_MILLIS);
-    return unproven && status.state() == State.DONE
+    return message == null && isAheadOfClock() && status.state() == State.DONE
         ? missing(jobs, group, "it is no longer stored")
         : status;
+  }
+
+  private boolean isAheadOfClock() {
+    EngineClock clock = registry.services().clock();
+    return id.createdMillis() > clock.millis() + (clock.hasJumped() ? 0 : MAX_AHEAD_MILLIS);
   }
 
   private JobSearch search() {
@@ -153,9 +154,10 @@ record JobLookup(
 
   /** Returns the status of a job whose original is gone. A resent copy or a result may be left. */
   private JobStatus missing(BrokerTopic jobs, String group, String detail) {
+    boolean clockChanged = registry.services().clock().hasJumped() || isAheadOfClock();
     Stream<JobStatus> copies =
         search().groups(topic, group).stream()
-            .filter(one -> letters(one) != null || registry.services().clock().hasJumped())
+            .filter(one -> letters(one) != null || clockChanged)
             .flatMap(one -> resent(one, jobs, id.text()).stream());
     return withResult(slowest(copies).orElse(unknown(detail)), null);
   }

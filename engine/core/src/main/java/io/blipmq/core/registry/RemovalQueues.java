@@ -40,7 +40,9 @@ public final class RemovalQueues implements RetainedStore.EndListener {
     return queue;
   }
 
-  /** Makes every subscriber scan again, because a value that it skipped may no longer be expired. */
+  /**
+   * Makes every subscriber scan again, because a value that it skipped may no longer be expired.
+   */
   public void clockJumped() {
     queues.values().forEach(RemovalQueue::requestScan);
   }

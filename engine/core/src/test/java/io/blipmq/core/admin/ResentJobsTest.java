@@ -7,8 +7,10 @@ import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.JobsFixture;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -89,6 +91,21 @@ final class ResentJobsTest extends JobsFixture {
     run(() -> engine.broker.admin().purge("t", copy.partition() == 0 ? ends : ends.reversed()));
     run(() -> engine.broker.admin().delete("$dlq/t/g"));
     assertThat(states(id)).containsExactly(State.UNKNOWN);
+  }
+
+  @Test
+  void aCopyShowsThatItsJobIsDoneAfterTheClockWasSetBackDuringARestart() {
+    String id = enqueue(job("a"));
+    reject(take());
+    purge();
+    run(() -> engine.broker.admin().resendDeadLetters("t", "g"));
+    worker.ack(take());
+    run(() -> engine.broker.admin().delete("$dlq/t/g"));
+    engine.settle();
+    var stored = engine.log.crash(0);
+    engine.time.jumpWall(Duration.ofDays(-30));
+    engine = Engine.on(engine.config, stored, engine.time);
+    assertThat(states(id)).containsExactly(State.DONE);
   }
 
   @Test

@@ -19,12 +19,18 @@ final class StateBudgetTest {
 
   private final MemoryBudget memory = new MemoryBudget(LIMIT, 50_000);
   private final StateBudget state = memory.state();
-  
-private void session(long bytes) { state.check(bytes, "a session"); }
-  
-private void topic(long bytes) { state.checkContent(bytes, "a topic"); }
-  
-private void borrow(long bytes) { state.take(bytes, true); }
+
+  private void session(long bytes) {
+    state.check(bytes, "a session");
+  }
+
+  private void topic(long bytes) {
+    state.checkContent(bytes, "a topic");
+  }
+
+  private void borrow(long bytes) {
+    state.take(bytes, true);
+  }
 
   private static void assertRoom(LongConsumer check, long bytes) {
     check.accept(bytes);
