@@ -389,6 +389,12 @@ final class Simulation implements SimulationWorld {
     SimulationTrace.say("the end of life %d: a backup is restored", life);
     try (LogSnapshot snapshot = journal.snapshot()) {
       disk = SimulationDisk.of(random, snapshot);
+    } catch (BlipException.StorageFailed e) {
+      if (!disk.ended()) {
+        throw e;
+      }
+      // The broker was killed during the backup, so there is none.
+      disk = disk.afterProcessEnd();
     }
     promises.ended(Ending.PROCESS);
   }

@@ -75,16 +75,15 @@ public final class RetainedScan {
       return true;
     }
     RetainedStore.Value value = access.retained(topic);
-    var live =
-        access
-            .findTopic(topic)
-            .flatMap(found -> progress.in(found, value.partition()))
-            .orElse(null);
+    var found = access.findTopic(topic);
+    var live = found.flatMap(one -> progress.in(one, value.partition())).orElse(null);
     if (live != null && value.offset() >= live.next() && value.offset() < live.end()) {
       return true;
     }
-    if (live != null && value.changing() && live.next() > value.offset() + 1) {
-      // The consumer may have started after a newer value that is about to be confirmed.
+    // A newer value that is about to be confirmed is not delivered if its topic has been deleted,
+    // or if the consumer has started after it.
+    boolean mayMiss = found.isEmpty() || (live != null && live.next() > value.offset() + 1);
+    if (value.changing() && mayMiss) {
       awaited = topic;
       access.afterRetainedChanges(topic, value, ready);
       return false;

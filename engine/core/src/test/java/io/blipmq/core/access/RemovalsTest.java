@@ -95,6 +95,15 @@ final class RemovalsTest {
   }
 
   @Test
+  void aValueThatIsConfirmedAfterItsTopicsDeletionArrives() {
+    set("a", "eu", "1");
+    engine.send("f/a", value("eu", "2").build());
+    engine.broker.admin().delete("f/a");
+    assertThat(page.connect(engine).readAtOnce()).containsExactly("SYNCING");
+    assertThat(readAfter(1)).containsExactly("f/a=2", "SYNCED");
+  }
+
+  @Test
   void everyResumeScans() {
     set("a", "eu", "1");
     set("b", "eu", "2");
