@@ -183,9 +183,11 @@ public final class Subscriber {
       state.doubtGaps();
     }
     ArrivalMark place = given.place();
+    var passed = new ArrivalMark(given.passed().number(), given.passed().offset(), place.since());
     Epochs.Resumption worst =
         request.patterns.stream()
-            .map(pattern -> registry.topics().epochs().resume(given.epoch(), place, pattern))
+            .map(
+                pattern -> registry.topics().epochs().resume(given.epoch(), place, passed, pattern))
             .max(Comparator.comparing(Epochs.Resumption::missed))
             .orElseThrow();
     Bookmark usable = given.limitedTo(worst.mark(), registry.services().arrivals().last());

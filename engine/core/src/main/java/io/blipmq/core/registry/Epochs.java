@@ -44,7 +44,7 @@ import java.util.stream.Stream;
  */
 public final class Epochs {
   private static final String KEY = "run";
-  private static final byte VERSION = 1;
+  private static final byte VERSION = 2;
   private static final int MAX_EPOCHS = 64;
   private static final int PATIENCE_SECONDS = 20;
 
@@ -128,8 +128,13 @@ public final class Epochs {
     return clock.next();
   }
 
-  /** Checks a bookmark of a subscriber of a topic or pattern. */
-  public synchronized Resumption resume(long epoch, ArrivalMark mark, String pattern) {
+  /**
+   * Checks a bookmark of a subscriber of a topic or pattern.
+   *
+   * @param passed the subscriber has also got the memory-only messages before this mark
+   */
+  public synchronized Resumption resume(
+      long epoch, ArrivalMark mark, ArrivalMark passed, String pattern) {
     long last = clock.last();
     if (!known.contains(epoch) || mark.arrival() > last || mark.since() > last) {
       // Its numbers say nothing about this run's messages.
@@ -139,12 +144,12 @@ public final class Epochs {
           mark.arrival() < start
               ? new ArrivalMark(mark.arrival(), mark.offset(), since)
               : new ArrivalMark(start, Long.MAX_VALUE, since);
-      RemovedTopics.Finding found = removed.find(pattern, safe, clock);
+      RemovedTopics.Finding found = removed.find(pattern, safe, safe, clock);
       return found.missed() == Missed.CERTAIN
           ? new Resumption(safe, found.missed(), found.reason())
           : new Resumption(safe, Missed.POSSIBLE, "the broker has restarted, or is another one");
     }
-    RemovedTopics.Finding found = removed.find(pattern, mark, clock);
+    RemovedTopics.Finding found = removed.find(pattern, mark, passed, clock);
     boolean amongUnnumbered = mark.covers(0, 0) && mark.arrival() < clock.lastUnnumbered();
     return found.missed() == Missed.NONE && amongUnnumbered
         ? new Resumption(mark, Missed.POSSIBLE, "an older release stored some messages")
@@ -194,19 +199,22 @@ public final class Epochs {
           add(
               dormant.name(),
               new Removal(dormant.lastArrival(), dormant.next() - 1, clock.moment()),
-              true);
-      case BrokerTopic topic -> add(topic, PartitionArrivals::removal);
+              true,
+              false);
+      case BrokerTopic topic -> add(topic, false);
     }
   }
 
   /** Notes that only the log's messages of a topic remain. */
   void leftMemory(BrokerTopic topic) {
     if (inUse) {
-      add(topic, PartitionArrivals::unloggedRemoval);
+      add(topic, true);
     }
   }
 
-  private void add(BrokerTopic topic, Function<PartitionArrivals, Removal> removals) {
+  private void add(BrokerTopic topic, boolean memoryOnly) {
+    Function<PartitionArrivals, Removal> removals =
+        memoryOnly ? PartitionArrivals::unloggedRemoval : PartitionArrivals::removal;
     Removal latest = removals.apply(topic.partitions().getFirst().arrivals());
     boolean whole = isWhole(topic);
     if (!whole) {
@@ -216,15 +224,15 @@ public final class Epochs {
       }
       latest = new Removal(latest.arrival(), latest.offset(), clock.moment());
     }
-    add(topic.name(), latest, whole);
+    add(topic.name(), latest, whole, memoryOnly);
   }
 
   private static boolean isWhole(BrokerTopic topic) {
     return topic.partitions().size() == 1;
   }
 
-  private synchronized void add(String topic, Removal removal, boolean whole) {
-    removed.add(topic, removal, whole);
+  private synchronized void add(String topic, Removal removal, boolean whole, boolean memoryOnly) {
+    removed.add(topic, removal, whole, memoryOnly);
   }
 
   // ---- the log
@@ -254,7 +262,7 @@ public final class Epochs {
     }
     inUse = true;
     ByteBuffer in = entry.buffer();
-    int epochs = in.get() == VERSION ? in.position(in.position() + 2 * Long.BYTES).get() : 0;
+    int epochs = in.get() <= VERSION ? in.position(in.position() + 2 * Long.BYTES).get() : 0;
     MessageLog log = services.log().orElseThrow();
     if (epochs > 0 && endsWithEntry && log.health().equals(MessageLog.Health.OK)) {
       for (int i = 0; i < epochs; i++) {
@@ -310,7 +318,7 @@ public final class Epochs {
     registry.topics().all().forEach(this::leftMemory);
     for (BrokerTopic topic : registry.delayed().unloggedTopics()) {
       // These messages would have arrived after all others.
-      add(topic.name(), new Removal(clock.next(), 0, clock.moment()), isWhole(topic));
+      add(topic.name(), new Removal(clock.next(), 0, clock.moment()), isWhole(topic), true);
     }
     synchronized (this) {
       if (!known.isEmpty()) {

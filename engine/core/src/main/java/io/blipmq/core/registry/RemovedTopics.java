@@ -31,6 +31,9 @@ final class RemovedTopics {
   /** The size of a stored entry without its name. */
   private static final int STORED_BYTES = 2 * Long.BYTES + 1 + Integer.BYTES;
 
+  private static final int WHOLE = 1;
+  private static final int MEMORY_ONLY = 2;
+
   private final MemoryBudget budget;
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
 
@@ -43,8 +46,15 @@ final class RemovedTopics {
    * One topic's removal.
    *
    * @param whole whether the topic has one partition, which every subscriber reads
+   * @param memoryOnly whether the journal still has the topic's other messages
    */
-  private record Entry(String topic, Removal removal, boolean whole) {
+  private record Entry(String topic, Removal removal, boolean whole, boolean memoryOnly) {
+    /** An offset says nothing about the other partitions. */
+    boolean isCoveredBy(ArrivalMark passed) {
+      return memoryOnly
+          && passed.covers(removal.arrival(), whole ? removal.offset() : Long.MAX_VALUE - 1);
+    }
+
     long bytes() {
       return ENTRY_BYTES + MemoryBudget.textBytes(topic);
     }
@@ -57,11 +67,11 @@ final class RemovedTopics {
     this.budget = budget;
   }
 
-  void add(String topic, Removal removal, boolean whole) {
+  void add(String topic, Removal removal, boolean whole, boolean memoryOnly) {
     if (removal.arrival() == 0) {
       return;
     }
-    var entry = new Entry(topic, removal, whole);
+    var entry = new Entry(topic, removal, whole, memoryOnly);
     entries.add(entry);
     budget.state().take(entry.bytes());
     while (entries.size() > maxEntries()) {
@@ -87,8 +97,10 @@ final class RemovedTopics {
     }
   }
 
-  /** Finds the removals that concern a subscriber of a topic or pattern. */
-  Finding find(String pattern, ArrivalMark subscriber, ArrivalClock clock) {
+  /**
+   * Finds the removals that concern a subscriber of a topic or pattern; see {@link Epochs#resume}.
+   */
+  Finding find(String pattern, ArrivalMark subscriber, ArrivalMark passed, ArrivalClock clock) {
     Finding found =
         forgotten > 0 && !subscriber.covers(forgotten, Long.MAX_VALUE - 1)
             ? new Finding(Missed.POSSIBLE, "more topics were removed than the broker remembers")
@@ -101,6 +113,7 @@ final class RemovedTopics {
     }
     for (Entry entry : entries) {
       if (entry.removal().concerns(subscriber, clock)
+          && !entry.isCoveredBy(passed)
           && TopicName.matches(pattern, entry.topic())) {
         // The name stays out of the reason, because the subscriber may not be allowed to see it.
         String reason = "a topic was removed, or its QoS 0 messages were dropped";
@@ -124,7 +137,8 @@ final class RemovedTopics {
     for (Entry entry : entries) {
       byte[] name = entry.topic().getBytes(UTF_8);
       out.putLong(entry.removal().arrival()).putLong(entry.removal().offset());
-      out.put((byte) (entry.whole() ? 1 : 0)).putInt(name.length).put(name);
+      int flags = (entry.whole() ? WHOLE : 0) | (entry.memoryOnly() ? MEMORY_ONLY : 0);
+      out.put((byte) flags).putInt(name.length).put(name);
     }
   }
 
@@ -132,10 +146,10 @@ final class RemovedTopics {
     forgotten = in.getLong();
     while (in.hasRemaining()) {
       Removal removal = Removal.inEarlierRun(in.getLong(), in.getLong());
-      boolean whole = in.get() == 1;
+      int flags = in.get();
       byte[] name = new byte[in.getInt()];
       in.get(name);
-      add(new String(name, UTF_8), removal, whole);
+      add(new String(name, UTF_8), removal, (flags & WHOLE) != 0, (flags & MEMORY_ONLY) != 0);
     }
   }
 }

@@ -101,6 +101,25 @@ final class ResumeTest extends BacklogFixture {
   }
 
   @Test
+  void aCleanStopIsAGapOnlyForThoseWhoLackAnOvertakingMessage() {
+    publishEach("a0", "b0");
+    Page complete = new Page(unnamed(), "o/#").connect(engine);
+    Page lacking = new Page(unnamed(), "o/#").connect(engine);
+    engine.send("o/a", Message.of("slow"));
+    engine.send("o/b", qos0("fast1"));
+    assertThat(lacking.readAtOnce()).containsExactly("fast1");
+    lacking.cut();
+    engine.send("o/b", qos0("fast2"));
+    assertThat(complete.readAtOnce()).containsExactly("fast1", "fast2");
+    complete.cut();
+    engine.broker.close();
+    engine = engine.restart();
+
+    assertThat(complete.connect(engine).read()).containsExactly("slow");
+    assertThat(lacking.connect(engine).read()).containsExactly("GAP", "slow");
+  }
+
+  @Test
   void aMemoryOnlyMessageBehindAnUnconfirmedOneIsNotSkipped() {
     publishEach("a0", "b0");
     Page page = new Page(unnamed(), "o/#").connect(engine);

@@ -41,7 +41,7 @@ class EpochsTest {
   }
 
   private Missed missed(Bookmark bookmark, String pattern) {
-    return epochs().resume(bookmark.epoch, bookmark.mark, pattern).missed();
+    return epochs().resume(bookmark.epoch, bookmark.mark, bookmark.mark, pattern).missed();
   }
 
   private void open(MemoryLog stored) {
@@ -122,7 +122,7 @@ class EpochsTest {
     bookmark();
     stopAndStart();
 
-    Epochs.Resumption resumed = epochs().resume(bookmark.epoch, bookmark.mark, "t");
+    Epochs.Resumption resumed = epochs().resume(bookmark.epoch, bookmark.mark, bookmark.mark, "t");
     assertThat(resumed.missed()).isEqualTo(Missed.POSSIBLE);
     assertThat(resumed.mark()).isEqualTo(bookmark.mark);
   }
@@ -192,7 +192,7 @@ class EpochsTest {
     open(backup);
     engine.publish("t", "m");
 
-    Epochs.Resumption resumed = epochs().resume(future.epoch, future.mark, "t");
+    Epochs.Resumption resumed = epochs().resume(future.epoch, future.mark, future.mark, "t");
     assertThat(resumed.missed()).isEqualTo(Missed.POSSIBLE);
     assertThat(resumed.mark().covers(engine.services().arrivals().last(), 0)).isFalse();
   }
@@ -282,6 +282,25 @@ class EpochsTest {
     assertThat(missed(new Bookmark(9, new ArrivalMark(41, 6, 1)), "a")).isEqualTo(Missed.POSSIBLE);
   }
 
+  /** Topic a has lost only QoS 0 messages, and topic b was deleted. */
+  @Test
+  void readsTheSecondVersionOfItsEntry() {
+    byte[] entry =
+        HexFormat.of()
+            .parseHex(
+                "02000000000000002a00000000000000000100000000000000070000000000000000"
+                    + "00000000000000290000000000000005030000000161"
+                    + "00000000000000280000000000000005010000000162");
+    open(new MemoryLog(List.of(new LogRecord.TablePut("epochs", "run", Message.of(entry)))));
+    var finished = new ArrivalMark(39, 0, 1);
+    var before = new ArrivalMark(41, 5, 1);
+    var after = new ArrivalMark(41, 6, 1);
+
+    assertThat(epochs().resume(7, finished, before, "a").missed()).isEqualTo(Missed.CERTAIN);
+    assertThat(epochs().resume(7, finished, after, "a").missed()).isEqualTo(Missed.NONE);
+    assertThat(epochs().resume(7, finished, after, "b").missed()).isEqualTo(Missed.CERTAIN);
+  }
+
   @Test
   void trustsTheLast64Runs() {
     Bookmark first = bookmark();
@@ -313,7 +332,8 @@ class EpochsTest {
     engine.publish("t", "m");
     engine.broker.admin().delete("t");
 
-    Epochs.Resumption resumed = epochs().resume(foreign, new ArrivalMark(start, 3, start + 9), "t");
+    var mark = new ArrivalMark(start, 3, start + 9);
+    Epochs.Resumption resumed = epochs().resume(foreign, mark, mark, "t");
     assertThat(resumed.mark()).isEqualTo(new ArrivalMark(start, Long.MAX_VALUE, start));
     assertThat(resumed.missed()).isEqualTo(Missed.CERTAIN);
   }

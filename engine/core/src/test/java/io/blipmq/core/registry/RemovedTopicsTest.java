@@ -26,7 +26,7 @@ final class RemovedTopicsTest {
   }
 
   private Missed missed(String pattern, ArrivalMark mark) {
-    return removed.find(pattern, mark, clock).missed();
+    return removed.find(pattern, mark, mark, clock).missed();
   }
 
   private void add(boolean loss, long arrival) {
@@ -34,7 +34,7 @@ final class RemovedTopicsTest {
     if (loss) {
       removed.addLoss(topic, arrival);
     } else {
-      removed.add(topic, new Removal(arrival, 0, arrival), true);
+      removed.add(topic, new Removal(arrival, 0, arrival), true, false);
     }
   }
 
@@ -73,7 +73,7 @@ final class RemovedTopicsTest {
     removed.addLoss("a/#", 1);
     long used = budget.usedBytes();
     removed.addLoss("a/#", 2);
-    removed.add("empty", new Removal(0, -1, 2), true);
+    removed.add("empty", new Removal(0, -1, 2), true, false);
 
     assertThat(budget.usedBytes()).isEqualTo(used);
   }
@@ -94,8 +94,8 @@ final class RemovedTopicsTest {
   @Test
   void aGapIsCertainOnlyForOnePartitionAndAKnownTimeOfRemoval() {
     // These names take the most bytes for their length.
-    removed.add("分割", new Removal(10, 0, 20), false);
-    removed.add("全体", new Removal(10, 0, 20), true);
+    removed.add("分割", new Removal(10, 0, 20), false, false);
+    removed.add("全体", new Removal(10, 0, 20), true, false);
     var replay = new ArrivalMark(0, 0, 15);
     assertThat(missed("全体", replay)).isEqualTo(CERTAIN);
 
