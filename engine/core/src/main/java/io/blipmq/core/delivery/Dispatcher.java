@@ -224,7 +224,8 @@ final class Dispatcher extends Timeout {
     }
     List<Cursor> others = new ArrayList<>();
     int taken = pollReady(poller, sink, max, topic, others);
-    ready.addAll(others);
+    // They have not had their turns, so they keep their places.
+    others.reversed().forEach(ready::addFirst);
     return taken;
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Got;
 import java.time.Duration;
@@ -52,6 +53,17 @@ final class TakingTurnsTest {
   void topicsTakeTurnsWhenTheCreditRunsOut() {
     Engine.Reader worker = engine.reader("t/+", GROUP.withPrefetch(1));
     assertThat(firstJobs(worker, 3)).containsExactly("busy", "quiet", "busy");
+  }
+
+  @Test
+  void anUrgentTopicsPartitionsTakeTurnsWhileALessUrgentTopicWaits() {
+    engine.broker.admin().create("t/urgent", TopicOptions.defaults().withPartitions(2));
+    Engine.Reader worker = engine.reader("t/+", GROUP.withPriority("t/urgent", "t/busy"));
+    engine.broker.admin().alterGroup("t/+", "g", GroupSettings.unchanged().withMaxRunning(1));
+    for (int i = 0; i < 8; i++) {
+      engine.publish("t/urgent", i % 2 == 0 ? "even" : "odd");
+    }
+    assertThat(firstJobs(worker, 4)).containsExactly("even", "odd", "even", "odd");
   }
 
   @Test
