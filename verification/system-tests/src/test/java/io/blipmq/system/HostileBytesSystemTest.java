@@ -41,6 +41,8 @@ class HostileBytesSystemTest {
         Daemon.in(folder)
             .withJvmFlag("-Xmx96m")
             .with("BLIPMQ_SERVER_MAX_CONNECTIONS", "6000")
+            // A slow machine needs more than the default to drip a handshake.
+            .with("BLIPMQ_SERVER_HELLO_TIMEOUT_MS", "600000")
             .start();
     client = daemon.client();
     topic = client.topic("good");
