@@ -18,7 +18,9 @@ import org.junit.jupiter.api.Timeout;
  * runs a range.
  */
 final class ClusterSimulationTest {
-  private static final int HISTORIES = Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
+  private static final int STANDARD_HISTORIES = 200;
+  private static final int HISTORIES =
+      Boolean.getBoolean("blipmq.campaign") ? 10_000 : STANDARD_HISTORIES;
   private static final int MAX_FAILURES = 100;
 
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
@@ -37,7 +39,8 @@ final class ClusterSimulationTest {
       String all = failures.stream().map(Throwable::getMessage).collect(Collectors.joining("\n"));
       throw new AssertionError(all, failures.peek());
     }
-    if (System.getProperty("blipmq.seed") == null) {
+    if (System.getProperty("blipmq.seed") == null
+        && SimulationTrace.seeds(HISTORIES).count() >= STANDARD_HISTORIES) {
       assertThat(overlaps).as("histories with an overlap of leaders").hasValueGreaterThan(10);
       assertThat(majoritiesRepaired)
           .as("histories with two repaired nodes")

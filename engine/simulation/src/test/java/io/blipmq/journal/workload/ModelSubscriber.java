@@ -127,6 +127,14 @@ final class ModelSubscriber {
     mayDoubt = true;
   }
 
+  /** A loss before its start lies among its messages if an even earlier one is yet to appear. */
+  void lostUpstreamEarlier(String topic, int publishedBefore) {
+    mayDoubt |=
+        reads(topic)
+            && optional.values().stream()
+                .anyMatch(one -> one.id < publishedBefore && !one.isDelayed());
+  }
+
   void lostUpstream() {
     lostBefore = Math.min(lostBefore, published.size());
     allowDoubt();

@@ -56,6 +56,10 @@ public final class SubscriberWorkload implements SimulationWorkload {
   private final List<SubscriberConnection> connections = new ArrayList<>();
   private int joined;
   private boolean hasLostUpstream;
+
+  /** For each topic, how many messages had been published before a mirror's last loss. */
+  private final Map<String, Integer> upstreamLosses = new TreeMap<>();
+
   private boolean provoked;
 
   /** Whether this broker has synced its start, for which only a real one waits by itself. */
@@ -221,6 +225,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
         connection.model.lostUpstream();
       }
     }
+    lost.forEach(topic -> upstreamLosses.put(topic, published.size()));
     hasLostUpstream = true;
   }
 
@@ -254,6 +259,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
     Set<Integer> stored = replays ? stored() : Set.of();
     if (connection.connect()) {
       connection.model.begin(stored);
+      upstreamLosses.forEach(connection.model::lostUpstreamEarlier);
       connections.add(connection);
     }
   }
