@@ -37,6 +37,11 @@
     </dependency>
     <dependency>
       <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-ratis</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.blipmq</groupId>
       <artifactId>blipmq-testkit</artifactId>
       <scope>test</scope>
     </dependency>
