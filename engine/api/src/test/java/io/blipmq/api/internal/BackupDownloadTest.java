@@ -120,6 +120,18 @@ final class BackupDownloadTest {
   }
 
   @Test
+  void aLeftoverThatIsTooLongCostsNoAttempt() throws IOException {
+    try (IncomingJournal target = IncomingJournal.open(folder)) {
+      Files.write(target.incoming(FIRST), JournalSketch.segment(1, "abc"));
+    }
+    network = block -> download.loaded() == 0 ? new byte[block.length] : block;
+    download("1:ab");
+
+    assertThat(download.loaded()).isEqualTo(144);
+    assertHolds(folder, "1:ab");
+  }
+
+  @Test
   void givesUpAfterTwoWrongChecksums() {
     network = block -> new byte[block.length];
     assertThatThrownBy(() -> download("1:a")).hasMessageContaining("in two attempts");
