@@ -73,7 +73,7 @@ final class ConfigKeys {
           integer(1, 1_000_000),
           10_000,
           "The maximum number of client connections. Additional connections are closed"
-              + " immediately.");
+              + " immediately, unless they can replace one that has a browser token.");
   static final ConfigKey<Integer> MAX_MESSAGE_SIZE_BYTES =
       key(
           "server.max_message_size_bytes",
@@ -130,7 +130,8 @@ final class ConfigKeys {
           "metrics.max_subscriptions",
           integer(0, 100_000),
           1_000,
-          "The maximum number of subscriptions in `/metrics`, chosen by largest lag.");
+          "The maximum number of subscriptions in `/metrics`, chosen by lag, pinned bytes and"
+              + " losses.");
   static final ConfigKey<Integer> METRICS_MAX_TOPICS =
       key(
           "metrics.max_topics",
