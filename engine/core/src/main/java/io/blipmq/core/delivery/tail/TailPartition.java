@@ -256,7 +256,9 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
     synchronized (tail.lock) {
       long sum = parked == null ? 0 : parked.distanceTo(end);
       for (TailEntry entry = first; entry != null; entry = entry.nextOfSource) {
-        sum += (long) entry.readers * entry.count;
+        // Like a cursor's lag, it includes the offsets that refused publications have left empty.
+        TailEntry following = entry.nextOfSource;
+        sum += entry.readers * ((following == null ? end : following.offset) - entry.offset);
       }
       return sum;
     }

@@ -209,6 +209,18 @@ final class TailTest {
   }
 
   @Test
+  void theTailAndItsPositionsAgreeOnTheOffsetsThatARefusalLeavesEmpty() {
+    RecordingPosition position = open();
+    publish("a", 1);
+    journal.failWith(new BlipException.StorageFull("full"));
+    engine.send("a", Message.of("refused"));
+    engine.send("a", Message.of("refused as well"));
+    journal.answer();
+
+    assertThat(List.of(position.unread(), tail.unread())).containsOnly(3L);
+  }
+
+  @Test
   void aNewPositionParksBeforeUnconfirmedMessagesUnlessItHasACursor() {
     open();
     publish("a", 2);
