@@ -19,7 +19,7 @@ import java.util.SequencedMap;
 /**
  * The last {@value #MAX_ENTRIES} removals that no partition remembers: deleted and expired topics,
  * and QoS 0 messages that a restart or a dormant topic has dropped. Of earlier ones, only the
- * highest arrival number is known. Guarded by {@link Epochs}.
+ * highest arrival number and the latest moment are known. Guarded by {@link Epochs}.
  *
  * <p>It keeps the latest {@link UpstreamLoss} of each topic or pattern in the same way. Of those,
  * only the highest number is stored, because a mirror reports a loss at each start anyway.
@@ -31,6 +31,7 @@ final class RemovedTopics {
   /** The size of a stored entry without its name. */
   private static final int STORED_BYTES = 2 * Long.BYTES + 1 + Integer.BYTES;
 
+  private static final long ANY_OFFSET = Long.MAX_VALUE - 1;
   private static final int WHOLE = 1;
   private static final int MEMORY_ONLY = 2;
 
@@ -40,7 +41,8 @@ final class RemovedTopics {
   /** The arrival numbers of the losses by pattern, oldest first. */
   private final SequencedMap<String, Long> losses = new LinkedHashMap<>();
 
-  private long forgotten;
+  /** Stands for all removals and losses that it no longer keeps. */
+  private Removal forgotten = Removal.inEarlierRun(0, ANY_OFFSET);
 
   /**
    * One topic's removal.
@@ -52,7 +54,7 @@ final class RemovedTopics {
     /** An offset says nothing about the other partitions. */
     boolean isCoveredBy(ArrivalMark passed) {
       return memoryOnly
-          && passed.covers(removal.arrival(), whole ? removal.offset() : Long.MAX_VALUE - 1);
+          && passed.covers(removal.arrival(), whole ? removal.offset() : ANY_OFFSET);
     }
 
     long bytes() {
@@ -77,8 +79,13 @@ final class RemovedTopics {
     while (entries.size() > maxEntries()) {
       Entry oldest = entries.remove();
       budget.state().take(-oldest.bytes());
-      forgotten = Math.max(forgotten, oldest.removal().arrival());
+      forget(oldest.removal().arrival(), oldest.removal().moment());
     }
+  }
+
+  private void forget(long arrival, long moment) {
+    long highest = Math.max(forgotten.arrival(), arrival);
+    forgotten = new Removal(highest, ANY_OFFSET, Math.max(forgotten.moment(), moment));
   }
 
   /** With little memory, the topics that exist matter more. */
@@ -93,7 +100,7 @@ final class RemovedTopics {
     while (losses.size() > maxEntries()) {
       Map.Entry<String, Long> oldest = losses.pollFirstEntry();
       budget.state().take(-ENTRY_BYTES - MemoryBudget.textBytes(oldest.getKey()));
-      forgotten = Math.max(forgotten, oldest.getValue());
+      forget(oldest.getValue(), oldest.getValue());
     }
   }
 
@@ -102,7 +109,7 @@ final class RemovedTopics {
    */
   Finding find(String pattern, ArrivalMark subscriber, ArrivalMark passed, ArrivalClock clock) {
     Finding found =
-        forgotten > 0 && !subscriber.covers(forgotten, Long.MAX_VALUE - 1)
+        forgotten.arrival() > 0 && forgotten.concerns(subscriber, clock)
             ? new Finding(Missed.POSSIBLE, "more topics were removed than the broker remembers")
             : new Finding(Missed.NONE, "");
     for (Map.Entry<String, Long> loss : losses.entrySet()) {
@@ -133,7 +140,7 @@ final class RemovedTopics {
   }
 
   void encode(ByteBuffer out) {
-    out.putLong(losses.values().stream().reduce(forgotten, Math::max));
+    out.putLong(losses.values().stream().reduce(forgotten.arrival(), Math::max));
     for (Entry entry : entries) {
       byte[] name = entry.topic().getBytes(UTF_8);
       out.putLong(entry.removal().arrival()).putLong(entry.removal().offset());
@@ -143,7 +150,7 @@ final class RemovedTopics {
   }
 
   void decode(ByteBuffer in) {
-    forgotten = in.getLong();
+    forgotten = Removal.inEarlierRun(in.getLong(), ANY_OFFSET);
     while (in.hasRemaining()) {
       Removal removal = Removal.inEarlierRun(in.getLong(), in.getLong());
       int flags = in.get();

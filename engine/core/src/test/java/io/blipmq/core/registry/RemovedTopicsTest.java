@@ -59,6 +59,26 @@ final class RemovedTopicsTest {
     assertThat(missed("other", 1)).isEqualTo(NONE);
   }
 
+  @ParameterizedTest(name = "losses of a mirror: {0}")
+  @ValueSource(booleans = {false, true})
+  void whatIsForgottenDoesNotConcernAReplayThatBeganAfterIt(boolean loss) {
+    LongStream.rangeClosed(10, 10 + RemovedTopics.MAX_ENTRIES).forEach(one -> add(loss, one));
+    assertThat(missed("other", new ArrivalMark(0, 0, 9))).isEqualTo(POSSIBLE);
+    assertThat(missed("other", new ArrivalMark(0, 0, 11))).isEqualTo(NONE);
+
+    restart();
+    assertThat(missed("other", new ArrivalMark(0, 0, 11))).isEqualTo(POSSIBLE);
+    assertThat(missed("other", new ArrivalMark(0, 0, clock.next()))).isEqualTo(NONE);
+  }
+
+  @Test
+  void aForgottenRemovalOfOldMessagesConcernsAReplayThatWasUnderWay() {
+    removed.add("old", new Removal(1, 0, 9_000), true, false);
+    LongStream.rangeClosed(10, 10 + RemovedTopics.MAX_ENTRIES).forEach(one -> add(false, one));
+
+    assertThat(missed("old", new ArrivalMark(0, 0, 9_000))).isEqualTo(POSSIBLE);
+  }
+
   @Test
   void takesLittleOfASmallMemory() {
     var small = new MemoryBudget(1 << 20, 0);
