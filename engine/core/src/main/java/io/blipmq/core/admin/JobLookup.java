@@ -211,7 +211,8 @@ record JobLookup(
       long offset,
       @Nullable Message message,
       boolean follow) {
-    return new SubscriptionReport(group)
+    var report = new SubscriptionReport(group);
+    return report
         .status(partition, offset, message)
         .filter(status ->
             !(status instanceof MessageStatus.Passed(Outcome reason)
@@ -243,7 +244,11 @@ record JobLookup(
               case MessageStatus.Passed(Outcome reason) ->
                   passed(group, partition, offset, message, reason, follow);
             })
-        .map(status -> withLastError(status, group, partition, offset));
+        // A group notices that a message is gone only when it comes to it.
+        .map(status ->
+            message == null && status.state() == State.WAITING && !report.hasRead(partition, offset)
+                ? unknown("it is no longer stored")
+                : withLastError(status, group, partition, offset));
   }
 
   private static boolean isCanceled(Subscription group, Partition partition, long offset) {

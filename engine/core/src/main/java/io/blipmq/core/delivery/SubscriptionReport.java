@@ -74,6 +74,15 @@ public record SubscriptionReport(Subscription subscription) {
     });
   }
 
+  /** Returns whether it has read a message and so may have the only copy. */
+  public boolean hasRead(Partition partition, long offset) {
+    return subscription.lock.call(() -> {
+      Cursor cursor = subscription.cursor(partition);
+      return cursor != null
+          && (offset < cursor.position() || cursor.taken().find(offset) != null);
+    });
+  }
+
   /** Returns the memory of the messages that have been read and not settled, in bytes. */
   public long heldBytes() {
     return subscription.lock.call(() ->

@@ -6,6 +6,7 @@ import io.blipmq.api.Admin;
 import io.blipmq.api.DelayedQuery;
 import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.Engine;
@@ -54,6 +55,18 @@ final class VanishedJobsTest extends JobsFixture {
             .lookups()
             .poll(watch, (_, result) -> found.add(((LookupResult.Found) result).message().text())));
     return found;
+  }
+
+  @Test
+  void aJobThatOnlyMemoryHadDoesNotWaitAfterARestart() {
+    String first = enqueue(job("first"));
+    String lost = enqueue(job("lost").qos(QoS.AT_MOST_ONCE));
+    String last = enqueue(job("last"));
+    assertThat(states(first, lost, last)).containsOnly(State.WAITING);
+    restart();
+
+    assertThat(states(first, lost, last))
+        .containsExactly(State.WAITING, State.UNKNOWN, State.WAITING);
   }
 
   @Test
