@@ -201,7 +201,7 @@ public final class Broker implements AutoCloseable {
     if (recovered.records() > 0 || (journaled() && !services.environment().manual())) {
       maintenance.start();
     }
-    scheduler.start();
+    protocolState().housekeeping(scheduler::start);
   }
 
   /**

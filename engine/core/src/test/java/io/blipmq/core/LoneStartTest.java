@@ -2,6 +2,7 @@ package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Message;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.LogRecord;
 import java.time.Instant;
@@ -65,6 +66,19 @@ final class LoneStartTest {
           .hasExactlyElementsOfTypes(LogRecord.TablePut.class, LogRecord.TopicCreated.class);
       passADay(alone);
       assertThat(written()).hasAtLeastOneElementOfType(LogRecord.CheckpointBegin.class);
+    }
+  }
+
+  @Test
+  void tidyingTheSchedulesAfterACrashWaitsForTheFirstChange() {
+    agreed.add(new LogRecord.Applied(1, 2, 1));
+    agreed.add(
+        new LogRecord.TablePut("schedules/progress", "deleted", Message.of("1970-01-01T00:00:00Z")));
+    log = new MemoryLog(agreed);
+    try (Broker alone = open()) {
+      assertThat(written()).isEmpty();
+      alone.topic("new");
+      assertThat(written()).hasAtLeastOneElementOfType(LogRecord.TableRemoved.class);
     }
   }
 
