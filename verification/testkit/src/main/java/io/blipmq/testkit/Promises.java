@@ -87,6 +87,10 @@ public final class Promises {
   /** Notes a topic's creation at a time when an earlier topic's messages may have expired. */
   public synchronized void topicMade(String name, long keeps, long nowMillis) {
     clock++;
+    if (overlap && topics.containsKey(name)) {
+      // A cut-off leader lacks its successor's topics, and can commit nothing that replaces them.
+      return;
+    }
     TopicLife made = new TopicLife(name, keeps);
     made.declared = true;
     TopicLife lost = topics.put(name, made);
