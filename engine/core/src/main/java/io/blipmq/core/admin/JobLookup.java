@@ -212,8 +212,11 @@ record JobLookup(
       @Nullable Message message,
       boolean follow) {
     var report = new SubscriptionReport(group);
-    return report
-        .status(partition, offset, message)
+    Optional<MessageStatus> found =
+        message == null
+            ? report.statusOfMissing(partition, offset)
+            : report.status(partition, offset, message);
+    return found
         .filter(status ->
             !(status instanceof MessageStatus.Passed(Outcome reason)
                 && (reason == Outcome.FILTERED || reason == Outcome.BEFORE_START)))
@@ -244,11 +247,7 @@ record JobLookup(
               case MessageStatus.Passed(Outcome reason) ->
                   passed(group, partition, offset, message, reason, follow);
             })
-        // A group notices that a message is gone only when it comes to it.
-        .map(status ->
-            message == null && status.state() == State.WAITING && !report.hasRead(partition, offset)
-                ? unknown("it is no longer stored")
-                : withLastError(status, group, partition, offset));
+        .map(status -> withLastError(status, group, partition, offset));
   }
 
   private static boolean isCanceled(Subscription group, Partition partition, long offset) {

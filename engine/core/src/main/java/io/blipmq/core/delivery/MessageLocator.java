@@ -32,6 +32,21 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     return ended == null ? status : new MessageStatus.Passed(ended);
   }
 
+  /** An unread message that is gone has the outcome that the group will record for it. */
+  MessageStatus locateMissing() {
+    MessageStatus status = locate();
+    boolean waits = status instanceof MessageStatus.Unread || status instanceof MessageStatus.Ready;
+    // A cursor that has read the message may have the only copy.
+    if (!waits || offset < cursor.position() || cursor.taken().find(offset) != null) {
+      return status;
+    }
+    if (offset < cursor.partition().retentionFloor()) {
+      return new MessageStatus.Passed(Outcome.RETENTION);
+    }
+    boolean damaged = cursor.partition().countLost(offset, offset + 1) > 0;
+    return new MessageStatus.Passed(damaged ? Outcome.DAMAGE : Outcome.MEMORY);
+  }
+
   private MessageStatus find() {
     UnackedMessage unacked = cursor.taken().find(offset);
     if (unacked != null && unacked.state != EntryState.SETTLED) {

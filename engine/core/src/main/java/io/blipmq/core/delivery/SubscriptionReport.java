@@ -74,13 +74,11 @@ public record SubscriptionReport(Subscription subscription) {
     });
   }
 
-  /** Returns whether it has read a message and so may have the only copy. */
-  public boolean hasRead(Partition partition, long offset) {
-    return subscription.lock.call(() -> {
-      Cursor cursor = subscription.cursor(partition);
-      return cursor != null
-          && (offset < cursor.position() || cursor.taken().find(offset) != null);
-    });
+  /** Like {@link #status}, for a message that was looked for in vain in memory and in the log. */
+  public Optional<MessageStatus> statusOfMissing(Partition partition, long offset) {
+    return subscription.lock.call(() ->
+        Optional.ofNullable(subscription.cursor(partition))
+            .map(cursor -> new MessageLocator(cursor, offset, null).locateMissing()));
   }
 
   /** Returns the memory of the messages that have been read and not settled, in bytes. */

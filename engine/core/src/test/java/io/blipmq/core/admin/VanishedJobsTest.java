@@ -67,6 +67,11 @@ final class VanishedJobsTest extends JobsFixture {
 
     assertThat(states(first, lost, last))
         .containsExactly(State.WAITING, State.UNKNOWN, State.WAITING);
+    var early = List.of(status(lost), status("0:1"));
+    assertThat(early.getLast()).hasToString("dropped: it was evicted from memory");
+
+    assertThat(worker.poll(10)).hasSize(2);
+    assertThat(List.of(status(lost), status("0:1"))).hasToString(early.toString());
   }
 
   @Test
