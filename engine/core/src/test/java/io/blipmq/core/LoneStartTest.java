@@ -73,7 +73,8 @@ final class LoneStartTest {
   void tidyingTheSchedulesAfterACrashWaitsForTheFirstChange() {
     agreed.add(new LogRecord.Applied(1, 2, 1));
     agreed.add(
-        new LogRecord.TablePut("schedules/progress", "deleted", Message.of("1970-01-01T00:00:00Z")));
+        new LogRecord.TablePut(
+            "schedules/progress", "deleted", Message.of("1970-01-01T00:00:00Z")));
     log = new MemoryLog(agreed);
     try (Broker alone = open()) {
       assertThat(written()).isEmpty();

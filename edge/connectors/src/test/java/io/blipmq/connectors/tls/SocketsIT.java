@@ -46,12 +46,13 @@ final class SocketsIT {
     try (var silent = new ServerSocket(0, 1, LOOPBACK);
         var working = new ServerSocket(0, 0, LOOPBACK)) {
       // A listener with a full backlog does not answer.
-      assertThatThrownBy(() -> {
-            for (int i = 0; i < 100; i++) {
-              backlog.add(new Socket());
-              backlog.getLast().connect(address(silent), 100);
-            }
-          })
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 100; i++) {
+                  backlog.add(new Socket());
+                  backlog.getLast().connect(address(silent), 100);
+                }
+              })
           .isInstanceOf(IOException.class);
       var addresses = new ArrayList<>(Collections.nCopies(600, address(working)));
       addresses.addFirst(address(silent));

@@ -53,8 +53,7 @@ final class RemovedTopics {
   private record Entry(String topic, Removal removal, boolean whole, boolean memoryOnly) {
     /** An offset says nothing about the other partitions. */
     boolean isCoveredBy(ArrivalMark passed) {
-      return memoryOnly
-          && passed.covers(removal.arrival(), whole ? removal.offset() : ANY_OFFSET);
+      return memoryOnly && passed.covers(removal.arrival(), whole ? removal.offset() : ANY_OFFSET);
     }
 
     long bytes() {

@@ -277,7 +277,15 @@ final class TailWindowTest extends TailFixture {
   /** The steps are: a delivery at QoS 1 or 0, and acknowledging or starting the oldest. */
   @ParameterizedTest
   @CsvSource({
-    "11, 0", "011, 0", "101, 2", "1001, 2", "101a, 0", "1101a, 2", "11a0, 1", "1a01, 0", "101s, 1",
+    "11, 0",
+    "011, 0",
+    "101, 2",
+    "1001, 2",
+    "101a, 0",
+    "1101a, 2",
+    "11a0, 1",
+    "1a01, 0",
+    "101s, 1",
     "10101s, 3"
   })
   void aReleaseReturnsNoMessageThatWouldThenFollowALaterOneAtQos0(String steps, int kept) {
