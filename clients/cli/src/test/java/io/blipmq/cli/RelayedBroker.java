@@ -28,7 +28,7 @@ final class RelayedBroker implements AutoCloseable {
 
   BlipMQ broker = open();
 
-  private final ServerSocket entrance = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
+  private final ServerSocket entrance = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
   private final List<Socket> sockets = new ArrayList<>();
   private boolean down;
 
