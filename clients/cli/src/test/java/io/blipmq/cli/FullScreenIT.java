@@ -65,7 +65,7 @@ final class FullScreenIT {
         "trap : INT; stty rows 30 cols 100; stty -g >before; %s %s; echo exit $?; stty -g >after"
             .formatted(top(), served.address());
     Process terminal =
-        new ProcessBuilder("script", "-qfc", command, seen.toString())
+        new ProcessBuilder("/usr/bin/script", "-qfc", command, seen.toString())
             .directory(folder.toFile())
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .redirectErrorStream(true)

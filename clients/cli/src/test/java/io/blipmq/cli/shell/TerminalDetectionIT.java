@@ -39,7 +39,9 @@ final class TerminalDetectionIT {
                 Probe.class.getName(),
                 redirection);
     Process terminal =
-        new ProcessBuilder("script", "-qc", command, "seen").directory(folder.toFile()).start();
+        new ProcessBuilder("/usr/bin/script", "-qc", command, "seen")
+            .directory(folder.toFile())
+            .start();
     try {
       assertThat(terminal.onExit()).succeedsWithin(Duration.ofSeconds(50));
       assertThat(folder.resolve("answer"))
