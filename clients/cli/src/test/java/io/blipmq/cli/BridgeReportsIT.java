@@ -4,7 +4,7 @@ import static io.blipmq.cli.RelayedBroker.LONG;
 import static io.blipmq.cli.RelayedBroker.await;
 import static io.blipmq.cli.RelayedBroker.follow;
 import static io.blipmq.cli.RelayedBroker.retain;
-import static io.blipmq.cli.RelayedBroker.values;
+import static io.blipmq.cli.RelayedBroker.retained;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -121,7 +121,7 @@ final class BridgeReportsIT {
       assertThat(bridge.flush(Duration.ZERO)).isFalse();
       hub.heal();
       assertThat(bridge.flush(LONG)).isTrue();
-      assertThat(values(hub.broker)).containsEntry("up/a", "on");
+      assertThat(retained(hub.broker)).containsEntry("up/a", "on");
       await().until(() -> got.contains("missed") && bridge.stats().connected());
       assertThat(events).containsOnlyOnce("subscribed_late");
     }
@@ -190,9 +190,9 @@ final class BridgeReportsIT {
         client.publish("up/a", Message.builder("1").retained().ttl(Duration.ofHours(1)).build());
         retain(hub.broker, "down/a", "2");
         assertThat(bridge.flush(LONG)).isTrue();
-        assertThat(values(hub.broker)).containsEntry("up/a", "1");
+        assertThat(retained(hub.broker)).containsEntry("up/a", "1");
         await().until(() -> bridge.stats().received() >= 1);
-        assertThat(values(near.broker)).isEqualTo(Map.of("up/a", "1", "down/a", "2"));
+        assertThat(retained(near.broker)).isEqualTo(Map.of("up/a", "1", "down/a", "2"));
       }
     }
   }
@@ -209,7 +209,7 @@ final class BridgeReportsIT {
     }
     try (Bridge bridge = Bridge.start(local, options)) {
       await().until(() -> bridge.stats().received() >= 140);
-      assertThat(values(local)).isEqualTo(values(hub.broker));
+      assertThat(retained(local)).isEqualTo(retained(hub.broker));
     }
   }
 

@@ -4,7 +4,7 @@ import static io.blipmq.cli.RelayedBroker.LONG;
 import static io.blipmq.cli.RelayedBroker.await;
 import static io.blipmq.cli.RelayedBroker.follow;
 import static io.blipmq.cli.RelayedBroker.retain;
-import static io.blipmq.cli.RelayedBroker.values;
+import static io.blipmq.cli.RelayedBroker.retained;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -58,7 +58,7 @@ final class MirrorIT {
       var later = follow(edge, "b");
       source.heal();
       await().until(bridge::isReady);
-      assertThat(values(edge)).isEqualTo(Map.of("a/changed", "new", "own", "old"));
+      assertThat(retained(edge)).isEqualTo(Map.of("a/changed", "new", "own", "old"));
       assertThat(bridge.stats()).isEqualTo(new BridgeStats(true, 0, 1, 0, Optional.empty()));
       assertThat(bridge.warnings()).isEmpty();
       await().until(() -> later.contains("gap"));
@@ -94,7 +94,7 @@ final class MirrorIT {
       await().until(() -> !bridge.stats().connected());
       retain(source.broker, "a/new", "new");
       source.heal();
-      await().until(() -> values(edge).equals(Map.of("a/new", "new")) && got.contains("gap"));
+      await().until(() -> retained(edge).equals(Map.of("a/new", "new")) && got.contains("gap"));
       assertThat(bridge.warnings()).containsKey("gap");
     }
   }
@@ -141,7 +141,7 @@ final class MirrorIT {
         Bridge bridge = ready(near.broker, source.bridge(List.of("up"), List.of("b")))) {
       retain(client, "up", "click");
       assertThat(bridge.flush(LONG)).isTrue();
-      assertThat(values(source.broker)).containsEntry("up", "click");
+      assertThat(retained(source.broker)).containsEntry("up", "click");
       assertThat(bridge.warnings()).isEmpty();
       client.publish("b", "stays local");
       assertThat(bridge.warnings().get("local-publish")).contains("mirrored topic b ");

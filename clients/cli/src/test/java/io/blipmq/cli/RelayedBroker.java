@@ -61,7 +61,7 @@ final class RelayedBroker implements AutoCloseable {
     broker.publish(topic, Message.builder(text).retained().build());
   }
 
-  static Map<String, String> values(BlipMQ broker) {
+  static Map<String, String> retained(BlipMQ broker) {
     return ((RetainedSource<?>) broker.admin())
         .retained("#", "", 1_000).stream()
             .collect(Collectors.toMap(Map.Entry::getKey, one -> ((Message) one.getValue()).text()));

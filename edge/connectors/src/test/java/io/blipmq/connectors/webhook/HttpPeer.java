@@ -22,8 +22,12 @@ final class HttpPeer implements AutoCloseable {
 
   record Request(Socket client, String body) {
     void answer(int status, int retryAfterSeconds) throws IOException {
-      String head = "HTTP/1.1 %s X\r\nRetry-After: %s\r\nContent-Length: 0\r\n\r\n";
-      client.getOutputStream().write(head.formatted(status, retryAfterSeconds).getBytes(UTF_8));
+      client
+          .getOutputStream()
+          .write(
+              "HTTP/1.1 %s X\r\nRetry-After: %s\r\nContent-Length: 0\r\n\r\n"
+                  .formatted(status, retryAfterSeconds)
+                  .getBytes(UTF_8));
     }
 
     void answer(int status) throws IOException {
