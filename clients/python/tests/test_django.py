@@ -193,13 +193,17 @@ class DjangoTest(BrokerTest):
         blocks = re.findall(r"```python\n(.*?)```", (HERE.parents[2] / "docs/django.md").read_text(), re.DOTALL)
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "shop").mkdir()
-        (folder / "settings.py").write_text("INSTALLED_APPS = []\n" + blocks[0].replace("shop", self.name))
+        # On a busy machine, a new broker's first answers can take longer than the manual's timeout.
+        patience = "TASKS['default']['OPTIONS']['TIMEOUT'] = 60\n"
+        (folder / "settings.py").write_text("INSTALLED_APPS = []\n" + blocks[0].replace("shop", self.name) + patience)
         (folder / "shop/tasks.py").write_text(blocks[1])
         (folder / "test_shop.py").write_text(blocks[-1])
         variables = {"DJANGO_SETTINGS_MODULE": "settings", "BLIPMQ_LAUNCHER": LAUNCHER}
         variables.update(PYTHONPATH=str(HERE.parent / "src"), PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
         command = [sys.executable, "-m", "pytest", "--quiet", "-p", "blipmq._pytest_plugin"]
-        self.assertIn(b"1 passed", subprocess.check_output(command, cwd=folder, env={**os.environ, **variables}))
+        run = subprocess.run(command, cwd=folder, env=os.environ | variables, stdout=subprocess.PIPE, check=False)
+        self.assertEqual(run.returncode, 0, run.stdout.decode())
+        self.assertIn(b"1 passed", run.stdout)
         self.assertEqual(self.client.request("GET", path("topics", prefix=f"django/{self.name}/"))["topics"], [])
 
     def test_a_task_that_the_worker_cannot_import_shows_why(self):

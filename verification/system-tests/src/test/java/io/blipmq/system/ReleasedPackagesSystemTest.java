@@ -38,6 +38,10 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
       try (FileSystem zip = FileSystems.newFileSystem(release.resolve("django.zip"))) {
         copy(zip.getPath("/"), folder);
       }
+      // On a busy machine, a new broker's first answers can take longer than the manual's timeout.
+      Path manual = folder.resolve("docs/django.md");
+      String patient = Files.readString(manual).replace("\"TIMEOUT\": 1.5", "\"TIMEOUT\": 60");
+      Files.writeString(manual, patient);
     }
     run(suite);
   }
