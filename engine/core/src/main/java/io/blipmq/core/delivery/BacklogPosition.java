@@ -225,6 +225,11 @@ public abstract class BacklogPosition {
     commit();
   }
 
+  /** Returns whether the message at an offset has been read from the log ahead of its turn. */
+  boolean hasInPages(long offset) {
+    return backlog != null && backlog.has(offset);
+  }
+
   /** Returns the number of unread messages. */
   public long count() {
     return cursor.unread();

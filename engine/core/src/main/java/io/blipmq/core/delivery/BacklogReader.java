@@ -86,7 +86,15 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
   /** The cursor's position when the timer last fired. */
   private long restingAt = -1;
 
-  private record Page(Chunk chunks, long nextOffset, int charged) {}
+  private record Page(Chunk chunks, long nextOffset, int charged) {
+    boolean has(long offset) {
+      Chunk chunk = chunks;
+      while (chunk != null && chunk.end() <= offset) {
+        chunk = chunk.next();
+      }
+      return chunk != null && chunk.base() <= offset && chunk.has(offset);
+    }
+  }
 
   BacklogReader(Cursor cursor, long from) {
     this.cursor = cursor;
@@ -150,6 +158,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
 
   boolean holdsPages() {
     return current != null || ahead != null;
+  }
+
+  boolean has(long offset) {
+    return (current != null && current.has(offset)) || (ahead != null && ahead.has(offset));
   }
 
   /** Whether the cursor has nothing to deliver until the requested page arrives. */

@@ -33,7 +33,7 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
   }
 
   /** An unread message that is gone has the outcome that the group will record for it. */
-  MessageStatus locateMissing() {
+  MessageStatus locateMissing(boolean damaged) {
     MessageStatus status = locate();
     boolean waits = status instanceof MessageStatus.Unread || status instanceof MessageStatus.Ready;
     // A cursor that has read the message may have the only copy.
@@ -43,8 +43,9 @@ record MessageLocator(Cursor cursor, long offset, @Nullable Message message) {
     if (offset < cursor.partition().retentionFloor()) {
       return new MessageStatus.Passed(Outcome.RETENTION);
     }
-    boolean damaged = cursor.partition().countLost(offset, offset + 1) > 0;
-    return new MessageStatus.Passed(damaged ? Outcome.DAMAGE : Outcome.MEMORY);
+    return cursor.backlog().hasInPages(offset)
+        ? status
+        : new MessageStatus.Passed(damaged ? Outcome.DAMAGE : Outcome.MEMORY);
   }
 
   private MessageStatus find() {

@@ -5,6 +5,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.delivery.attempt.Failure;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
 import java.time.Duration;
@@ -74,11 +75,12 @@ public record SubscriptionReport(Subscription subscription) {
     });
   }
 
-  /** Like {@link #status}, for a message that was looked for in vain in memory and in the log. */
+  /** Like {@link #status}, for a message that is no longer stored. May wait for the log. */
   public Optional<MessageStatus> statusOfMissing(Partition partition, long offset) {
+    boolean damaged = MessageScan.isDamaged(partition, offset);
     return subscription.lock.call(() ->
         Optional.ofNullable(subscription.cursor(partition))
-            .map(cursor -> new MessageLocator(cursor, offset, null).locateMissing()));
+            .map(cursor -> new MessageLocator(cursor, offset, null).locateMissing(damaged)));
   }
 
   /** Returns the memory of the messages that have been read and not settled, in bytes. */

@@ -26,6 +26,7 @@ public final class MessageScan {
   private long at;
 
   private boolean stopped;
+  private boolean metDamage;
 
   /** Receives messages in the order of their offsets. */
   @FunctionalInterface
@@ -49,6 +50,16 @@ public final class MessageScan {
    * @throws BlipException.QueueFull if there is no memory for a page
    */
   public static long run(Partition partition, long from, long to, Visitor visitor) {
+    return finish(partition, from, to, visitor).at;
+  }
+
+  /** Returns whether damage keeps the log from reading an offset. Fails like {@link #run}. */
+  public static boolean isDamaged(Partition partition, long offset) {
+    return partition.countLost(offset, offset + 1) > 0
+        || finish(partition, offset, offset + 1, (at, message) -> false).metDamage;
+  }
+
+  private static MessageScan finish(Partition partition, long from, long to, Visitor visitor) {
     MessageScan scan = new MessageScan(partition, visitor, from);
     long end = Math.min(to, partition.visible());
     while (scan.at < end && !scan.stopped) {
@@ -61,7 +72,7 @@ public final class MessageScan {
         scan.memory(chunk, Math.min(end, chunk.end));
       }
     }
-    return scan.at;
+    return scan;
   }
 
   /** Like {@link #run}, but never waits. Returns false at an offset that is only in the log. */
@@ -97,6 +108,7 @@ public final class MessageScan {
       long place = 0;
       while (at < end && !stopped) {
         LogPage page = read(end, place);
+        metDamage |= !page.lost().isEmpty();
         for (int i = 0; i < page.size() && !stopped; i++) {
           at = page.offset(i) + 1;
           stopped = !visitor.see(page.offset(i), page.message(i));
