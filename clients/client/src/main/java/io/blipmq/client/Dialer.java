@@ -96,14 +96,20 @@ final class Dialer {
     return redirected;
   }
 
+  /** Returns a dialer of the same hosts, with rounds of its own. */
+  Dialer separate() {
+    return new Dialer(loop, hosts, tls);
+  }
+
   /**
-   * Runs a task if the address that redirected accepts a connection, and the leader does not. A
-   * slow leader's kernel still accepts, and with a broken link of our own neither does.
+   * Tells whether the leader's machine accepts a connection, as a slow leader's kernel still does.
+   * Runs neither task if the address that redirected accepts none, as with a broken link of our
+   * own.
    */
-  void ifLeaderIsGone(Runnable task) {
+  void probeLeader(Runnable accepted, Runnable gone) {
     InetSocketAddress leader = target;
     if (origin != null && leader != null) {
-      probe(origin, () -> probe(leader, () -> {}, task), () -> {});
+      probe(origin, () -> probe(leader, accepted, gone), () -> {});
     }
   }
 

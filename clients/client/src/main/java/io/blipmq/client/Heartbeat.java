@@ -1,6 +1,7 @@
 package io.blipmq.client;
 
 import io.netty.channel.Channel;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,8 @@ final class Heartbeat {
   private static final long RECENT_NANOS = 5_000_000_000L;
 
   private static final long PROBE_DELAY_NANOS = 2_000_000_000L;
+  private static final long QUERY_PAUSE_NANOS = 500_000_000L;
+  private static final int MAX_QUERIES = 12;
 
   private final Dialer dialer;
   private final Connection connection;
@@ -121,15 +124,38 @@ final class Heartbeat {
     }
   }
 
-  /** Leaves a vanished leader early. Leaving a slow one would repeat the running jobs. */
+  /** Leaves a vanished or replaced leader early. Leaving a slow one would repeat running jobs. */
   private void probeLeader() {
-    if (pinged && channel.isActive()) {
-      dialer.ifLeaderIsGone(() -> {
-        if (pinged) {
-          connection.reset("the leader is silent, and its machine accepts no connection");
-        }
-      });
+    if (isSilent()) {
+      dialer.probeLeader(
+          () -> askWhoLeads(MAX_QUERIES), () -> leave("its machine accepts no connection"));
     }
+  }
+
+  /** Asks repeatedly, because only a follower names the leader. */
+  private void askWhoLeads(int queries) {
+    if (queries > 0 && isSilent()) {
+      new LeaderQuery(dialer.separate(), timing, named -> answered(named, queries - 1)).start();
+    }
+  }
+
+  private void answered(Optional<Address> leader, int queries) {
+    if (leader.isPresent() && !leader.get().equals(dialer.host())) {
+      leave(leader.get() + " has replaced it");
+    } else if (isSilent()) {
+      var ignored =
+          timing.after(channel.eventLoop(), QUERY_PAUSE_NANOS, () -> askWhoLeads(queries));
+    }
+  }
+
+  private void leave(String why) {
+    if (isSilent()) {
+      connection.reset("the leader is silent, and " + why);
+    }
+  }
+
+  private boolean isSilent() {
+    return pinged && channel.isActive();
   }
 
   private void extendOrClose(long quietNanos) {

@@ -237,6 +237,50 @@ final class FailoverIT {
   }
 
   @Test
+  void leavesASilentLeaderOnlyWhenAFollowerNamesAnother() {
+    var timing = new ManualTiming();
+    try (ScriptedPeer balancer = ScriptedPeer.open();
+        ScriptedPeer leader = ScriptedPeer.open();
+        ScriptedPeer successor = ScriptedPeer.open()) {
+      var connected =
+          balancer.connect(balancer.options(), ClientConfig.defaults().withTiming(timing));
+      try (BlipMQ client = connected.client()) {
+        var publishing = client.topic("t").publishAsync(Message.of("a"));
+        connected.peer().expectPublish();
+        connected.peer().answer(new ServerFrame.Nack(421, leader.address()));
+        PeerConnection hanging = leader.acceptAndWelcome();
+        hanging.expectPublish();
+        timing.advance(Duration.ofSeconds(5));
+        hanging.expect(ClientFrame.Ping.class);
+        timing.advance(Duration.ofSeconds(2));
+        balancer.accept().expectEnd();
+
+        PeerConnection unanswered = balancer.accept();
+        unanswered.expect(ClientFrame.Hello.class);
+        timing.advance(Duration.ofSeconds(2));
+        passPauseAfter(unanswered, timing);
+        passPauseAfter(refuse(balancer.accept(), leader.address()), timing);
+        passPauseAfter(refuse(balancer.accept(), "no node leads"), timing);
+        passPauseAfter(balancer.acceptAndWelcome(), timing);
+        refuse(balancer.accept(), successor.address());
+        hanging.expectEnd();
+
+        refuse(balancer.accept(), successor.address());
+        PeerConnection next = successor.acceptAndWelcome();
+        next.confirm(next.expectPublish(), 0);
+        assertThat(publishing.join().offset()).isZero();
+      }
+    }
+  }
+
+  private static void passPauseAfter(PeerConnection query, ManualTiming timing) {
+    query.expectEnd();
+    Duration pause = Duration.ofMillis(500);
+    Awaitility.await().until(() -> timing.hasTimerIn(pause));
+    timing.advance(pause);
+  }
+
+  @Test
   void returnsToItsAddressTenSecondsAfterTheLeaderVanishes() {
     var timing = new ManualTiming();
     try (ScriptedPeer balancer = ScriptedPeer.open();

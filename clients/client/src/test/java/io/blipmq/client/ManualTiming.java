@@ -53,6 +53,10 @@ final class ManualTiming implements Timing {
     }
   }
 
+  synchronized boolean hasTimerIn(Duration delay) {
+    return tasks.stream().anyMatch(task -> task.dueNanos() == nowNanos + delay.toNanos());
+  }
+
   /** How many timers are set. */
   synchronized int pending() {
     return tasks.size();
