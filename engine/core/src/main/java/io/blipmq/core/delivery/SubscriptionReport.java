@@ -4,6 +4,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.delivery.attempt.Failure;
 import io.blipmq.core.port.LogNeeds;
+import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
@@ -77,7 +78,14 @@ public record SubscriptionReport(Subscription subscription) {
 
   /** Like {@link #status}, for a message that is no longer stored. May wait for the log. */
   public Optional<MessageStatus> statusOfMissing(Partition partition, long offset) {
-    boolean damaged = MessageScan.isDamaged(partition, offset);
+    Optional<MessageStatus> status = locateMissing(partition, offset, false);
+    boolean seemsEvicted = status.equals(Optional.of(new MessageStatus.Passed(Outcome.MEMORY)));
+    return seemsEvicted && MessageScan.isDamaged(partition, offset)
+        ? locateMissing(partition, offset, true)
+        : status;
+  }
+
+  private Optional<MessageStatus> locateMissing(Partition partition, long offset, boolean damaged) {
     return subscription.lock.call(() ->
         Optional.ofNullable(subscription.cursor(partition))
             .map(cursor -> new MessageLocator(cursor, offset, null).locateMissing(damaged)));
