@@ -275,10 +275,6 @@ final class SpaceLimit {
     if (reserve.isSpent() && checkpoints.sinceBytes() > Math.max(reserve.wantedBytes(), 8 * last)) {
       return true;
     }
-    // The two checkpoints count toward the limit, so large ones must begin while they still fit.
-    if (maxBytes > 0 && isNearLimit(log.usedBytes() + 2 * last) && unneededBytes > 4 * last) {
-      return true;
-    }
     return isShort() && unneededBytes > Math.min(4 * last, 2 * last + segmentBytes);
   }
 }

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A broker through whose journal much traffic passes, while a few messages stay in every segment.
@@ -192,26 +191,6 @@ final class BrokerCompactionTest {
     assertThat(at.poll(at.subscribe("$dlq/jobs/g", GROUP)))
         .extracting(Got::text)
         .contains(0 + TEXT, 100 + TEXT, 200 + TEXT, 300 + TEXT, 400 + TEXT, 500 + TEXT);
-  }
-
-  /** With this many topics, a checkpoint takes about 6, 10 or 13 percent of the limit. */
-  @ParameterizedTest
-  @ValueSource(ints = {130, 220, 300})
-  void largeCheckpointsFreeSpaceBeforeAPublishIsRefused(int topics) {
-    for (int i = 0; i < topics; i++) {
-      at.subscribe("d".repeat(100) + i, GROUP);
-    }
-    ConsumerState worker = at.subscribe("busy", GROUP);
-    for (int i = 0; i < 3 * LIMIT / TEXT.length(); i++) {
-      assertThat(at.publish("busy", TEXT)).isNull();
-      at.poll(worker).forEach(Got::accept);
-      at.advance(Duration.ofMillis(250));
-    }
-    assertThat(at.journal().stats().bytes()).as("written bytes").isLessThan(7L * LIMIT);
-    at.seconds(10);
-    long written = at.journal().stats().bytes();
-    at.seconds(20);
-    assertThat(at.journal().stats().bytes()).isEqualTo(written);
   }
 
   @Test
