@@ -37,8 +37,8 @@ ALLOWED_OBJECTS_A_ROUND = 0.15
 # A broker remembers 16,384 deleted topics and 10,000 producers, and a client has a producer for each topic.
 AGING_TOPICS = 16_500
 AGING_TOPICS_A_SECOND = 100
-AGING_SECONDS = AGING_TOPICS // AGING_TOPICS_A_SECOND
 # Each bridge remembers the retained values of 4,096 topics.
+AGING_VALUES = 4_200
 AGING_VALUES_A_SECOND = 25
 MAX_FAILED_SHARE = 0.01
 MIN_DONE_SHARE = 0.1
@@ -136,14 +136,21 @@ def java_client(client: subprocess.Popen, name: str) -> None:
     assert answer == "ok\n", answer
 
 
-def age_tables(client: subprocess.Popen, broker: Daemon) -> None:
-    """Sends one-time topics and retained values over the bridges to the hub, as hours of this load would."""
-    for _ in range(AGING_SECONDS):
+def age_values(broker: Daemon) -> None:
+    """Sends brief retained values over both bridges, as an hour of this load would."""
+    for _ in range(AGING_VALUES // AGING_VALUES_A_SECOND):
         due = time.monotonic() + 1
         with Mqtt(broker.port) as device:
             assert device.connect("aging")
             for prefix in ("up/", "up-mqtt/") * AGING_VALUES_A_SECOND:
                 device.publish(prefix + os.urandom(6).hex(), b"x", retain=True, ttl_seconds=20)
+        time.sleep(max(0, due - time.monotonic()))
+
+
+def age_tables(client: subprocess.Popen) -> None:
+    """Sends one-time topics from the client over the native bridge to the hub, as hours of this load would."""
+    for _ in range(AGING_TOPICS // AGING_TOPICS_A_SECOND):
+        due = time.monotonic() + 1
         java_client(client, " ".join("up/" + os.urandom(6).hex() for _ in range(AGING_TOPICS_A_SECOND)))
         time.sleep(max(0, due - time.monotonic()))
 
@@ -203,8 +210,7 @@ def check_work(load: Load, rounds: float, broker: Daemon, hub: Daemon) -> list[s
     kinds = [action.__name__ for action in (*churn.BRIEF, churn.downlink, java_client)]
     problems += [f"{kind} fell behind" for kind in kinds if load.done[kind] < MIN_DONE_SHARE * rounds]
     for connector in broker.call("GET", "/connectors")["connectors"]:
-        values = AGING_SECONDS * AGING_VALUES_A_SECOND
-        aging = {"native": AGING_TOPICS + values, "mqtt": values}.get(connector["name"], 0)
+        aging = {"native": AGING_TOPICS + AGING_VALUES, "mqtt": AGING_VALUES}.get(connector["name"], 0)
         if connector["sent"] - aging < load.done["traffic"] / 2:
             problems.append(f"a connector fell behind: {connector}")
     if broker.call("POST", "/topics/last/messages", "x")["offset"] < REUSED_OFFSET:
@@ -240,7 +246,9 @@ def main() -> int:
             load.add(action, broker)
         load.add(churn.downlink, hub)
         churn.return_leases(broker)
-        age_tables(client, broker)
+        # Both at once make a checkpoint a tenth of the journal, which then briefly refuses publishes.
+        age_values(broker)
+        age_tables(client)
         load.add(java_client, client)
         problems = watch(load, options.minutes * 60, folder, {"broker": broker, "hub": hub}, client)
         problems += check_work(load, options.minutes * 60 / options.period, broker, hub)
