@@ -9,12 +9,18 @@ import blipmq
 KIND, PATTERN, START = sys.argv[1:]
 
 
+def write_line(line: str) -> None:
+    """Uses one write, because another thread logs outages to the same file. An unbuffered `print` uses two."""
+    sys.stdout.write(line + "\n")
+    sys.stdout.flush()
+
+
 def note_gap(gap: blipmq.Gap) -> None:
-    print(f"blipmq: {gap}", flush=True)
+    write_line(f"blipmq: {gap}")
 
 
 def note(message: blipmq.Delivery) -> None:
-    print(f"{message.topic}: {message.text}", flush=True)
+    write_line(f"{message.topic}: {message.text}")
 
 
 OPTIONS = {"start": START, "retained": START == "latest", "on_gap": note_gap, "timeout": math.inf}
@@ -25,7 +31,7 @@ async def listen() -> None:
     await consumer.wait()
 
 
-print("subscribing", flush=True)
+write_line("subscribing")
 if KIND == "asyncio-handler":
     asyncio.run(listen())
 elif KIND == "python-group":
