@@ -168,7 +168,12 @@ final class Recorder {
     Archives.pack(folder, archive);
     List<Facts> steps;
     try (Cluster cluster = Cluster.start(Archives.unpack(archive, scratch()))) {
-      steps = understood(cluster.leader(), scenario("cluster.txt"));
+      Session leader = cluster.leader();
+      // A problem that passes after the start must not become a fact that later releases repeat.
+      Cluster.await(
+          "the cluster reports a problem",
+          () -> !leader.run("GET /api/v1/cluster").facts().contains(".problems[] string"));
+      steps = understood(leader, scenario("cluster.txt"));
     }
     for (int run = 1; run < RUNS; run++) {
       try (Cluster cluster = Cluster.start(Archives.unpack(archive, scratch()))) {
