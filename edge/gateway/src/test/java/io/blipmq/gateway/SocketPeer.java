@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.testkit.OpenSockets;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -19,7 +20,7 @@ abstract class SocketPeer implements AutoCloseable {
   /** What comes from the server. */
   final DataInputStream in;
 
-  private final Socket socket = new Socket();
+  private final Socket socket = OpenSockets.create();
 
   SocketPeer(int port) {
     this(port, 0);
