@@ -11,6 +11,7 @@ import io.blipmq.wire.ServerFrame;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +71,9 @@ final class BufferMemoryIT {
     var bytes = new ByteArrayOutputStream();
     bytes.writeBytes(BEGINNINGS.get(protocol));
     bytes.writeBytes(new byte[HALF]);
-    stopsInTheMiddle(bytes.toByteArray());
+    // The statistics omit an incomplete WebSocket frame, except for what came with the upgrade.
+    int counted = protocol.equals("WebSocket") ? BEGINNINGS.get(protocol).length : bytes.size();
+    stopsInTheMiddle(bytes.toByteArray(), counted);
   }
 
   @Test
@@ -86,6 +89,10 @@ final class BufferMemoryIT {
   }
 
   private static void stopsInTheMiddle(byte[] half) {
+    stopsInTheMiddle(half, half.length);
+  }
+
+  private static void stopsInTheMiddle(byte[] half, int countedBytes) {
     List<Peer> stopped = new ArrayList<>();
     try (RunningGateway server = start(10 * HALF);
         Lines witness = Lines.connect(server.port())) {
@@ -93,7 +100,13 @@ final class BufferMemoryIT {
       for (int i = 0; i < 40; i++) {
         Peer peer = Peer.connect(server.port());
         stopped.add(peer);
+        long expected = server.gateway().stats().receivedBytes() + countedBytes;
         peer.sendBytes(half);
+        // A peer has not stalled until the broker has read its bytes. If they were read in the
+        // middle of the witness's message, the witness would be the one that has stalled longest.
+        await()
+            .pollInterval(Duration.ofMillis(1))
+            .until(() -> server.gateway().stats().receivedBytes() >= expected);
       }
       await().until(() -> server.gateway().stats().evicted() > 0);
       String line = Lines.sendAll("t", "x".repeat(HALF));
