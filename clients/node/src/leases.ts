@@ -75,8 +75,12 @@ export class Leases {
       wait: `${waitMillis}ms`,
     });
     const began = performance.now();
-    const answer = await client.direct<{ messages: Fields[]; limited?: boolean }>('POST', target);
+    const answer = await client.direct<{ messages: Fields[]; limited?: boolean; expires_in_ms?: Record<string, number> }>('POST', target);
     const messages = member(answer, 'messages');
+    for (const message of messages) {
+      const millis = answer.expires_in_ms?.[message.receipt ?? ''];
+      if (millis !== undefined) message.expires = began + millis;
+    }
     this.limited = answer.limited ?? false;
     this.keeper.describe();
     const receipts = messages.flatMap(({ receipt }) => receipt ?? []);

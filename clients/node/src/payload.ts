@@ -26,6 +26,8 @@ export interface Fields {
   offset?: number;
   created?: string;
   ttl_ms?: number;
+  /** When a leased message's TTL ends, by `performance.now()`. This package adds it. */
+  expires?: number;
   attempt?: number;
   failures?: number;
   retained?: boolean;

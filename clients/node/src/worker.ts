@@ -56,7 +56,7 @@ interface Held {
   identity: string;
   /** When it arrived, and later when it started. */
   since: number;
-  /** When its TTL ends, by the wall clock. */
+  /** When its TTL ends, by `performance.now()`. */
   expires: number;
   /** Whether it has had to wait behind another job. */
   parked: boolean;
@@ -229,7 +229,7 @@ export class Worker {
     const free = this.#freeSlots() - this.#waiting.length;
     this.#isLoneCall = messages.length === 1 && free === 1 && messages[0]?.headers?.['response-topic'] !== undefined;
     for (const fields of messages) {
-      const { receipt = '', topic, partition, offset, created = '', ttl_ms: ttl } = fields;
+      const { receipt = '', topic, partition, offset, created = '', expires = Infinity } = fields;
       const key = fields.key === undefined ? '' : `${topic}\0${fields.key}`;
       const held: Held = {
         key,
@@ -237,7 +237,7 @@ export class Worker {
         receipt,
         identity: this.#oneSlotPerJob ? `${this.#scope}\0${topic}\0${partition}:${offset}:${created}` : '',
         since,
-        expires: ttl ? Date.parse(created) + ttl : Infinity,
+        expires,
         // A message at QoS 0 cannot be returned, so it waits for as long as it takes.
         parked: receipt !== '' && (this.#waiting.length > 0 || this.#freeSlots() <= 0),
         successors: [],
@@ -260,7 +260,7 @@ export class Worker {
       this.#waiting.shift();
       // This comes before the check, so the keeper never returns a job that passes it.
       this.#leases.keeper.keep(held.receipt);
-      if (held.lost || held.canceled || this.#isOverdue(held) || (held.parked && held.expires < Infinity && Date.now() >= held.expires)) {
+      if (held.lost || held.canceled || this.#isOverdue(held) || (held.parked && held.expires < Infinity && performance.now() >= held.expires)) {
         this.#release([held, ...held.successors]);
       } else if (this.#oneSlotPerJob && inHandlers.has(held.identity)) {
         this.#release(held.successors.splice(0));

@@ -98,18 +98,23 @@ def a_worker_that_is_cut_off_starts_nothing(stage: Stage) -> None:
     same(stage.runs(jobs + stage.add("ok", key="k")), [1, 0, 0, 1])
 
 
-def a_prefetched_job_expires(stage: Stage) -> None:
-    stage.start()
+def a_prefetched_job_expires(stage: Stage, ttl_seconds: float = 2, concurrency: int = 2) -> None:
+    stage.start(concurrency)
     stage.runs(stage.add("ok"))
     # On a slow machine, even the first job can expire before it starts.
-    for seconds in (2, 8, 32):
-        jobs = stage.add("hold", "ok", key="k", ttl_ms=1000 * seconds)
+    for seconds in (ttl_seconds, 8, 32):
+        jobs = stage.add("hold", "ok", key="k", ttl_ms=round(1000 * seconds))
         with suppress(TimeoutError, JobFailed):
             stage.handles[jobs[0]].wait(seconds + 0.1)
         if stage.handles[jobs[0]].status() == "running":
             break
     stage.finish(jobs[0])
     same(stage.runs(jobs), [1, 0])
+
+
+def a_prefetched_job_expires_within_a_second(stage: Stage) -> None:
+    # With a spare slot, every request has room for both jobs.
+    a_prefetched_job_expires(stage, 0.4, concurrency=3)
 
 
 def stopping_finishes_the_running_job(stage: Stage) -> None:
@@ -193,6 +198,7 @@ TABLE = [
         (an_outcome_outlasts_a_cut, ALL),
         (wrong_answers_end_no_worker, ALL),
         (a_prefetched_job_expires, PACKAGES),
+        (a_prefetched_job_expires_within_a_second, PACKAGES),
         (stopping_finishes_the_running_job, ALL),
     ],
     [

@@ -29,5 +29,10 @@ class Held:
         self.successors: list[Held] = []
 
     @property
+    def has_expired(self) -> bool:
+        expires: float | None = self.job._fields.get("expires")
+        return expires is not None and time.monotonic() >= expires
+
+    @property
     def identity(self) -> Hashable:
         return (self._group, *map(self.job._fields.get, ("topic", "partition", "offset", "created")))

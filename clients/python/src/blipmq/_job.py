@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import inspect
 import os
-import time
 import traceback
 from collections.abc import Callable, Mapping
-from datetime import datetime, timezone
 from functools import cached_property
 
 from ._background import warn_once
@@ -55,15 +53,6 @@ class Job(Message):
 
 
 Handler = Callable[[Job], object]
-
-
-def has_expired(job: Job) -> bool:
-    """Compares a job's TTL with this machine's clock."""
-    if not job._fields.get("ttl_ms"):
-        return False
-    whole, _, fraction = job._fields["created"].rstrip("Z").partition(".")
-    created = datetime.fromisoformat(whole).replace(tzinfo=timezone.utc).timestamp() + float(f"0.{fraction}")
-    return bool(time.time() >= created + job._fields["ttl_ms"] / 1000)
 
 
 def never_ran(handler: Handler, result: object) -> bool:

@@ -25,7 +25,7 @@ from ._client import Client, member, path, transport_of
 from ._django_hooks import close_broken_async_connections, close_broken_connections, keep_logging
 from ._errors import BlipError, Reject, RetryLater
 from ._held import Held
-from ._job import Handler, describe, has_expired, needs_logging, never_ran, reply_to, text_of
+from ._job import Handler, describe, needs_logging, never_ran, reply_to, text_of
 from ._leases import TICK_SECONDS, Leases, may_pass
 from ._payload import Json
 
@@ -288,7 +288,7 @@ class Worker:
                 self._leases.keeper.start(held.receipt, held.ticket)
             if held.job.attempt > 1 and not self._one_slot_per_job:
                 _traps.check_slots(held, self._running)
-            if held.job.lost or held.job.canceled or self._is_overdue(held) or (held.parked and has_expired(held.job)):
+            if held.job.lost or held.job.canceled or self._is_overdue(held) or (held.parked and held.has_expired):
                 self._release(held)
             elif self._one_slot_per_job and _in_handlers.get().setdefault(held.identity, held) is not held:
                 self._release_successors(held)

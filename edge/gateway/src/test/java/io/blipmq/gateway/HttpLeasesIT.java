@@ -3,6 +3,7 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.api.TopicOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +60,30 @@ final class HttpLeasesIT {
     kill();
     assertThat(send("ack", finished, "")).isEqualTo("{\"settled\":1,\"unknown\":[]}");
     assertThat(receive("").payloads()).containsExactly("abandoned");
+  }
+
+  @Test
+  void anAnswerSaysWhenItsMessagesExpire() {
+    publish("lasting");
+    assertThat(receive("").json().has("expires_in_ms")).isFalse();
+    publish("lasting too");
+    server
+        .broker()
+        .admin()
+        .alter("t", TopicOptions.defaults().withDefaultTtl(Duration.ofSeconds(5)));
+    publish("brief");
+    server.advance(Duration.ofSeconds(2));
+
+    HttpPeer.Answer answer = receive("");
+    assertThat(answer.payloads()).containsExactly("lasting too", "brief");
+    assertThat(answer.json().get("expires_in_ms"))
+        .hasToString("{\"%s\":3000}", answer.receipts().get(1));
+
+    send("nack", answer.receipts(), ",\"release\":true");
+    server.advance(Duration.ofSeconds(1));
+    answer = receive("");
+    assertThat(answer.json().get("expires_in_ms"))
+        .hasToString("{\"%s\":2000}", answer.receipts().get(1));
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.Registry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -22,6 +23,7 @@ public final class Fetch {
   private final ConsumerState consumer;
   private final Leases leases;
   private final LeaseWaiter waiter;
+  private final long beganNanos;
   private final List<Lease> unsettled = new ArrayList<>();
 
   Fetch(
@@ -31,6 +33,7 @@ public final class Fetch {
       SubscribeOptions options,
       String worker,
       Runnable ready) {
+    this.beganNanos = consumer.subscription().services().nanos();
     this.registry = registry;
     this.receipts = receipts;
     this.consumer = consumer;
@@ -75,6 +78,20 @@ public final class Fetch {
   /** Returns the receipt of a lease that {@link Lease#needsSettling}. */
   public Receipt receipt(Lease lease) {
     return receipts.issue(consumer.subscription(), lease);
+  }
+
+  /** Returns the leases that need settling, and whose messages have a TTL. */
+  public List<Lease> expiring() {
+    return unsettled.stream().filter(lease -> lease.expiryNanos() != 0).toList();
+  }
+
+  /**
+   * Returns the time from the start of this request to the end of an {@linkplain #expiring
+   * expiring} message's TTL. A client adds it to the time at which it sent the request, so neither
+   * a wrong clock nor a late answer extends the TTL.
+   */
+  public long millisToExpiry(Lease lease) {
+    return TimeUnit.NANOSECONDS.toMillis(Math.max(0, lease.expiryNanos() - beganNanos));
   }
 
   /** Returns whether the client must not see its messages until {@link #afterLeasesRecorded}. */

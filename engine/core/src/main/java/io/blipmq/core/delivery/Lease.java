@@ -87,6 +87,14 @@ public final class Lease {
     return deliveredNanos;
   }
 
+  /**
+   * Returns when the message's TTL ends, on the engine's monotonic clock. Returns 0 without a TTL,
+   * at QoS 0, and before the lease is granted.
+   */
+  public long expiryNanos() {
+    return unacked == null ? 0 : unacked.deadlineNanos;
+  }
+
   /** Returns false for a delivery at QoS 0, which is settled already and cannot be given back. */
   public boolean needsSettling() {
     return needsSettling;

@@ -85,6 +85,19 @@ final class FetchTest extends BacklogFixture {
   }
 
   @Test
+  void theTimeToExpiryCountsFromTheStartOfTheRequest() {
+    Fetch fetch = access().fetch(receipts, "t/+", options, "", () -> {});
+    engine.advance(Duration.ofSeconds(2));
+    engine.publish("t/a", Message.of("lasting"));
+    engine.publish("t/a", Message.builder("brief").ttlMillis(5_000).build());
+    engine.settle();
+    engine.advance(Duration.ofSeconds(1));
+
+    assertThat(fetch.take(2, lease -> true)).isEqualTo(2);
+    assertThat(fetch.expiring()).extracting(fetch::millisToExpiry).containsExactly(7_000L);
+  }
+
+  @Test
   void anUrgentBacklogOnDiskComesBeforeNormalJobsInMemory() {
     createGroup(GroupSettings.unchanged());
     publish("t/urgent", 0, BACKLOG);

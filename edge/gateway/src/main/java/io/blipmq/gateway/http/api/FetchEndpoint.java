@@ -17,6 +17,7 @@ import io.blipmq.wire.JsonWriter;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -121,12 +122,24 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     }
     json = null;
     fetch.stopWaiting();
-    whole.endArray().endObject();
+    writeExpiries(whole.endArray());
+    whole.endObject();
     Reply reply = new Reply(exchange, whole);
     if (fetch.mustRecordLeases()) {
       fetch.afterLeasesRecorded(reply);
     } else {
       reply.read();
+    }
+  }
+
+  private void writeExpiries(JsonWriter answer) {
+    List<Lease> expiring = fetch.expiring();
+    if (!expiring.isEmpty()) {
+      answer.name("expires_in_ms").beginObject();
+      for (Lease lease : expiring) {
+        answer.name(fetch.receipt(lease).toString()).value(fetch.millisToExpiry(lease));
+      }
+      answer.endObject();
     }
   }
 
