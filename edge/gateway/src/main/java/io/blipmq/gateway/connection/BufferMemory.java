@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Once half of it is used, a connection gets more output only after its peer has read the
  * previous output. Above the limit, connections are closed, starting with the one whose buffer has
- * been stalled longest, so a stalled peer cannot starve active ones. A stall of less than a second
- * is tolerated, since a disk or network may pause, unless twice the limit is reached. The victim is
- * chosen from input or output buffers, whichever take more memory. Otherwise many non-reading
- * subscribers would disconnect a publisher in the middle of a large message.
+ * been stalled longest, so that stalled peers make room for active ones. A request that only grows
+ * counts as stalled, or a trickle of bytes could hold its memory for ever. A stall of less than a
+ * second is tolerated, since a disk or network may pause, unless twice the limit is reached. The
+ * victim is chosen from input or output buffers, whichever take more memory. Otherwise many
+ * non-reading subscribers would disconnect a publisher in the middle of a large message.
  *
  * <p>A buffer counts with its capacity, because a partly sent one still holds all of it. Reads and
  * writes are larger while the memory is {@linkplain #isPlentiful plentiful}.
