@@ -79,7 +79,7 @@ export class Leases {
     const messages = member(answer, 'messages');
     for (const message of messages) {
       const millis = answer.expires_in_ms?.[message.receipt ?? ''];
-      if (millis !== undefined) message.expires = began + millis;
+      if (millis !== undefined) message.expires = performance.now() + millis;
     }
     this.limited = answer.limited ?? false;
     this.keeper.describe();

@@ -108,13 +108,17 @@ def a_prefetched_job_expires(stage: Stage, ttl_seconds: float = 2, concurrency: 
             stage.handles[jobs[0]].wait(seconds + 0.1)
         if stage.handles[jobs[0]].status() == "running":
             break
+    # The worker counts from the jobs' arrival, which is certain only once the first has started.
+    stage.noted("start", jobs[0])
+    with suppress(TimeoutError):
+        stage.handles[jobs[0]].wait(min(seconds, 1) + 0.05)
     stage.finish(jobs[0])
     same(stage.runs(jobs), [1, 0])
 
 
 def a_prefetched_job_expires_within_a_second(stage: Stage) -> None:
     # With a spare slot, every request has room for both jobs.
-    a_prefetched_job_expires(stage, 0.4, concurrency=3)
+    a_prefetched_job_expires(stage, 0.2, concurrency=3)
 
 
 def stopping_finishes_the_running_job(stage: Stage) -> None:

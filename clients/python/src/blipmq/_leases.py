@@ -82,7 +82,7 @@ class Leases:
 
     def receive(self, count: int, wait_seconds: float) -> list[Json]:
         """Leases up to `count` messages. Tries each node once, and then raises Unavailable."""
-        return self._receive(count, wait_seconds, time.monotonic(), None, retry=False)
+        return self._receive(count, wait_seconds, time.monotonic(), None)
 
     def receive_later(
         self, room: Callable[[], int], wait_seconds: float, then: Callable[[list[Json] | Exception], None]
@@ -112,7 +112,7 @@ class Leases:
 
         def finish(count: int, began: float, sent: Sent | None) -> None:
             try:
-                messages = self._receive(count, wait_seconds, began, sent, retry=True)
+                messages = self._receive(count, 0, began + wait_seconds, sent)
             except Exception as error:  # noqa: BLE001 - the caller decides
                 then(error)
             else:
@@ -158,21 +158,17 @@ class Leases:
     def _receiving(self, count: int, wait_seconds: float) -> str:
         return f"{self._target}&max={min(count, MAX_RECEIPTS)}&wait={int(wait_seconds * 1000)}ms"
 
-    def _receive(self, count: int, wait_seconds: float, began: float, sent: Sent | None, *, retry: bool) -> list[Json]:
-        """Gives each message with a TTL the member `expires`, a monotonic time. A retry does not wait again."""
+    def _receive(self, count: int, wait_seconds: float, began: float, sent: Sent | None) -> list[Json]:
         try:
-            answer, asked = None, began
+            answer = None
             if sent is not None:
                 with suppress(Unavailable):
                     answer = self._transport.read(sent)
             if answer is None:
-                asked = time.monotonic()
-                answer = self._client.request("POST", self._receiving(count, 0 if retry else wait_seconds), timeout=0)
+                answer = self._client.request("POST", self._receiving(count, wait_seconds), timeout=0)
             messages: list[Json] = member(answer, "messages")
             if expiries := answer.get("expires_in_ms"):
-                for message in messages:
-                    if message.get("receipt") in expiries:
-                        message["expires"] = asked + expiries[message["receipt"]] / 1000
+                _note_expiries(messages, expiries)
             self.has_succeeded = True
             self.limited = answer.get("limited", False)
             if time.monotonic() - began > wait_seconds + OVERDUE_SECONDS:
@@ -240,6 +236,14 @@ class Leases:
             log.debug("cannot extend the deadlines of %s: %s", self._pattern, error)
         finally:
             self._extend_later()
+
+
+def _note_expiries(messages: list[Json], millis_by_receipt: Json) -> None:
+    """Gives each message with a TTL the member `expires`, a monotonic time."""
+    now = time.monotonic()
+    for message in messages:
+        if message.get("receipt") in millis_by_receipt:
+            message["expires"] = now + millis_by_receipt[message["receipt"]] / 1000
 
 
 def _receipts(messages: list[Json]) -> list[str]:

@@ -9,7 +9,6 @@ import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.Registry;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
@@ -23,7 +22,6 @@ public final class Fetch {
   private final ConsumerState consumer;
   private final Leases leases;
   private final LeaseWaiter waiter;
-  private final long beganNanos;
   private final List<Lease> unsettled = new ArrayList<>();
 
   Fetch(
@@ -33,7 +31,6 @@ public final class Fetch {
       SubscribeOptions options,
       String worker,
       Runnable ready) {
-    this.beganNanos = consumer.subscription().services().nanos();
     this.registry = registry;
     this.receipts = receipts;
     this.consumer = consumer;
@@ -85,13 +82,10 @@ public final class Fetch {
     return unsettled.stream().filter(lease -> lease.expiryNanos() != 0).toList();
   }
 
-  /**
-   * Returns the time from the start of this request to the end of an {@linkplain #expiring
-   * expiring} message's TTL. A client adds it to the time at which it sent the request, so neither
-   * a wrong clock nor a late answer extends the TTL.
-   */
+  /** Returns what is left of an {@linkplain #expiring expiring} message's TTL, rounded up. */
   public long millisToExpiry(Lease lease) {
-    return TimeUnit.NANOSECONDS.toMillis(Math.max(0, lease.expiryNanos() - beganNanos));
+    long nanos = lease.expiryNanos() - consumer.subscription().services().nanos();
+    return Math.ceilDiv(Math.max(0, nanos), 1_000_000);
   }
 
   /** Returns whether the client must not see its messages until {@link #afterLeasesRecorded}. */

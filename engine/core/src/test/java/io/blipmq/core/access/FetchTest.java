@@ -85,7 +85,7 @@ final class FetchTest extends BacklogFixture {
   }
 
   @Test
-  void theTimeToExpiryCountsFromTheStartOfTheRequest() {
+  void aRequestTellsWhatIsLeftOfEachTtl() {
     Fetch fetch = access().fetch(receipts, "t/+", options, "", () -> {});
     engine.advance(Duration.ofSeconds(2));
     engine.publish("t/a", Message.of("lasting"));
@@ -94,7 +94,9 @@ final class FetchTest extends BacklogFixture {
     engine.advance(Duration.ofSeconds(1));
 
     assertThat(fetch.take(2, lease -> true)).isEqualTo(2);
-    assertThat(fetch.expiring()).extracting(fetch::millisToExpiry).containsExactly(7_000L);
+    assertThat(fetch.expiring()).extracting(fetch::millisToExpiry).containsExactly(4_000L);
+    engine.advance(Duration.ofSeconds(5));
+    assertThat(fetch.expiring()).extracting(fetch::millisToExpiry).containsExactly(0L);
   }
 
   @Test

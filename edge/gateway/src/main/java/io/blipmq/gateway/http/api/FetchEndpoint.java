@@ -122,9 +122,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     }
     json = null;
     fetch.stopWaiting();
-    writeExpiries(whole.endArray());
-    whole.endObject();
-    Reply reply = new Reply(exchange, whole);
+    Reply reply = new Reply(whole.endArray());
     if (fetch.mustRecordLeases()) {
       fetch.afterLeasesRecorded(reply);
     } else {
@@ -144,13 +142,11 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   }
 
   /** Sends the answer even if the journal refuses the leases, so workers can drain a full disk. */
-  private static final class Reply extends Mailbox.Letter implements Completion {
-    private final Exchange exchange;
-    private final JsonWriter json;
+  private final class Reply extends Mailbox.Letter implements Completion {
+    private final JsonWriter body;
 
-    Reply(Exchange exchange, JsonWriter json) {
-      this.exchange = exchange;
-      this.json = json;
+    Reply(JsonWriter body) {
+      this.body = body;
     }
 
     @Override
@@ -160,7 +156,9 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
 
     @Override
     protected void read() {
-      exchange.answer(Response.json(HttpResponseStatus.OK, Unpooled.wrappedBuffer(json.view())));
+      writeExpiries(body);
+      body.endObject();
+      exchange.answer(Response.json(HttpResponseStatus.OK, Unpooled.wrappedBuffer(body.view())));
     }
   }
 
