@@ -1,7 +1,9 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.LibraryThreads;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.Relay;
+import io.blipmq.api.internal.Warnings;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -37,6 +39,7 @@ final class ExecutorTasks {
   private final Map<Long, Task> unfinished = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
   private final AtomicBoolean watching = new AtomicBoolean();
+  private final AtomicBoolean warned = new AtomicBoolean();
 
   /** The executor's own thread that finished a task last. */
   private volatile @Nullable Thread lastThread;
@@ -271,6 +274,14 @@ final class ExecutorTasks {
         last == null
             ? relay != null
             : (last.isVirtual() || last.isAlive()) && !ThreadActivity.isClosing(last);
+    if (!hasOtherThread && !warned.getAndSet(true)) {
+      Warnings.warn(
+          Listening.class,
+          "event=listener_close_waits thread="
+              + Printable.value(Thread.currentThread().getName())
+              + " reason=\"the executor has not started a queued call; on the executor's own"
+              + " thread, close may hang or return before that call, so use unsubscribe there\"");
+    }
     if (!hasOtherThread && hasNoWorkerLeft(last)) {
       return false;
     }

@@ -196,7 +196,8 @@ public final class Listening implements AutoCloseable {
    * leaves them queued only if the executor has terminated, or all its threads appear to be in this
    * method or in {@code System.exit}. Executors do not identify their threads, so before the first
    * call, a busy worker of any pool keeps it waiting. On the executor's own thread, prefer {@link
-   * #unsubscribe}.
+   * #unsubscribe}. After the five seconds, this method logs {@code listener_close_waits} unless it
+   * knows another thread that can run the calls.
    *
    * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
    * will be lost. Only a listener from {@link BlipMQ#subscribe(String, DeliveryListener)} closes

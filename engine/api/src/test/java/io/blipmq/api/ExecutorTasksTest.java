@@ -1,8 +1,11 @@
 package io.blipmq.api;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -136,6 +139,46 @@ final class ExecutorTasksTest {
 
     otherWork.complete(null);
     await().pollInSameThread().until(() -> uiThreadStopsWaiting(tasks));
+  }
+
+  private static String warningsOfTwoCloses(ExecutorTasks tasks) throws Exception {
+    PrintStream original = System.err;
+    var printed = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(printed, true, UTF_8));
+    try {
+      uiThreadStopsWaiting(tasks);
+      uiThreadStopsWaiting(tasks);
+    } finally {
+      System.setErr(original);
+    }
+    return printed.toString(UTF_8);
+  }
+
+  @Test
+  void aWaitThatMayNeverEndIsLoggedOnce() throws Exception {
+    var tasks = new ExecutorTasks(_ -> {});
+    queueBehindOtherWork(tasks);
+
+    assertThat(warningsOfTwoCloses(tasks))
+        .containsOnlyOnce("event=listener_close_waits thread=AWT-EventQueue-0 ")
+        .contains("unsubscribe");
+  }
+
+  @Test
+  void aCloseThatLeavesTheFirstCallQueuedIsLogged() throws Exception {
+    var tasks = new ExecutorTasks(_ -> {});
+    tasks.submit(() -> {}, refused::complete);
+
+    assertThat(warningsOfTwoCloses(tasks)).containsOnlyOnce("event=listener_close_waits");
+  }
+
+  @Test
+  void aWaitForAKnownWorkerIsNotLogged() throws Exception {
+    var tasks = new ExecutorTasks(pool);
+    tasks.submit(() -> {}, refused::complete);
+    queueBehindOtherWork(tasks);
+
+    assertThat(warningsOfTwoCloses(tasks)).doesNotContain("listener_close_waits");
   }
 
   @Test
