@@ -221,7 +221,7 @@ final class Execution {
 
   /** Stops a reader; a listener on a single thread from that thread, as a user interface does. */
   private void stop(int index) throws InterruptedException, ExecutionException {
-    awaited = "the end of a stopped reader";
+    awaited = "the call that stops a reader";
     Reader reader = readers.get(index);
     if (program.readers().get(index).pool() == Pool.SINGLE) {
       CompletableFuture.runAsync(reader.stop(), reader.executor()).get();
@@ -231,6 +231,7 @@ final class Execution {
         scope.check(ledger.running() == 0, "close returned during a call", ledger);
       }
     }
+    awaited = "the end of a stopped reader";
     reader.ended().get();
   }
 

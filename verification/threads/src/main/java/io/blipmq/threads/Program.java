@@ -106,6 +106,14 @@ record Program(Route route, List<Style> readers, Behavior behavior, Load load, L
     return readers.stream().anyMatch(style -> style.pool().breaks());
   }
 
+  /**
+   * Returns whether this program must run alone. It closes a listener on the executor's thread, and
+   * before the first call, {@code close} waits there while any pool in the JVM has a busy worker.
+   */
+  boolean dependsOnOtherPools() {
+    return readers.getFirst().way() == Way.LISTEN && readers.getFirst().pool() == Pool.SINGLE;
+  }
+
   /** A failed Flow subscriber and a dropped task keep their messages until the consumer closes. */
   boolean replacesConsumer() {
     return behavior.endsConsumer()

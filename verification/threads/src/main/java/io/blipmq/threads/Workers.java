@@ -13,6 +13,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.springframework.util.FileSystemUtils;
@@ -26,6 +29,7 @@ final class Workers {
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
   private final AtomicLong programs = new AtomicLong();
   private final AtomicLong messages = new AtomicLong();
+  private final ReadWriteLock isolation = new ReentrantReadWriteLock(true);
 
   /** Programs that run one after another on a new broker. */
   record Round(String name, List<Program> programs, boolean journaled) {}
@@ -89,11 +93,15 @@ final class Workers {
           virtual ? Thread.ofVirtual().factory() : Thread.ofPlatform().daemon().factory();
       programs.incrementAndGet();
       messages.addAndGet(program.load().total());
+      Lock lock = program.dependsOnOtherPools() ? isolation.writeLock() : isolation.readLock();
+      lock.lockInterruptibly();
       try {
         new Execution(program, site, "topic" + index, threads).run(PATIENCE);
       } catch (AssertionError e) {
         fail(name, e);
         return false;
+      } finally {
+        lock.unlock();
       }
     }
     return true;
