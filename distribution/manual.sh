@@ -33,6 +33,6 @@ copy() {
   fi
 }
 
-for start in README.md CHANGELOG.md LICENSE docs docs/decisions; do
+for start in README.md CHANGELOG.md LICENSE docs docs/decisions docs/internals; do
   copy "$start"
 done

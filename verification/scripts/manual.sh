@@ -7,7 +7,7 @@ repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 # pictures that works in the repository works there too
 expect_manual() {
   local page target
-  for page in "$repository"/{README.md,docs/*.md}; do
+  for page in "$repository"/{README.md,docs/*.md,docs/internals/*.md}; do
     page=${page#"$repository"/}
     [[ -s $1/$page ]] || fail "$1 lacks $page"
   done

@@ -21,7 +21,7 @@ HOST = "127.0.0.1"
 KEY = "soak-key-0123456789"
 PATIENCE = 90
 
-# Record types; see docs/journal-format.md.
+# Record types; see docs/internals/journal-format.md.
 PUBLISH, CHECKPOINT_BEGIN, CHECKPOINT_END = 1, 15, 16
 
 

@@ -77,7 +77,7 @@ class Mqtt(Peer):
 
 
 class Native(Peer):
-    """A client of the native protocol; see docs/protocol.md."""
+    """A client of the native protocol; see docs/internals/protocol.md."""
 
     def hello(self, version: int) -> None:
         self.send(0x01, struct.pack(">H", version))

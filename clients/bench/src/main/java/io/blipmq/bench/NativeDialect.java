@@ -23,7 +23,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Version 2 of the native protocol, with one message per frame. docs/protocol.md has the layouts.
+ * Version 2 of the native protocol, with one message per frame. docs/internals/protocol.md has the
+ * layouts.
  */
 final class NativeDialect extends Dialect {
   private static final PublishHeader PUBLISH =

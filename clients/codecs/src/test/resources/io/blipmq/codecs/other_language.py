@@ -1,4 +1,4 @@
-"""A program in another language, with nothing but what docs/codecs.md and docs/protocol.md say and
+"""A program in another language, with nothing but what docs/codecs.md and docs/internals/protocol.md say and
 what Python brings along: takes orders from a daemon in whatever format they come, raises their
 price by a cent for each it has taken, and sends each back in the same format, compressed.
 

@@ -27,8 +27,8 @@ import java.util.function.Consumer;
  * <p>Released clients refuse a frame with an unknown type or with a byte too many, so the broker's
  * frames must stay the same byte for byte. Only texts for people, the figures of statistics and
  * results, the texts and number of bookmarks, the time of a removal, and the grouping of deliveries
- * into frames may differ. The layouts are those of docs/protocol.md; today's codec is not used,
- * because it would change with the broker.
+ * into frames may differ. The layouts are those of docs/internals/protocol.md; today's codec is not
+ * used, because it would change with the broker.
  */
 final class Frames {
   private static final int NACK = 0x06;

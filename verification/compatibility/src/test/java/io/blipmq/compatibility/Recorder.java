@@ -154,7 +154,9 @@ final class Recorder {
     Facts.write(output.resolve(file), steps);
   }
 
-  /** A compacted segment has the version 2 after its magic; see docs/journal-format.md. */
+  /**
+   * A compacted segment has the version 2 after its magic; see docs/internals/journal-format.md.
+   */
   private static boolean isCompacted(Path segment) throws IOException {
     return Files.readAllBytes(segment)[Long.BYTES] == 2;
   }

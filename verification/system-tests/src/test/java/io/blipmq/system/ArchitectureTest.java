@@ -70,7 +70,9 @@ final class ArchitectureTest {
           "topics",
           "unsubscribe");
 
-  /** The packages of the engine, as in docs/how-it-works.md. The empty name is the root. */
+  /**
+   * The packages of the engine, as in docs/internals/how-it-works.md. The empty name is the root.
+   */
   private static final List<Set<String>> FLOORS =
       List.of(
           Set.of("embedded", "keyspace"),

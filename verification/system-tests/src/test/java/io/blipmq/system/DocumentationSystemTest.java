@@ -63,7 +63,7 @@ final class DocumentationSystemTest {
     Set<Path> pages = new LinkedHashSet<>();
     pages.add(ROOT.resolve("README.md"));
     pages.add(ROOT.resolve("docs/getting-started.md"));
-    try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
+    try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
       docs.filter(page -> page.toString().endsWith(".md"))
           .filter(page -> !page.endsWith("performance.md")) // takes hours, and machines of its own
           .sorted()

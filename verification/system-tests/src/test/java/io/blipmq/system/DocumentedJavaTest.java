@@ -25,7 +25,7 @@ final class DocumentedJavaTest {
   @TempDir private Path classes;
 
   static Stream<Path> pages() throws IOException {
-    try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
+    try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
       return Stream.concat(Stream.of(ROOT.resolve("README.md")), docs.sorted().toList().stream())
           .filter(page -> page.toString().endsWith(".md"))
           .filter(page -> !DocumentedJava.blocks(page).isEmpty());

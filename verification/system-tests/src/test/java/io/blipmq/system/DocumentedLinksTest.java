@@ -81,8 +81,9 @@ final class DocumentedLinksTest {
   @Test
   void theReadmeListsEveryPage() throws IOException {
     String readme = Files.readString(ROOT.resolve("README.md"));
-    try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
-      assertThat(docs.map(page -> "docs/" + page.getFileName()))
+    try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
+      assertThat(docs.map(page -> ROOT.relativize(page).toString()))
+          .filteredOn(page -> !page.startsWith("docs/decisions/"))
           .filteredOn(page -> page.endsWith(".md") && !readme.contains("(" + page + ")"))
           .isEmpty();
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * An error as it leaves the process: one line on standard error, and an exit code.
  *
  * @param exitCode see {@link ExitCode}
- * @param name the error's name in docs/protocol.md, or one of this command's own
+ * @param name the error's name in docs/internals/protocol.md, or one of this command's own
  * @param code the stable number of {@link io.blipmq.api.ErrorCode}, 0 where it has none
  * @param text one line: what happened, and what to do
  */

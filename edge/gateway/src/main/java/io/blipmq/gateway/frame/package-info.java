@@ -1,5 +1,5 @@
 /**
- * The native protocol, as docs/protocol.md describes it. One flat package; only {@link
+ * The native protocol, as docs/internals/protocol.md describes it. One flat package; only {@link
  * io.blipmq.gateway.frame.FrameProtocol} is seen from outside.
  *
  * <pre>

@@ -18,11 +18,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The tables of docs/mqtt-clauses.md and the tests say the same: a clause that a test names is in
- * its version's column with that test, and nothing else is.
+ * The tables of docs/internals/mqtt-clauses.md and the tests say the same: a clause that a test
+ * names is in its version's column with that test, and nothing else is.
  */
 final class ClausesTest {
-  private static final Path PAGE = Path.of("../../docs/mqtt-clauses.md");
+  private static final Path PAGE = Path.of("../../docs/internals/mqtt-clauses.md");
   private static final List<Path> TESTS =
       List.of(Path.of("src/test/java"), Path.of("../../verification/system-tests/src/test/java"));
 

@@ -16,7 +16,7 @@ import java.util.zip.CRC32;
  * at the first damage, and holds no record in memory. Not thread-safe.
  *
  * <p>It knows only the framing of records, so that a client can check a backup without the
- * journal's module. {@code docs/journal-format.md} specifies the bytes.
+ * journal's module. {@code docs/internals/journal-format.md} specifies the bytes.
  */
 public final class RecordCheck {
   private static final long MAGIC = 0x004C_4157_5049_4C42L;

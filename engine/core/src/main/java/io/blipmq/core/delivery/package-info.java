@@ -1,7 +1,7 @@
 /**
  * Delivers messages: subscriptions, their consumers, and every message from its first delivery
- * until it is settled. The state of a message does not leave this package; docs/how-it-works.md has
- * a drawing of the states.
+ * until it is settled. The state of a message does not leave this package;
+ * docs/internals/how-it-works.md has a drawing of the states.
  *
  * <pre>
  *   ConsumerState ─poll─▶ Dispatcher ─▶ Cursor ─▶ Backlog, PendingMessages ─▶ DeliveryAdmission

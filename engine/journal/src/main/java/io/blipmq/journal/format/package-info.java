@@ -1,6 +1,6 @@
 /**
- * The bytes of segments, indexes and records, as docs/journal-format.md describes them. Nothing
- * here touches a file. Every change needs a new fixture among the tests' old journals.
+ * The bytes of segments, indexes and records, as docs/internals/journal-format.md describes them.
+ * Nothing here touches a file. Every change needs a new fixture among the tests' old journals.
  *
  * <pre>
  *   SegmentDescriptor ▸ RecordDescriptor ▸ RecordEncoder, RecordDecoder ▸ StoredMessageDescriptor
