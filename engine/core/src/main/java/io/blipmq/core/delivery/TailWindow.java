@@ -5,6 +5,7 @@ import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.MemoryBudget;
+import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -87,8 +88,10 @@ final class TailWindow {
         || (!memory.isWithinShare(bytes) && !memberships.budget.isCrowded());
   }
 
+  /** Returns whether the next delivery at QoS 1 must wait. None does while memory is ample. */
   boolean isFull() {
-    return ((size >= MIN_SIZE && memberships.budget.areWindowsFull())
+    return memory.pressure() != MemoryPressure.NONE
+        && ((size >= MIN_SIZE && memberships.budget.areWindowsFull())
             || (size > 0 && memberships.budget.isExhausted())
             || !memory.isWithinShare(bytes))
         && memberships.budget.isCrowded();

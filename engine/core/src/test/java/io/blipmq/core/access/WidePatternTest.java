@@ -151,6 +151,17 @@ final class WidePatternTest {
     assertThat(session.poll()).hasSize(batch);
   }
 
+  @Test
+  void aCrowdCompletesItsBatchesWhileMemoryIsAmple() {
+    round(QoS.AT_MOST_ONCE, 0);
+    pages();
+    List<Engine.Reader> sessions =
+        Stream.generate(() -> engine.setReader("", "fleet/#")).limit(6).toList();
+    round(QoS.AT_LEAST_ONCE, 0);
+
+    assertThat(sessions).map(session -> session.poll().size()).containsOnly(VEHICLES);
+  }
+
   private static List<String> acknowledgeAll(Engine.Reader session) {
     List<String> texts = new ArrayList<>();
     for (List<Engine.Got> got = session.poll(); !got.isEmpty(); got = session.poll()) {

@@ -53,25 +53,38 @@ final class TailWindowTest extends TailFixture {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, true, 32", "true, false, 40", "false, true, 40"})
-  void aWindowIsLimitedOnlyIfThoseOfACrowdAreFull(boolean crowded, boolean full, int size) {
+  @CsvSource({
+    "true, true, true, 32",
+    "true, true, false, 40",
+    "true, false, true, 40",
+    "false, true, true, 40"
+  })
+  void aWindowIsLimitedOnlyIfThoseOfACrowdAreFullAndMemoryIsShort(
+      boolean crowded, boolean full, boolean isShort, int size) {
     open(crowded);
     publishToAll();
     tails.budget.countWindows(full ? LIMIT : 0);
+    memory.take(memory.bytesUntilShort() + (isShort ? 1 : -100_000));
 
     assertThat(session.poll()).hasSize(size);
   }
 
-  @Test
-  void aFullWindowGoesOnAfterAnAcknowledgementOrWhenOthersMakeRoom() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFullWindowGoesOnAfterAnAcknowledgementOrWhenOthersMakeRoom(boolean inWindows) {
     open(true);
     publishToAll();
     tails.budget.countWindows(LIMIT);
+    memory.take(memory.shortFromBytes());
     Got first = session.poll().getFirst();
 
     assertSignals(() -> session.ack(first));
     assertThat(session.poll()).hasSize(1);
-    tails.budget.countWindows(-LIMIT);
+    if (inWindows) {
+      tails.budget.countWindows(-LIMIT);
+    } else {
+      memory.release(memory.shortFromBytes());
+    }
     assertSignals(() -> pass(100));
     assertThat(session.poll()).hasSize(7);
   }
