@@ -65,7 +65,7 @@ final class DocumentationSystemTest {
     pages.add(ROOT.resolve("docs/getting-started.md"));
     try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
       docs.filter(page -> page.toString().endsWith(".md"))
-          .filter(page -> !page.endsWith("performance.md")) // takes hours, and machines of its own
+          .filter(page -> !page.endsWith("benchmarks.md")) // takes hours, and machines of its own
           .sorted()
           .forEach(pages::add);
     }

@@ -79,12 +79,13 @@ final class DocumentedLinksTest {
   }
 
   @Test
-  void theReadmeListsEveryPage() throws IOException {
-    String readme = Files.readString(ROOT.resolve("README.md"));
-    try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
-      assertThat(docs.map(page -> ROOT.relativize(page).toString()))
-          .filteredOn(page -> !page.startsWith("docs/decisions/"))
-          .filteredOn(page -> page.endsWith(".md") && !readme.contains("(" + page + ")"))
+  void theIndexListsEveryPage() throws IOException {
+    Path folder = ROOT.resolve("docs");
+    String index = Files.readString(folder.resolve("README.md"));
+    try (Stream<Path> docs = Files.walk(folder)) {
+      assertThat(docs.map(page -> folder.relativize(page).toString()))
+          .filteredOn(page -> !page.equals("README.md") && !page.startsWith("decisions/"))
+          .filteredOn(page -> page.endsWith(".md") && !index.contains("(" + page + ")"))
           .isEmpty();
     }
   }

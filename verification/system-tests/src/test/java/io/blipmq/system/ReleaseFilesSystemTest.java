@@ -76,6 +76,7 @@ final class ReleaseFilesSystemTest {
   @ValueSource(
       strings = {
         "../docs/install.md",
+        "../docs/internals/packaging.md",
         "examples/compose.yaml",
         "examples/kubernetes.yaml",
         "examples/kubernetes-cluster.yaml"

@@ -629,8 +629,9 @@ final class ConfigKeys {
           address(),
           new HostPort("", OptionalInt.empty()),
           "The address to which other nodes redirect clients while this node leads. It defaults to"
-              + " this node's host in `cluster.nodes`, with `server.port`. A port here also sets"
-              + " `server.port`, unless the same source, such as the file, sets both.");
+              + " this node's host in `cluster.nodes`, with `server.port`. If this address has a"
+              + " port, the node also listens on that port. To listen on another one, set"
+              + " `server.port` in the same [source](#sources), or use `advertise_port`.");
   static final ConfigKey<Integer> CLUSTER_ADVERTISE_PORT =
       key(
           "cluster.advertise_port",

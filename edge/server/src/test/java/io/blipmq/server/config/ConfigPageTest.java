@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -14,6 +17,10 @@ final class ConfigPageTest {
   private static final Path PAGE = Path.of("../../docs/configuration.md");
   private static final String BEGIN = "<!-- keys: written by ConfigPageTest -->\n";
   private static final String END = "<!-- end of keys -->\n";
+  private static final Map<Long, String> DURATIONS =
+      Map.of(1_000L, "s", 60_000L, "min", 3_600_000L, "h", 86_400_000L, "d");
+  private static final Map<Long, String> SIZES =
+      Map.of(1L << 10, "KiB", 1L << 20, "MiB", 1L << 30, "GiB");
 
   @Test
   void showsEveryKeyAsItIs() throws Exception {
@@ -49,16 +56,35 @@ final class ConfigPageTest {
     if (!expected.equals("true or false")) {
       text.append("- takes: ").append(expected.replace("\" or \"", "\", \"")).append('\n');
     }
-    text.append("- default: `").append(key.defaultText()).append("`\n");
+    text.append("- default: `").append(key.defaultText()).append('`');
+    text.append(defaultWithUnit(key)).append('\n');
     key.otherPaths().stream()
         .filter(path -> path.startsWith(key.table() + "."))
         .map(path -> path.substring(key.table().length() + 1))
         .forEach(name -> text.append("- also called: `").append(name).append("`\n"));
-    text.append("- environment: `").append(String.join("`, `", key.environmentNames())).append('`');
+    // The page says once how the main variable is named.
+    List<String> variables = new ArrayList<>(key.environmentNames());
+    variables.remove(key.environmentName());
     if (!key.flatName().isEmpty()) {
-      text.append(", `").append(key.shortEnvironmentName()).append("`\n");
-      text.append("- in a file without tables: `").append(key.flatName()).append('`');
+      variables.add(key.shortEnvironmentName());
     }
-    text.append('\n');
+    if (!variables.isEmpty()) {
+      text.append("- environment: also `").append(String.join("`, `", variables)).append("`\n");
+    }
+    if (!key.flatName().isEmpty()) {
+      text.append("- in a file without tables: `").append(key.flatName()).append("`\n");
+    }
+  }
+
+  /** Returns a duration or size in the largest unit that divides it, as in " (7d)", or nothing. */
+  private static String defaultWithUnit(ConfigKey<?> key) {
+    Map<Long, String> units =
+        key.name().endsWith("_ms") ? DURATIONS : key.name().contains("_bytes") ? SIZES : Map.of();
+    long value = units.isEmpty() ? 0 : Long.parseLong(key.defaultText());
+    return units.keySet().stream()
+        .filter(unit -> value > 0 && value % unit == 0)
+        .max(Long::compare)
+        .map(unit -> " (" + value / unit + units.get(unit) + ")")
+        .orElse("");
   }
 }
