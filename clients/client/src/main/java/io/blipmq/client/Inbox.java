@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
@@ -36,6 +37,9 @@ final class Inbox extends ReceiveQueue {
 
   /** The messages that listeners hold, and whether a new connection will deliver each again. */
   private final Map<Held, Boolean> handling = new ConcurrentHashMap<>(0);
+
+  /** Counts the lost connections, each of which may have taken deliveries out of the buffer. */
+  final AtomicLong rewinds = new AtomicLong();
 
   /** Whether to report at once when the application next starts on a delivery. */
   private volatile boolean tellNextStart = true;
@@ -537,6 +541,7 @@ final class Inbox extends ReceiveQueue {
 
   @GuardedBy("lock")
   private List<Delivery> resumeBefore(List<Delivery> discarded) {
+    rewinds.incrementAndGet();
     for (Delivery delivery : discarded) {
       resumeAt = resumeAt < 0 ? delivery.offset() : Math.min(resumeAt, delivery.offset());
     }

@@ -246,6 +246,16 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   }
 
   @Override
+  public boolean buffers(Predicate<Delivery> matching) {
+    return inbox.buffers(matching);
+  }
+
+  @Override
+  public long rewinds() {
+    return inbox.rewinds.get();
+  }
+
+  @Override
   public boolean hasEnded() {
     return inbox.hasEnded();
   }

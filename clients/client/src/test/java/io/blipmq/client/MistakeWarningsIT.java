@@ -9,7 +9,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -30,12 +32,14 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +85,45 @@ final class MistakeWarningsIT {
         .map(ILoggingEvent::getFormattedMessage)
         .filter(line -> line.startsWith("event=" + event + " "))
         .toList();
+  }
+
+  /** Publishes 300 messages to a listener that stops itself in its second call. */
+  private static void stopWithBacklog(BlipMQ bus, QoS qos, boolean closes)
+      throws InterruptedException {
+    var own = new CompletableFuture<Listening>();
+    Listening news =
+        bus.subscribe(
+            "news/#",
+            story -> {
+              Runnable stop = closes ? own.join()::close : own.join()::unsubscribe;
+              if (story.text().equals("2")) {
+                stop.run();
+              }
+            });
+    for (int i = 1; i <= 300; i++) {
+      bus.publish("news/sport", Message.builder(String.valueOf(i)).qos(qos).build());
+    }
+    own.complete(news);
+    news.ended().join();
+  }
+
+  @ParameterizedTest
+  @EnumSource(QoS.class)
+  void closingAnEmbeddedListenerWarnsOnceOfItsBacklog(QoS qos) throws InterruptedException {
+    stopWithBacklog(embedded, qos, false);
+    stopWithBacklog(client, qos, true);
+    try (Listening news = embedded.subscribe("news/#", _ -> {})) {
+      embedded.publish("news/sport", Message.builder("2:1").qos(qos).build());
+      assertThat(news.drain(LONG)).isTrue();
+    }
+    assertThat(warnings("backlog_discarded")).isEmpty();
+
+    stopWithBacklog(embedded, qos, true);
+    stopWithBacklog(embedded, qos, true);
+    assertThat(warnings("backlog_discarded"))
+        .singleElement()
+        .asString()
+        .contains("topic=news/# ", "with 298 messages left", "drain");
   }
 
   private void enqueue(String topic, int jobs) throws InterruptedException {

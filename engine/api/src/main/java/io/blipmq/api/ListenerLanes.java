@@ -3,10 +3,13 @@ package io.blipmq.api;
 import io.blipmq.api.internal.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +26,10 @@ final class ListenerLanes {
 
   @GuardedBy("this")
   private final Map<Name, Lane> busy = new HashMap<>();
+
+  /** The running delivery of each lane, including the lanes without a name. */
+  @GuardedBy("this")
+  private final Set<Delivery> heads = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
   /**
    * Both counts change under the lock. The intake reads them without it, so handlers do not wait.
@@ -88,6 +95,7 @@ final class ListenerLanes {
       if (name != null) {
         busy.computeIfAbsent(name, absent -> new Lane()).begin(delivery);
       }
+      heads.add(delivery);
       running++;
       return true;
     }
@@ -107,6 +115,7 @@ final class ListenerLanes {
 
   /** Returns the delivery that runs after a finished one, or frees its lane. */
   synchronized @Nullable Delivery next(Delivery finished) {
+    heads.remove(finished);
     Name name = name(finished);
     Lane lane = busy.get(name);
     if (lane == null || lane.behind.isEmpty()) {
@@ -116,7 +125,15 @@ final class ListenerLanes {
     }
     waiting--;
     lane.begin(lane.behind.getFirst());
+    heads.add(lane.behind.getFirst());
     return lane.behind.remove();
+  }
+
+  /** Returns the running and the waiting deliveries. */
+  synchronized List<Delivery> all() {
+    List<Delivery> all = new ArrayList<>(heads);
+    busy.values().forEach(lane -> all.addAll(lane.behind));
+    return all;
   }
 
   synchronized boolean isExtended(Delivery first) {

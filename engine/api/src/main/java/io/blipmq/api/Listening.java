@@ -3,6 +3,7 @@ package io.blipmq.api;
 import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.RefusedWaits;
 import io.blipmq.api.internal.Warnings;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 // style: its three intakes share the rules for a call and for the end
@@ -59,6 +61,7 @@ public final class Listening implements AutoCloseable {
   private final ExecutorTasks tasks;
   private final ListenerLanes lanes;
   private final Intake intake;
+  private final Drainer drainer;
   private final @Nullable WorkTracker<Delivery> tracker;
   private final @Nullable RetainedRetries retained;
 
@@ -104,6 +107,7 @@ public final class Listening implements AutoCloseable {
       this.intake =
           inTurn && NEW_THREADS.equals(executor) ? new ThreadPerCallIntake() : new Intake();
     }
+    this.drainer = new Drainer(intake, tracker);
     this.retained =
         consumer.options().hasRetained() ? new RetainedRetries(consumer, intake::pull) : null;
   }
@@ -170,6 +174,35 @@ public final class Listening implements AutoCloseable {
   }
 
   /**
+   * Waits until this listener has finished its backlog: the subscription has none of the messages
+   * left that were visible when this method began, and this listener's calls for them have
+   * returned. The listener keeps running. Wait for your asynchronous publishes first.
+   *
+   * <p>A message that awaits a retry is still left, as is one that another member of the group has
+   * not settled. A dropped message or a dead letter is not. This method does not wait for
+   * {@linkplain #awaitRetained retained values}, for delayed messages that are not due, or for the
+   * QoS 0 calls of other listeners. With your own implementation of {@link Consumer}, whose buffer
+   * it cannot see, it also waits until the listener runs out of messages.
+   *
+   * @param timeout the longest wait, even if the broker is unreachable. It must leave time to ask
+   *     the broker, so zero always returns false.
+   * @return true if the backlog is finished; false if the timeout elapses or the listener ends
+   *     first
+   * @throws IllegalStateException if called from this listener's handler, or on a broker's thread
+   */
+  public boolean drain(Duration timeout) throws InterruptedException {
+    if (LibraryThreads.isBrokerThread()) {
+      throw RefusedWaits.refusal();
+    }
+    if (intake.needsCurrentThread()) {
+      throw new IllegalStateException(
+          "a handler cannot drain its own listener, because it would wait for itself;"
+              + " call drain on another thread");
+    }
+    return drainer.drain(timeout, () -> intake.isStopped() || active.get() == 0);
+  }
+
+  /**
    * Stops this listener and closes its consumer, without waiting. Any thread may call it, such as
    * the event thread of a user interface, or the handler. Calling it again has no effect.
    *
@@ -201,7 +234,8 @@ public final class Listening implements AutoCloseable {
    *
    * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
    * will be lost. Only a listener from {@link BlipMQ#subscribe(String, DeliveryListener)} closes
-   * its consumer itself, after its last call.
+   * its consumer itself, after its last call. That discards its backlog, and an embedded broker
+   * then logs {@code backlog_discarded}. To finish the backlog, call {@link #drain} first.
    */
   @Override
   public void close() {
@@ -242,6 +276,16 @@ public final class Listening implements AutoCloseable {
 
     boolean isWorking() {
       return tasks.isWorking();
+    }
+
+    @Override
+    boolean holds(Predicate<Delivery> matching) {
+      return super.holds(matching) || handedOn().stream().anyMatch(matching);
+    }
+
+    /** Returns the unfinished deliveries that {@link #begin} has left to other threads. */
+    List<Delivery> handedOn() {
+      return lanes.all();
     }
 
     @Override
@@ -353,6 +397,13 @@ public final class Listening implements AutoCloseable {
     /** The thread of the running call. Others may see a stale value. */
     private @Nullable Thread calling;
 
+    private volatile List<Delivery> running = List.of();
+
+    @Override
+    List<Delivery> handedOn() {
+      return running;
+    }
+
     @Override
     boolean isWorking() {
       return ThreadActivity.isWorking(calling);
@@ -371,6 +422,7 @@ public final class Listening implements AutoCloseable {
     @Override
     void begin(Delivery delivery) {
       active.incrementAndGet();
+      running = List.of(delivery);
       try {
         NEW_THREADS.execute(() -> run(delivery));
       } catch (RuntimeException | Error e) {
@@ -386,6 +438,7 @@ public final class Listening implements AutoCloseable {
       } catch (RuntimeException | Error e) {
         giveBack(List.of(delivery), e);
       }
+      running = List.of();
       leave();
       pull();
     }
@@ -399,6 +452,9 @@ public final class Listening implements AutoCloseable {
     try {
       declare(Duration.ZERO, -options.concurrency());
       if (ownsConsumer) {
+        if (tracker != null && !unsubscribed) {
+          tracker.warnOfBacklog();
+        }
         consumer.close();
       }
     } finally {

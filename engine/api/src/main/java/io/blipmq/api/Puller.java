@@ -1,8 +1,12 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.WorkTracker;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,13 +33,22 @@ abstract class Puller {
   final Consumer consumer;
   private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
   private volatile boolean stopped;
-  private @Nullable CompletableFuture<Delivery> asked;
+  private volatile @Nullable CompletableFuture<Delivery> asked;
   private long runBeganNanos = System.nanoTime();
   private int runLength;
   private boolean over;
 
   /** The thread that is in the loop. Others only compare it with themselves. */
   private @Nullable Thread looping;
+
+  /**
+   * Odd from the start of a receive until its delivery is {@link #current}. Release stores are
+   * enough: a thread that misses the delivery in the consumer has taken the consumer's lock since.
+   */
+  private final AtomicLong receives = new AtomicLong();
+
+  /** The argument of the running call of {@link #got}. */
+  private final AtomicReference<@Nullable Delivery> current = new AtomicReference<>();
 
   Puller(Consumer consumer) {
     this.consumer = consumer;
@@ -93,6 +106,29 @@ abstract class Puller {
     return Thread.currentThread().equals(looping);
   }
 
+  /** Returns whether it has a matching delivery that is not finished. Any thread. */
+  boolean holds(Predicate<Delivery> matching) {
+    Delivery delivery = current.get();
+    return delivery != null && matching.test(delivery);
+  }
+
+  /** Returns whether it has asked for a delivery, and the consumer has none. Any thread. */
+  final boolean isWaiting() {
+    CompletableFuture<Delivery> next = asked;
+    return next instanceof WorkTracker.Receiver receiver
+        ? receiver.isWaiting()
+        : next != null && !next.isDone();
+  }
+
+  /**
+   * Returns a condition that is true once {@link #holds} knows of every delivery that has left the
+   * consumer so far. Any thread.
+   */
+  final BooleanSupplier receiveBarrier() {
+    long seen = receives.get();
+    return () -> seen % 2 == 0 || receives.get() != seen || isWaiting();
+  }
+
   final void loop() {
     assert state.get() != State.IDLE : "only the thread that was scheduled may run the loop";
     do {
@@ -140,7 +176,7 @@ abstract class Puller {
       asked = null;
       beginRun();
       if (!canceled) {
-        got(next.join());
+        received(next.join());
       }
     }
     if (stopped) {
@@ -150,18 +186,26 @@ abstract class Puller {
   }
 
   private void ask() {
+    receives.setRelease(receives.getPlain() | 1);
     Delivery direct = stopped ? null : takeDirectly();
     if (direct != null) {
-      got(direct);
+      received(direct);
     } else if (!stopped) {
       CompletableFuture<Delivery> next = consumer.receiveAsync();
       if (next.isDone()) {
-        got(next.join());
+        received(next.join());
       } else {
         asked = next;
         var ignored = next.whenComplete((delivery, failure) -> pull());
       }
     }
+  }
+
+  private void received(Delivery delivery) {
+    current.setRelease(delivery);
+    receives.setRelease(receives.getPlain() + 1);
+    got(delivery);
+    current.setRelease(null);
   }
 
   private void end(@Nullable Throwable reason) {

@@ -140,6 +140,11 @@ class RecordingConsumer implements Consumer {
     }
 
     @Override
+    public boolean buffers(Predicate<Delivery> matching) {
+      return queue.buffers(matching);
+    }
+
+    @Override
     public void addConcurrency(int deliveries) {
       concurrency.addAndGet(deliveries);
     }

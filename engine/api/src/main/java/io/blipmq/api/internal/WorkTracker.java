@@ -3,6 +3,7 @@ package io.blipmq.api.internal;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,12 @@ public interface WorkTracker<D> {
    * #restart} or with the consumer.
    */
   Duration UNTIL_STARTED = Duration.ofDays(30);
+
+  /** Implemented by a consumer's future, which gets its delivery some time before it completes. */
+  interface Receiver {
+    /** Returns whether the consumer has not chosen its result yet. */
+    boolean isWaiting();
+  }
 
   /**
    * Extends the deadline of each delivery that the application has taken, for at most this long and
@@ -37,6 +44,17 @@ public interface WorkTracker<D> {
    * set of retained values. Its actions run under the consumer's lock.
    */
   CompletableFuture<Void> retainedTaken();
+
+  /** Returns whether a matching delivery waits for a receiver. The predicate runs under a lock. */
+  boolean buffers(Predicate<D> matching);
+
+  /** Returns how often a lost connection has returned buffered deliveries to the subscription. */
+  default long rewinds() {
+    return 0;
+  }
+
+  /** Warns if closing this consumer now would discard messages of an embedded broker. */
+  default void warnOfBacklog() {}
 
   /** Returns whether the consumer has been closed, or has ended for another reason. */
   default boolean hasEnded() {

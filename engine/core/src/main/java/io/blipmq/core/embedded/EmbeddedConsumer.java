@@ -12,6 +12,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.GuardedBy;
+import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.internal.subscriber.ReceiveQueue;
 import io.blipmq.api.internal.subscriber.RetainedTopics;
@@ -589,6 +590,23 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public List<Position> positions() {
     return consumer.positions();
+  }
+
+  @Override
+  public void warnOfBacklog() {
+    // The lag includes the prefetched messages at QoS 1.
+    long left =
+        hasEnded() ? 0 : consumer.subscription().lag() + countBuffered(one -> !needsSettling(one));
+    if (left > 0) {
+      String reason =
+          "the listener was closed with "
+              + Plural.plain(left, "message")
+              + " left; call drain first to handle the backlog, or unsubscribe to discard it"
+              + " silently";
+      broker
+          .mistakes()
+          .warn("event=backlog_discarded", consumer.subscription().pattern(), "", reason);
+    }
   }
 
   @Override

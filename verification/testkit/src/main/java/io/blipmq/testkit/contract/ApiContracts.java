@@ -33,6 +33,14 @@ public abstract class ApiContracts {
   }
 
   @Nested
+  final class Drains extends DrainContract {
+    @Override
+    protected BlipMQ open() {
+      return ApiContracts.this.open();
+    }
+  }
+
+  @Nested
   final class Subscribers extends SubscriberContract {
     @Override
     protected BlipMQ open() {

@@ -51,7 +51,9 @@ public final class GapReporter {
             ? "the current retained values are delivered again, so a copy of them catches up by"
                 + " itself; SubscribeOptions.withGapListener"
                 + " replaces this warning"
-            : "use a group, or handle gaps with SubscribeOptions.withGapListener";
+            : "use a group on a broker with a journal, make publishers wait for a slow reader with"
+                + " SubscribeOptions.withOverflow(OverflowPolicy.BLOCK), or handle gaps with"
+                + " SubscribeOptions.withGapListener";
     this.minuteLater = minuteLater;
     this.warnings = warnings;
   }

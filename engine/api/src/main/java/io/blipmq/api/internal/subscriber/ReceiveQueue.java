@@ -9,6 +9,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Plural;
+import io.blipmq.api.internal.WorkTracker;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -188,6 +189,28 @@ public abstract class ReceiveQueue {
   /** Returns a future that completes, under the lock, when a receiver reaches that place. */
   public final CompletableFuture<Void> retainedTaken() {
     return retainedTaken;
+  }
+
+  /** Returns whether a matching delivery is in the buffer. */
+  public final boolean buffers(Predicate<Delivery> matching) {
+    return countBuffered(matching) > 0;
+  }
+
+  protected final long countBuffered(Predicate<Delivery> matching) {
+    lock.lock();
+    try {
+      return buffer.stream().filter(entry -> !isGap(entry) && matching.test(entry)).count();
+    } finally {
+      lock.unlock();
+      serveElsewhere();
+    }
+  }
+
+  /** Leaves the marked work to another thread, because a future's callback may run for long. */
+  private void serveElsewhere() {
+    if (marked) {
+      LibraryThreads.dispatch(this::serve);
+    }
   }
 
   /** Returns the check for a program that never acknowledges. */
@@ -530,9 +553,20 @@ public abstract class ReceiveQueue {
   }
 
   /** A future that leaves the queue before a cancellation or a timeout can complete it. */
-  private final class Pending extends CompletableFuture<Delivery> {
+  private final class Pending extends CompletableFuture<Delivery> implements WorkTracker.Receiver {
     /** Written under the lock before the future leaves the queue, and read only after that. */
     private @Nullable Delivery paired;
+
+    @Override
+    public boolean isWaiting() {
+      lock.lock();
+      try {
+        return futures.contains(this);
+      } finally {
+        lock.unlock();
+        serveElsewhere();
+      }
+    }
 
     void deliver() {
       if (paired != null) {

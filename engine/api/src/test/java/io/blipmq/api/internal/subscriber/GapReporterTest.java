@@ -65,7 +65,8 @@ final class GapReporterTest {
     reporter(SubscribeOptions.unnamed().withRetained()).report(Gap.certain("purged"));
 
     assertThat(warnings).hasSize(2).allMatch(line -> line.startsWith("event=subscriber_gap "));
-    assertThat(warnings.get(0)).contains("use a group");
+    assertThat(warnings.get(0))
+        .contains("use a group on a broker with a journal", "withOverflow(OverflowPolicy.BLOCK)");
     assertThat(warnings.get(1))
         .contains("the current retained values are delivered again", "withGapListener")
         .doesNotContain("group");

@@ -19,7 +19,7 @@ public final class ManualQueue extends ReceiveQueue {
   final Queue<Runnable> duringFetch = new ConcurrentLinkedQueue<>();
   final Queue<Integer> futureCounts = new ConcurrentLinkedQueue<>();
   final Semaphore waits = new Semaphore(0);
-  volatile Executor completions = Runnable::run;
+  public volatile Executor completions = Runnable::run;
   volatile BlipException sourceEnd;
   volatile boolean upToDate = true;
 

@@ -1,0 +1,134 @@
+package io.blipmq.api;
+
+import io.blipmq.api.internal.LibraryThreads;
+import io.blipmq.api.internal.WorkTracker;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements {@link Listening#drain} for one listener. Thread-safe.
+ *
+ * <p>A subscription commits a QoS 0 message when it delivers it. So a drain notes the ends of the
+ * partitions, and then waits until the messages before them have left each of these places in turn:
+ * the subscription, the consumer's buffer, the receive in progress, and the listener's calls.
+ *
+ * <p>Calls to a stalled broker have no timeout, so another thread makes them. That thread is never
+ * interrupted, because an embedded broker may run callbacks on it.
+ */
+final class Drainer {
+  private static final long MIN_PAUSE_NANOS = 1_000_000;
+  private static final long MAX_PAUSE_NANOS = 50_000_000;
+
+  /** Asking for many positions is expensive, so each one lengthens the pause. */
+  private static final long PAUSE_NANOS_PER_POSITION = 10_000;
+
+  private final Puller intake;
+  private final @Nullable WorkTracker<Delivery> tracker;
+
+  /** Lets only one thread wait for a stalled broker, however many drains have timed out. */
+  private final Semaphore looking = new Semaphore(1);
+
+  private record Partition(String topic, int number) {}
+
+  Drainer(Puller intake, @Nullable WorkTracker<Delivery> tracker) {
+    this.intake = intake;
+    this.tracker = tracker;
+  }
+
+  boolean drain(Duration timeout, BooleanSupplier listenerEnded) throws InterruptedException {
+    long beganNanos = System.nanoTime();
+    long timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
+    var backlog = new Backlog();
+    LibraryThreads.dispatch(backlog.finished);
+    try {
+      for (long leftNanos = timeoutNanos; leftNanos > 0 && !listenerEnded.getAsBoolean(); ) {
+        try {
+          return backlog.finished.get(Math.min(leftNanos, MAX_PAUSE_NANOS), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException notYet) {
+          leftNanos = timeoutNanos - (System.nanoTime() - beganNanos);
+        }
+      }
+      return false;
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    } finally {
+      backlog.finished.cancel(false);
+    }
+  }
+
+  /** The messages that one drain waits for. Only the thread that runs its task uses the rest. */
+  private final class Backlog {
+    final FutureTask<Boolean> finished = new FutureTask<>(this::awaitFinish);
+    private final Map<Partition, Long> ends = new HashMap<>();
+    private boolean noted;
+
+    private boolean awaitFinish() throws InterruptedException {
+      return await(this::hasLeftConsumer)
+          && await(intake.receiveBarrier())
+          && await(() -> !intake.holds(this::contains))
+          // A listener that is ending may have skipped calls.
+          && !intake.isStopped()
+          && (tracker == null || !tracker.hasEnded());
+    }
+
+    private boolean hasLeftConsumer() {
+      if (tracker == null) {
+        return isCommitted() && intake.isWaiting();
+      }
+      long rewinds = tracker.rewinds();
+      return isCommitted() && !tracker.buffers(this::contains) && tracker.rewinds() == rewinds;
+    }
+
+    private boolean isCommitted() {
+      List<Position> positions;
+      try {
+        positions = intake.consumer.positions();
+      } catch (BlipException lostOrEnded) {
+        // The client reconnects, or the listener ends too.
+        return false;
+      }
+      if (!noted) {
+        positions.forEach(at -> ends.put(new Partition(at.topic(), at.partition()), at.end()));
+        noted = true;
+      }
+      // A topic that has been created again, or has lost messages, can end before the noted end.
+      return positions.stream()
+          .allMatch(at -> at.committed() >= Math.min(at.end(), end(at.topic(), at.partition())));
+    }
+
+    private boolean contains(Delivery one) {
+      return !one.isRetained() && one.offset() < end(one.topic(), one.partition());
+    }
+
+    private long end(String topic, int partition) {
+      return ends.getOrDefault(new Partition(topic, partition), 0L);
+    }
+
+    /** Polls a condition; returns false if the caller has stopped waiting. */
+    private boolean await(BooleanSupplier condition) throws InterruptedException {
+      for (long nanos = MIN_PAUSE_NANOS; !finished.isDone(); nanos += MIN_PAUSE_NANOS) {
+        if (looking.tryAcquire(MAX_PAUSE_NANOS, TimeUnit.NANOSECONDS)) {
+          try {
+            if (condition.getAsBoolean()) {
+              return true;
+            }
+          } finally {
+            looking.release();
+          }
+          TimeUnit.NANOSECONDS.sleep(
+              Math.min(nanos, MAX_PAUSE_NANOS) + ends.size() * PAUSE_NANOS_PER_POSITION);
+        }
+      }
+      return false;
+    }
+  }
+}
