@@ -5,12 +5,14 @@ page=docs/edges.md
 snippet $page 'name = "edges"' >source.toml
 snippet $page 'mirror = true' >edge.toml
 snippet $page 'listen edges' >haproxy.cfg
-start_command=$(snippet $page 'blipmq start --config')
+start_commands=$(snippet $page 'blipmq start --config')
 token_command=$(snippet $page BALANCER)
 
 spawn source nsenter --net=/run/netns/n1 env BLIPMQ_ALLOWED_API_KEYS=root blipmq start --config source.toml --addr 0.0.0.0
 for i in 5 6; do
-  spawn "edge$i" nsenter "--net=/run/netns/n$i" sh -c "exec $start_command"
+  mkdir "edge$i"
+  cp edge.toml "edge$i"
+  spawn "edge$i" nsenter "--net=/run/netns/n$i" sh -ec "cd edge$i; ${start_commands/blipmq start/exec blipmq start}"
   edge_pids[i]=$!
 done
 

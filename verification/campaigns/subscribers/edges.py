@@ -172,6 +172,8 @@ class Run:
     def kill(self, broker: BrokerProcess) -> None:
         broker.stop(kill=True)
         self.await_news()
+        if broker in self.edges:
+            shutil.rmtree(broker.folder / "wal")
         broker.launch()
         broker.await_ready()
         self.await_news()

@@ -44,6 +44,7 @@ final class MqttWire implements AutoCloseable {
   private final DataOutputStream body = new DataOutputStream(bytes);
   private final List<Message> inbox = new ArrayList<>();
   private int lastId;
+  private String key = "";
 
   /** Exchanges of QoS 1 and 2 that are not complete, in both directions. */
   private int open;
@@ -67,13 +68,19 @@ final class MqttWire implements AutoCloseable {
     return client;
   }
 
+  /** Makes {@link #connect} send an API key as the user name. */
+  MqttWire withKey(String apiKey) {
+    key = apiKey;
+    return this;
+  }
+
   /** In 3.1.1 a session lasts unless it is clean, whatever {@code lasting} says. */
   MqttWire connect(String id, boolean clean, boolean lasting, @Nullable Message will)
       throws IOException {
     body.writeUTF("MQTT");
     body.write(five ? 5 : 4);
     int willFlags = will == null ? 0 : 4 | will.qos() << 3 | (will.retain() ? 0x20 : 0);
-    body.write((clean ? 2 : 0) | willFlags);
+    body.write((clean ? 2 : 0) | willFlags | (key.isEmpty() ? 0 : 0x80));
     body.writeShort(0);
     // A session expiry interval of an hour.
     properties(lasting ? "1100000e10" : "");
@@ -82,6 +89,9 @@ final class MqttWire implements AutoCloseable {
       properties("");
       body.writeUTF(will.topic());
       body.writeUTF(will.payload());
+    }
+    if (!key.isEmpty()) {
+      body.writeUTF(key);
     }
     return gather(CONNECT, 0);
   }

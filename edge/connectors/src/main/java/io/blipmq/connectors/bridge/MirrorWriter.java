@@ -52,8 +52,9 @@ final class MirrorWriter {
   private static final int MAX_BRIDGES = 16;
 
   private static final String MAKE_ROOM =
-      "Give this broker more room, or limit what it keeps with queues.evict_unread_topics,"
-          + " queues.subscriber_capacity, mqtt.max_queued_messages and mqtt.max_session_expiry_ms.";
+      "Give this broker more room: a journal (wal.enabled, wal.max_bytes) for backlogs, or more"
+          + " heap. queues.evict_unread_topics and mqtt.max_session_expiry_ms limit what it keeps"
+          + " for clients that have left.";
   private static final String RAISE_LIMITS =
       "Correct the message at its source, or give this broker limits as high as the source's.";
 
