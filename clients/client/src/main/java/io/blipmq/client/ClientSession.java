@@ -72,6 +72,7 @@ final class ClientSession implements ConnectionListener {
   private boolean up;
   private boolean everUp;
   private boolean closing;
+  private int handshakeTimeouts;
   private long upSinceNanos;
   private long downSinceNanos;
   private Runnable cancelHandshakeTimer = () -> {};
@@ -215,8 +216,7 @@ final class ClientSession implements ConnectionListener {
         new Dialer.Outcome() {
           @Override
           public void connected(Channel channel) {
-            // A host that accepted the connection gets more time, because a new leader is busy.
-            greet(channel, Math.min(maxNanos, 3 * dialer.attemptNanos(maxNanos)));
+            greet(channel, maxNanos);
           }
 
           @Override
@@ -231,7 +231,7 @@ final class ClientSession implements ConnectionListener {
         });
   }
 
-  private void greet(Channel channel, long timeoutNanos) {
+  private void greet(Channel channel, long maxNanos) {
     if (ended != null) {
       var ignored = channel.close();
       return;
@@ -246,9 +246,7 @@ final class ClientSession implements ConnectionListener {
             dialer,
             dialer.hasOthers() ? config.withOtherHosts() : single);
     connection = fresh;
-    cancelHandshakeTimer =
-        timing.after(
-            loop, timeoutNanos, () -> fresh.close("timed out waiting for a response to HELLO"));
+    limitHandshake(fresh, maxNanos);
     fresh.open();
     relayFallback.reached(dialer.host());
     if (relayFallback.isActive()) {
@@ -270,8 +268,36 @@ final class ClientSession implements ConnectionListener {
         });
   }
 
+  /**
+   * With several hosts, one that does not answer HELLO is left after three seconds, because it may
+   * be frozen. It may also be a busy leader, so each timeout makes the next attempt wait longer. A
+   * host that has answered gets more time in later rounds.
+   */
+  private void limitHandshake(Connection fresh, long maxNanos) {
+    long patienceNanos = Duration.ofSeconds(1 + (2L << Math.min(handshakeTimeouts, 8))).toNanos();
+    long helloNanos = dialer.hasOthers() ? Math.min(maxNanos, patienceNanos) : maxNanos;
+    long extraNanos = Math.min(maxNanos, 3 * dialer.attemptNanos(maxNanos)) - helloNanos;
+    Runnable giveUp =
+        () -> {
+          handshakeTimeouts++;
+          fresh.close("timed out waiting for a response to HELLO");
+        };
+    cancelHandshakeTimer =
+        after(
+            helloNanos,
+            () -> {
+              if (fresh.isWelcomed() && extraNanos > 0) {
+                cancelHandshakeTimer = after(extraNanos, giveUp);
+              } else {
+                giveUp.run();
+              }
+            });
+  }
+
   private void restore(Connection fresh, ServerFrame.Welcome welcome) {
     cancelHandshakeTimer.run();
+    handshakeTimeouts = 0;
+    fresh.startHeartbeat();
     up = true;
     everUp = true;
     upSinceNanos = timing.nanoTime();

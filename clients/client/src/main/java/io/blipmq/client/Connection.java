@@ -66,11 +66,21 @@ final class Connection extends ChannelInboundHandlerAdapter {
     heartbeat = new Heartbeat(this, channel, upload, timing, dialer, config);
   }
 
-  /** Starts reading and the heartbeat. */
+  /** Starts reading. */
   void open() {
     channel.pipeline().addLast(this);
-    heartbeat.start();
+    heartbeat.connected();
     channel.config().setAutoRead(true);
+  }
+
+  /** Returns whether the broker has answered HELLO. */
+  boolean isWelcomed() {
+    return welcomed;
+  }
+
+  /** Starts watching for silence, once the handshake is complete. */
+  void startHeartbeat() {
+    heartbeat.start();
   }
 
   /** Sends a request. The handler gets the response, or a failure if the connection is lost. */

@@ -59,12 +59,16 @@ final class Heartbeat {
     graceNanos = config.pingTimeout().toNanos();
   }
 
-  void start() {
+  void connected() {
     upload.begin(
         channel,
         unansweredNanos < idleNanos,
         timing.nanoTime() + 2 * (unansweredNanos + graceNanos));
     received();
+  }
+
+  /** Starts the timer after the handshake, because a broker refuses a PING before the login. */
+  void start() {
     checkAfter(idleNanos);
   }
 

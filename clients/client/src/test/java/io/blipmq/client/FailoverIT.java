@@ -307,4 +307,67 @@ final class FailoverIT {
       }
     }
   }
+
+  private static CompletableFuture<BlipMQ> connectWithKey(
+      ScriptedPeer first, ScriptedPeer second, ManualTiming timing) {
+    var options =
+        ConnectOptions.to(first.address() + "," + second.address())
+            .withApiKey("secret")
+            .withConnectTimeout(Duration.ofMinutes(1));
+    return inBackground(
+        () -> RemoteBroker.connect(options, ClientConfig.defaults().withTiming(timing)));
+  }
+
+  private static void staySilent(PeerConnection peer, ManualTiming timing, int seconds) {
+    peer.expect(ClientFrame.Hello.class);
+    timing.advance(Duration.ofSeconds(seconds));
+    peer.expectEnd();
+  }
+
+  /** Fails if a PING comes before the key, which a broker would log as a bad login. */
+  private static void admitSlowly(PeerConnection peer, ManualTiming timing, Duration eachStep) {
+    peer.expect(ClientFrame.Hello.class);
+    timing.advance(eachStep);
+    peer.answer(new ServerFrame.Welcome(2, true, true, 1 << 10, 1 << 20, "busy"));
+    peer.expect(ClientFrame.Auth.class);
+    timing.advance(eachStep);
+    peer.answer(new ServerFrame.Ok(0));
+  }
+
+  private static void passBackoff(PeerConnection last, ManualTiming timing) {
+    last.expectEnd();
+    Awaitility.await().until(() -> timing.hasTimerWithin(Duration.ofMillis(500)));
+    timing.advance(Duration.ofMillis(500));
+  }
+
+  @Test
+  void entersABusyLeaderWithMorePatienceAndNoPingBeforeItsKey() {
+    var timing = new ManualTiming();
+    try (ScriptedPeer leader = ScriptedPeer.open();
+        ScriptedPeer follower = ScriptedPeer.open()) {
+      var connecting = connectWithKey(leader, follower, timing);
+      for (int seconds : List.of(3, 5)) {
+        staySilent(leader.accept(), timing, seconds);
+        passBackoff(refuse(follower.accept(), leader.address()), timing);
+      }
+      admitSlowly(leader.accept(), timing, Duration.ofSeconds(4));
+      connecting.join().close();
+    }
+  }
+
+  @Test
+  void leavesAFrozenHostAfterThreeSecondsEvenLateInAnElection() {
+    var timing = new ManualTiming();
+    try (ScriptedPeer frozen = ScriptedPeer.open();
+        ScriptedPeer leader = ScriptedPeer.open()) {
+      var connecting = connectWithKey(frozen, leader, timing);
+      for (int round = 0; round < 2; round++) {
+        refuse(frozen.accept(), "no node leads");
+        passBackoff(refuse(leader.accept(), "no node leads"), timing);
+      }
+      staySilent(frozen.accept(), timing, 3);
+      admitSlowly(leader.accept(), timing, Duration.ofSeconds(4));
+      connecting.join().close();
+    }
+  }
 }

@@ -57,6 +57,10 @@ final class ManualTiming implements Timing {
     return tasks.stream().anyMatch(task -> task.dueNanos() == nowNanos + delay.toNanos());
   }
 
+  synchronized boolean hasTimerWithin(Duration delay) {
+    return tasks.stream().anyMatch(task -> task.dueNanos() <= nowNanos + delay.toNanos());
+  }
+
   /** How many timers are set. */
   synchronized int pending() {
     return tasks.size();
