@@ -24,6 +24,7 @@ import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.gateway.relay.Claim;
 import io.blipmq.gateway.relay.RelayEntrance;
 import io.blipmq.gateway.relay.RelayTls;
+import io.blipmq.gateway.relay.SilentRelays;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -74,6 +75,7 @@ public final class Gateway implements AutoCloseable {
   private final GatewayServices services;
   private final EventLoops loops;
   private final Connections connections;
+  final SilentRelays silentRelays;
   private final List<Channel> listeners = new ArrayList<>();
   private final List<InetSocketAddress> addresses = new ArrayList<>();
   private final List<ConnectionInitializer> entrances = new ArrayList<>();
@@ -93,6 +95,7 @@ public final class Gateway implements AutoCloseable {
     this.services = services;
     this.loops = transport.loops(config.eventLoops());
     this.connections = services.connections();
+    this.silentRelays = new SilentRelays(connections);
   }
 
   /**

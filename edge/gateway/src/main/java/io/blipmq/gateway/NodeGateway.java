@@ -187,6 +187,17 @@ public final class NodeGateway implements AutoCloseable {
     return gateway != null;
   }
 
+  /**
+   * Notes which other members have answered a health check, so that a leader can close the relayed
+   * connections of a vanished node. One thread calls this, once a second.
+   */
+  public void nodesChecked(Set<String> answering, Set<String> silent) {
+    Gateway gateway = leading;
+    if (gateway != null) {
+      gateway.silentRelays.check(answering, silent);
+    }
+  }
+
   private boolean isNode(InetAddress peer, List<String> hosts) {
     if (!nodeAddresses.contains(peer) && hosts.stream().anyMatch(host -> resolves(host, peer))) {
       nodeAddresses.add(peer);

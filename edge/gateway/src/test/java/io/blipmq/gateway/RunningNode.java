@@ -18,6 +18,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -120,6 +121,13 @@ final class RunningNode implements AutoCloseable {
   RunningNode withoutKnownNodes() {
     nodeHosts = List.of();
     return this;
+  }
+
+  /** Reports that many health checks with the same result. */
+  void checked(int times, Set<String> answering, Set<String> silent) {
+    for (int i = 0; i < times; i++) {
+      ports.nodesChecked(answering, silent);
+    }
   }
 
   void forgetLeader() {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -170,6 +171,11 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     ClusterNode current = node;
     List<Member> members = current == null ? config.members() : current.standing().members();
     return ports.relayed(socket, members.stream().map(Member::host).toList());
+  }
+
+  @Override
+  public void nodesChecked(Set<String> answering, Set<String> silent) {
+    ports.nodesChecked(answering, silent);
   }
 
   /** The broker of one period of leadership. */

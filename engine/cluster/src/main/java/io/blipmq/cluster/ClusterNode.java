@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -111,6 +112,12 @@ public final class ClusterNode implements AutoCloseable {
     default boolean relayed(SocketChannel socket) {
       return false;
     }
+
+    /**
+     * Reports which other members have answered since the previous health check. Called once a
+     * second by one thread, which must not be blocked.
+     */
+    default void nodesChecked(Set<String> answering, Set<String> silent) {}
   }
 
   /** An engine and the connections of its clients. */
@@ -449,6 +456,7 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   private void checkHealth() {
+    supervision.reportAnswers(lives);
     Participation now = participation;
     ClusterLog current = monitor.locked(() -> log);
     if (now != null

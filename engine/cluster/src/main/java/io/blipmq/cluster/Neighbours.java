@@ -5,9 +5,11 @@ import io.blipmq.cluster.Standing.Role;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -39,6 +41,10 @@ final class Neighbours {
   private final Map<String, Introduction> lastAnswers = new HashMap<>();
 
   private final ArrayDeque<Commit> recent = new ArrayDeque<>();
+  private Round round = new Round(new HashSet<>(), new HashSet<>());
+
+  /** The nodes that have answered any question in a period, and those that were asked in vain. */
+  record Round(Set<String> answering, Set<String> silent) {}
 
   /** An answer, the figures derived from it, and the times of the question and the answer. */
   private record Seen(
@@ -58,6 +64,8 @@ final class Neighbours {
     synchronized (this) {
       seen.keySet().retainAll(members);
       lastAnswers.keySet().retainAll(members);
+      round.silent().addAll(members);
+      round.silent().remove(self);
       if (now.role() == Role.LEADER) {
         committed(now.committed().index());
       }
@@ -98,8 +106,17 @@ final class Neighbours {
             Duration.ofMillis(answer.wallMillis() - nearest),
             answer.freeBytes(),
             answer.caughtUp() && required().map(index -> answer.applied() >= index).orElse(true));
+    round.answering().add(node);
     lastAnswers.put(node, answer);
     seen.put(node, new Seen(answer, stats, askedNanos, threads.nanos()));
+  }
+
+  /** Returns the round since the previous call, and begins the next. */
+  synchronized Round endRound() {
+    Round ended = round;
+    round = new Round(new HashSet<>(), new HashSet<>());
+    ended.silent().removeAll(ended.answering());
+    return ended;
   }
 
   /** Marks a node as silent, unless it has answered a later question in the meantime. */

@@ -102,6 +102,12 @@ final class Supervision {
     return now.role() == Role.CLOSED;
   }
 
+  /** Reports who has answered since the previous health check. Call it before the next one. */
+  void reportAnswers(ClusterNode.Lives lives) {
+    Neighbours.Round round = neighbours.endRound();
+    lives.nodesChecked(round.answering(), round.silent());
+  }
+
   private static long bytesIn(Path folder) {
     try (Stream<Path> files = Files.walk(folder)) {
       return files.mapToLong(file -> file.toFile().length()).sum();

@@ -16,7 +16,8 @@
  * <p>The follower terminates the client's TLS, detects its protocol, and opens one connection to
  * the leader for it. No byte of the client is sent before READY, so the follower can try one leader
  * after another without a request being handled twice. Both channels of a client share one event
- * loop. {@link io.blipmq.gateway.relay.Relays} polls for the leader on its own thread.
+ * loop. {@link io.blipmq.gateway.relay.Relays} polls for the leader on its own thread. On the
+ * leader, {@link io.blipmq.gateway.relay.SilentRelays} closes the connections of a vanished node.
  */
 @NullMarked
 package io.blipmq.gateway.relay;
