@@ -193,14 +193,15 @@ public abstract class BacklogPosition {
     if (backlog != null && backlog.shelvedArrival != UNREADABLE) {
       return backlog.shelvedArrival;
     }
+    long visible;
     do {
-      long visible = partition.visible();
+      visible = partition.visible();
       boolean there = cursor.position < visible && before(visible);
       commit();
       if (there) {
         return walker.arrival();
       }
-    } while (awaitMore());
+    } while (awaitMore() && partition.visible() > visible);
     return UNREADABLE;
   }
 

@@ -113,7 +113,7 @@ public final class Cursor extends PartitionReader
   /** Whether the cursor stands in for a tail, and ends once it has caught up. */
   boolean temporary;
 
-  /** Whether a tail has taken over, so that the partition's last calls must do nothing. */
+  /** Whether a tail has taken over. */
   boolean returned;
 
   Cursor(Subscription subscription, Partition partition, int id, ReadPosition readPosition) {
@@ -523,6 +523,14 @@ public final class Cursor extends PartitionReader
     return keepsSettled ? settled().floor() : position;
   }
 
+  /**
+   * Returns whether it reads no more. Other threads may still call it, and those calls must do
+   * nothing: its chunk and its reader of the log may be gone.
+   */
+  boolean hasEnded() {
+    return forgotten;
+  }
+
   /** Forgets all unsettled messages, and releases their memory. */
   void forget() {
     visit(ignored -> {
@@ -640,7 +648,7 @@ public final class Cursor extends PartitionReader
   @Override
   protected void purged() {
     subscription.lock.run(() -> {
-      if (!returned) {
+      if (!hasEnded()) {
         new RangeSettlement(this).passOverPurged();
       }
     });

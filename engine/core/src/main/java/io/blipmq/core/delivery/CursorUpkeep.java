@@ -15,7 +15,7 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
   }
 
   void run(MemoryPressure pressure) {
-    if (cursor.returned) {
+    if (cursor.hasEnded()) {
       return;
     }
     if (cursor.temporary) {

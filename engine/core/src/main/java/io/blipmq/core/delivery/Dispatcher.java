@@ -320,6 +320,9 @@ final class Dispatcher extends Timeout {
    * wakes it. Every change to a cursor's position or messages must end here.
    */
   void checkReady(Cursor cursor) {
+    if (cursor.hasEnded()) {
+      return;
+    }
     cursor.taken().readDeferred();
     if (merge != null) {
       merge.checkReady(cursor);

@@ -51,6 +51,12 @@ public final class MemoryReclaimer implements Reclaimer {
 
   private static final int MIN_BACKLOGS = 256;
 
+  /**
+   * A publisher gives up after this many passes, because other threads can undo each one. It is
+   * three times what the surveys need to cover as many cursors as the memory can hold.
+   */
+  private static final int MAX_PASSES = 128;
+
   /** The bytes that a pass frees, as a fraction of the limit. */
   private static final int PASS_DIVISOR = 32;
 
@@ -214,6 +220,7 @@ public final class MemoryReclaimer implements Reclaimer {
       }
       current = null;
       long work = 0;
+      int passes = 0;
       boolean more;
       do {
         // One eviction may let other messages go, which the survey has found to be needed.
@@ -224,7 +231,7 @@ public final class MemoryReclaimer implements Reclaimer {
         }
         finish(pass);
         more = pass.hasLeftBacklogs() || totalFreedBytes() - before > budget.reserveBytes();
-      } while (more && budget.usedBytes() > fits);
+      } while (more && budget.usedBytes() > fits && ++passes < MAX_PASSES);
       pausedBytes = budget.usedBytes() > fits ? budget.usedBytes() + budget.reserveBytes() / 4 : -1;
       pausedUntilNanos =
           services.nanos() + Math.min(MAX_PAUSE_NANOS, work / WORK_PER_PAUSE * PAUSE_NANOS);

@@ -161,7 +161,7 @@ final class Backpressure {
   boolean awaitsQos0(Chunk first, long position, long nowNanos) {
     for (Chunk chunk = first;
         chunk != null && chunk.droppableBefore < chain.droppable();
-        chunk = chunk.next) {
+        chunk = chunk.next()) {
       if (hasUnexpiredQos0(chunk, position, nowNanos)) {
         return true;
       }

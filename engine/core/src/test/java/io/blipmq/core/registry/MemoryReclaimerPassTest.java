@@ -13,10 +13,12 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryFixture;
 import io.blipmq.core.MemoryLog;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.registry.MemoryReclaimer.Step;
 import io.blipmq.core.topic.StateBudget;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -328,5 +330,48 @@ final class MemoryReclaimerPassTest extends MemoryFixture {
     assertThat(holders()).containsExactly(Kind.OFFLINE_SESSION);
     makeRoomAt(LIMIT, 50_000);
     assertThat(holders()).isEmpty();
+  }
+
+  @Test
+  void aPublisherStopsMakingRoomThatOthersKeepTaking() throws InterruptedException {
+    publish("t/0", 1, 500_000, QOS1);
+    var publisher = new OvertakenPublisher();
+    publisher.start();
+    publisher.join();
+    assertThat(publisher.refills).isEqualTo(128);
+  }
+
+  /** Makes room, and fills the memory again after each eviction, as other threads may. */
+  private final class OvertakenPublisher extends Thread implements Blocking.OnlyThread {
+    int refills;
+
+    @Override
+    public void run() {
+      makeRoomAt(LIMIT, 50_000);
+    }
+
+    @Override
+    public void reached(Enum<?> path) {
+      if (path == MemoryReclaimer.Stage.HISTORY && ++refills < 200) {
+        fillTo(LIMIT / 2);
+        publish("t/" + refills, 1, 500_000, QOS0);
+        fillTo(LIMIT);
+      }
+    }
+
+    @Override
+    public void complete(Future<?> future) {
+      engine.settle();
+    }
+
+    @Override
+    public void later(Runnable task) {
+      throw new AssertionError("no background work is expected");
+    }
+
+    @Override
+    public void survived(Throwable failure) {
+      throw new AssertionError(failure);
+    }
   }
 }
