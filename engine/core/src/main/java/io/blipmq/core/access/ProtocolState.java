@@ -99,7 +99,8 @@ public final class ProtocolState {
 
   /**
    * Drops the oldest messages of a queue as in {@link #deleteQueue}, from each partition in
-   * proportion. Never drops in-flight messages.
+   * proportion. Each partition keeps its newest message if the limit has room for all of those.
+   * Never drops in-flight messages.
    *
    * @return the number of dropped messages
    */
@@ -107,13 +108,18 @@ public final class ProtocolState {
     requireOwnQueue(pattern, name);
     long dropped = 0;
     try (ConsumerState consumer = attach(pattern, name)) {
-      List<Position> positions = consumer.positions();
-      double share =
-          Math.min(1, (double) maxMessages / positions.stream().mapToLong(Position::lag).sum());
-      long before = 0;
+      List<Position> positions =
+          consumer.positions().stream().filter(one -> one.lag() > 0).toList();
+      long newest = positions.size() <= maxMessages ? 1 : 0;
+      long allOlder = positions.stream().mapToLong(one -> one.lag() - newest).sum();
+      double room = (double) Math.min(allOlder, maxMessages - newest * positions.size());
+      long older = 0;
+      long olderKept = 0;
       for (Position each : positions) {
-        long kept = (long) ((before + each.lag()) * share) - (long) (before * share);
-        before += each.lag();
+        older += each.lag() - newest;
+        long share = (long) (older * room / Math.max(1, allOlder)) - olderKept;
+        olderKept += share;
+        long kept = newest + share;
         long first = each.end() - kept;
         if (first > each.next()) {
           consumer.settle(new Settlement.Commit(each.topic(), each.partition(), first), "");
