@@ -15,6 +15,7 @@ import io.blipmq.core.MemoryLog;
 import io.blipmq.core.delivery.Disposition;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -273,5 +274,50 @@ final class BrokerFindingsTest {
     log.failWith(new BlipException.StorageFailed("damage (lost: a; b); restore (or accept) it"));
     assertThat(only(engine).why()).isEqualTo("Damage (lost: a; b).");
     assertThat(only(engine).remedy()).isEqualTo("Restore (or accept) it.");
+  }
+
+  private static void publishReadings(Engine engine, int count) {
+    Message[] readings =
+        Stream.generate(() -> Message.of("m")).limit(count).toArray(Message[]::new);
+    engine.publish("fleet/1", readings).confirmed();
+  }
+
+  @Test
+  void aSessionIsNamedOnceItHasBeenAbsentForAMinuteWithTenThousandMessages() {
+    Engine engine = Engine.journaled();
+    engine.setReader("recorder", "fleet/#").close();
+    publishReadings(engine, 9_999);
+    engine.advance(Duration.ofMinutes(1));
+    assertThat(findings(engine)).isEmpty();
+
+    publishReadings(engine, 1);
+    Finding found = only(engine);
+    assertThat(found.code()).isEqualTo("session-backlog");
+    assertThat(found.severity()).isEqualTo(Severity.WARNING);
+    assertThat(found.title()).isEqualTo("MQTT session recorder is offline with a large backlog");
+    assertThat(found.why()).contains("1 minute", "10,000 messages");
+
+    var returned = engine.setReader("recorder");
+    assertThat(findings(engine)).isEmpty();
+    returned.close();
+    engine.advance(Duration.ofSeconds(59));
+    assertThat(findings(engine)).isEmpty();
+  }
+
+  @Test
+  void onlyTheTenAbsentSessionsWithMostMessagesAreNamed() {
+    Engine engine = Engine.journaled();
+    for (int i = 0; i < 12; i++) {
+      engine.setReader("s" + i, "fleet/#", "own/" + i).close();
+      for (int n = 0; n < i; n++) {
+        engine.publish("own/" + i, "m");
+      }
+    }
+    publishReadings(engine, 10_000);
+    engine.advance(Duration.ofMinutes(1));
+
+    assertThat(findings(engine))
+        .map(one -> one.title().split(" ", -1)[2])
+        .containsExactly("s11", "s10", "s9", "s8", "s7", "s6", "s5", "s4", "s3", "s2");
   }
 }
