@@ -50,6 +50,7 @@ final class ResumableSubscription extends PushSubscription implements Subscriber
             this,
             broker -> {
               subscriber = broker.follow(patterns, frame.options(), after, this::ready);
+              subscriber.needCompleteBookmarks();
               return subscriber.consumer();
             });
     if (frame.resumes() && after.isEmpty()) {

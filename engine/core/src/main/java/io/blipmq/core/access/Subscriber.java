@@ -386,6 +386,11 @@ public final class Subscriber {
         : Optional.of(state.bookmark(epoch.getAsLong()).text());
   }
 
+  /** See {@link SubscriberState#needCompleteBookmarks}. */
+  public void needCompleteBookmarks() {
+    state.needCompleteBookmarks();
+  }
+
   /** See {@link SubscriberState#bookmarkLags}. */
   public boolean bookmarkLags() {
     return state.bookmarkLags();

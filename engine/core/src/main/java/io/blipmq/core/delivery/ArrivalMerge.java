@@ -57,6 +57,9 @@ final class ArrivalMerge {
   /** No memory-only message up to this number waits in {@code unconfirmed}; 0 if unknown. */
   private long clearThrough;
 
+  /** Messages with a higher number do not overtake. */
+  long overtakesThrough = ArrivalClock.NONE;
+
   /** Whether no consumer has polled since the dispatcher's timer was set. */
   boolean ignored;
 
@@ -296,7 +299,8 @@ final class ArrivalMerge {
       return false;
     }
     Head first = heads.first();
-    return first.readable && (first.mayOvertake || first.arrival <= bound(unconfirmed));
+    boolean mayOvertake = first.mayOvertake && first.arrival <= overtakesThrough;
+    return first.readable && (mayOvertake || first.arrival <= bound(unconfirmed));
   }
 
   /** Whether every cursor has delivered all that is stored. */

@@ -53,6 +53,9 @@ public final class SubscriberState {
   private boolean scanOwed;
   private boolean marksLag;
 
+  /** Null unless the subscriber {@linkplain #needCompleteBookmarks needs complete bookmarks}. */
+  private @Nullable UnmarkedDeliveries unmarked;
+
   /** Whether a value was cleared without a message since the last scan began. */
   private volatile boolean rescanDue;
 
@@ -105,6 +108,9 @@ public final class SubscriberState {
           start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
       resumption = null;
       marksLag = false;
+      if (unmarked != null) {
+        unmarked.clear();
+      }
       passed = Mark.START;
       if (live) {
         long through = finishedThrough(false);
@@ -193,8 +199,12 @@ public final class SubscriberState {
       try {
         int taken =
             max > 0 ? subscription.consumers.pollLocked(consumer.poller, relay, max, lingers) : 0;
-        if (keepsMarks && !ordered && subscription.cursors().size() <= MAX_CURSORS_TO_SCAN) {
-          advance();
+        if (hasUnmarked()
+            || (keepsMarks && !ordered && subscription.cursors().size() <= MAX_CURSORS_TO_SCAN)) {
+          moveMark();
+        }
+        if (unmarked != null) {
+          unmarked.polled(finished.max(passed));
         }
         if (gaps.hasHolesToJudge() && finishedThrough(true) >= finished.number()) {
           gaps.judgeHoles();
@@ -260,6 +270,8 @@ public final class SubscriberState {
         finished = finished.max(mark);
       } else if (merge.overtakesOnlyJournaled(mark.number())) {
         passed = passed.max(mark);
+      } else if (unmarked != null) {
+        unmarked.add(mark);
       }
     }
 
@@ -306,26 +318,44 @@ public final class SubscriberState {
     return new Bookmark(epoch, finished, passed, unfinished, scanOwed || rescanDue);
   }
 
+  /** Notes, before the first poll, that the caller withholds a bookmark that lags. */
+  public void needCompleteBookmarks() {
+    unmarked = new UnmarkedDeliveries(subscription.dispatcher);
+  }
+
   /**
    * Returns whether the bookmark lies before messages that the sink has got. A backlog that drops
-   * new messages keeps the old ones without their arrival numbers, so they move no mark.
+   * new messages keeps the old ones without their arrival numbers, so they move no mark. Neither do
+   * the {@link UnmarkedDeliveries}.
    */
   public boolean bookmarkLags() {
-    return marksLag;
+    return marksLag || hasUnmarked();
+  }
+
+  private boolean hasUnmarked() {
+    return unmarked != null && unmarked.anyAfter(finished.max(passed));
   }
 
   /** Moves the bookmark up to the next message that the subscriber may get. */
   public void advance() {
     subscription.lock.run(() -> {
-      long through = finishedThrough(false);
-      if (through >= finished.number()) {
-        gaps.judgeHoles();
-      }
-      if (through >= Math.max(1, lastOld(replay)) && !gaps.hasUntold() && consumer.ended == null) {
-        finished = finished.max(Mark.through(through));
-        marksLag = false;
+      moveMark();
+      if (unmarked != null) {
+        // The journal may have stalled during a pause.
+        unmarked.endPause();
       }
     });
+  }
+
+  private void moveMark() {
+    long through = finishedThrough(false);
+    if (through >= finished.number()) {
+      gaps.judgeHoles();
+    }
+    if (through >= Math.max(1, lastOld(replay)) && !gaps.hasUntold() && consumer.ended == null) {
+      finished = finished.max(Mark.through(through));
+      marksLag = false;
+    }
   }
 
   /** See {@link ArrivalMerge#finishedThrough}. */

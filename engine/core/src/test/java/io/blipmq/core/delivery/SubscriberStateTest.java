@@ -211,4 +211,61 @@ final class SubscriberStateTest implements DeliverySink {
     assertThat(poll(1)).containsExactly("GAP", "0");
     assertThat(finished()).isEqualTo(start);
   }
+
+  @Test
+  void theBookmarkLagsUntilItCoversAMessageThatOvertookOneAtQos0() {
+    subscribeToMixedTopics();
+    engine.send("o/a", Message.of("1"));
+    engine.send("o/a", qos0("2"));
+    engine.send("o/b", qos0("3"));
+    assertThat(poll(9)).containsExactly("3");
+    state.advance();
+    assertThat(state.bookmarkLags()).isTrue();
+
+    engine.settle();
+    assertThat(poll(1)).containsExactly("1");
+    assertThat(state.bookmarkLags()).isTrue();
+    assertThat(poll(1)).containsExactly("2");
+    assertThat(state.bookmarkLags()).isFalse();
+    assertThat(finished()).isEqualTo(clock.last());
+  }
+
+  @ParameterizedTest(name = "the journal stalls: {0}")
+  @ValueSource(booleans = {false, true})
+  void overtakingPausesIfItKeepsTheBookmarkFromCatchingUp(boolean stalls) {
+    subscribeToMixedTopics();
+    for (int i = 0; i < 256; i++) {
+      engine.settle();
+      engine.send("o/a", Message.of("1"));
+      engine.send("o/a", qos0("2"));
+      engine.send("o/b", qos0("3"));
+      assertThat(poll(9)).endsWith("3");
+      assertThat(poll(9)).isEmpty();
+      assertThat(state.bookmarkLags()).isTrue();
+    }
+    engine.send("o/a", Message.of("4"));
+    engine.send("o/a", qos0("5"));
+    engine.send("o/b", qos0("6"));
+    assertThat(poll(9)).isEmpty();
+
+    if (stalls) {
+      state.advance();
+    } else {
+      engine.log.answer();
+      reader.signals = 0;
+      assertThat(state.poll(this, _ -> {}, 9, false)).isEqualTo(2);
+    }
+
+    assertThat(state.bookmarkLags()).isEqualTo(stalls);
+    assertThat(reader.signals).isOne();
+    assertThat(poll(9)).containsExactly("6");
+  }
+
+  private void subscribeToMixedTopics() {
+    engine.publish("o/a", "0");
+    engine.publish("o/b", "0");
+    subscribe(unnamed().withPrefetch(10_000));
+    state.needCompleteBookmarks();
+    engine.settle();
+  }
 }

@@ -1,0 +1,67 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.core.delivery.Bookmark.Mark;
+import io.blipmq.core.topic.ArrivalClock;
+
+/**
+ * The deliveries that no mark covers yet, because they overtook a memory-only message. Guarded by
+ * the subscription's lock.
+ *
+ * <p>Under steady traffic there may always be such a delivery, so a client that takes only complete
+ * bookmarks would never get one. Overtaking therefore pauses now and then, until the journal has
+ * confirmed the overtaken messages.
+ */
+final class UnmarkedDeliveries {
+  /** How often the marks may move without catching up. They move only while the journal works. */
+  private static final int MAX_MOVES = 256;
+
+  private final Dispatcher dispatcher;
+  private Mark last = Mark.START;
+  private Mark covered = Mark.START;
+  private int moves;
+
+  UnmarkedDeliveries(Dispatcher dispatcher) {
+    this.dispatcher = dispatcher;
+  }
+
+  void add(Mark delivery) {
+    last = last.max(delivery);
+  }
+
+  boolean anyAfter(Mark mark) {
+    return last.isAfter(mark);
+  }
+
+  /** Notes up to where the marks cover memory-only messages after a poll. */
+  void polled(Mark now) {
+    if (!anyAfter(now)) {
+      endPause();
+      moves = 0;
+    } else if (now.isAfter(covered) && ++moves == MAX_MOVES) {
+      overtakeThrough(last.number());
+    }
+    covered = now;
+  }
+
+  /** Lets messages overtake again, if that is paused. */
+  void endPause() {
+    if (moves >= MAX_MOVES) {
+      moves = 0;
+      overtakeThrough(ArrivalClock.NONE);
+    }
+  }
+
+  /** Forgets the deliveries, because the subscriber starts somewhere else. */
+  void clear() {
+    last = Mark.START;
+    polled(Mark.START);
+  }
+
+  private void overtakeThrough(long number) {
+    ArrivalMerge merge = dispatcher.merge();
+    if (merge != null) {
+      merge.overtakesThrough = number;
+      dispatcher.checkTails();
+    }
+  }
+}
