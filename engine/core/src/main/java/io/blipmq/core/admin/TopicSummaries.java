@@ -3,41 +3,74 @@ package io.blipmq.core.admin;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.delivery.tail.Tail;
+import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.IndexingReader;
 import io.blipmq.core.topic.TopicEntry;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Summarizes topics without any work for a pair of a topic and a caught-up member of a tail. It
- * asks each member once where it is not caught up, so use it for one answer. One thread.
+ * Summarizes topics without any work for a pair of a topic and a caught-up member of a tail. Each
+ * answer asks every member once for its lags, and builds statistics only for the pairs that it
+ * lists. Any thread.
  */
 public final class TopicSummaries {
   private final Registry registry;
   private final TopicListing listing;
-  private final Map<BrokerTopic, List<Subscription>> busy = new HashMap<>();
 
-  public TopicSummaries(Registry registry) {
-    this.registry = registry;
-    this.listing = new TopicListing(registry);
-    for (Subscription one : registry.subscriptions().all()) {
-      for (BrokerTopic topic : new SubscriptionReport(one).busyTopicsOfMember()) {
-        busy.computeIfAbsent(topic, ignored -> new ArrayList<>(1)).add(one);
+  private record Pair(BrokerTopic topic, Subscription member, long figure) {}
+
+  /** The pairs with the highest figures; of equal ones, those whose topics come first by name. */
+  private static final class Highest {
+    private static final Comparator<Pair> ORDER =
+        (a, b) ->
+            a.figure != b.figure
+                ? Long.compare(a.figure, b.figure)
+                : b.topic.name().compareTo(a.topic.name());
+
+    final Queue<Pair> pairs = new PriorityQueue<>(ORDER);
+    private final int most;
+
+    Highest(int most) {
+      this.most = most;
+    }
+
+    void offer(Pair pair) {
+      boolean enters =
+          pairs.size() < most || (most > 0 && ORDER.compare(pair, pairs.element()) > 0);
+      if (enters && !pair.topic.name().startsWith(TopicRegistry.SYSTEM)) {
+        pairs.add(pair);
+        if (pairs.size() > most) {
+          pairs.remove();
+        }
       }
     }
   }
 
+  public TopicSummaries(Registry registry) {
+    this.registry = registry;
+    this.listing = new TopicListing(registry);
+  }
+
   /**
    * Lazily returns all topics but the dormant ones, sorted by name. The first topics have all their
-   * subscriptions, until they have {@code minRows} together.
+   * subscriptions, until they have {@code minRows} together. The others leave out the members of
+   * tails that are not among the {@code minRows} highest by lag, pinned bytes or losses.
    */
   public Iterable<TopicSummary> awake(int minRows) {
+    Map<BrokerTopic, List<Subscription>> members = highest(minRows);
     return () -> {
       long[] rows = {0};
       return listing
@@ -45,7 +78,7 @@ public final class TopicSummaries {
           .filter(BrokerTopic.class::isInstance)
           .map(topic -> {
             TopicSummary summary =
-                rows[0] < minRows ? new TopicSummary(listing.stats(topic), 0) : of(topic);
+                rows[0] < minRows ? new TopicSummary(listing.stats(topic), 0) : of(topic, members);
             rows[0] += summary.subscriptions();
             return summary;
           })
@@ -53,26 +86,65 @@ public final class TopicSummaries {
     };
   }
 
+  private Map<BrokerTopic, List<Subscription>> highest(int most) {
+    Set<Integer> pinned =
+        registry.services().pins().get().stream()
+            .map(LogNeeds.Pin::topic)
+            .collect(Collectors.toSet());
+    var byLag = new Highest(most);
+    var byPins = new Highest(most);
+    List<Pair> chosen = new ArrayList<>();
+    for (Subscription one : registry.subscriptions().all()) {
+      var report = new SubscriptionReport(one);
+      Set<BrokerTopic> alwaysListed =
+          report.visitLagsOfMember((topic, lag) -> {
+            byLag.offer(new Pair(topic, one, lag));
+            if (!pinned.isEmpty() && pinned.contains(topic.id())) {
+              byPins.offer(new Pair(topic, one, report.pinnedBytes(topic)));
+            }
+          });
+      alwaysListed.forEach(topic -> chosen.add(new Pair(topic, one, 0)));
+    }
+    chosen.addAll(byLag.pairs);
+    chosen.addAll(byPins.pairs);
+    return chosen.stream()
+        .collect(
+            Collectors.groupingBy(
+                Pair::topic, Collectors.mapping(Pair::member, Collectors.toList())));
+  }
+
   /** Returns the first topics with a prefix that contain a text and come after a name. */
   public List<TopicSummary> page(String prefix, String text, String after, int most) {
-    return listing
-        .entries(prefix, after)
-        .filter(topic -> topic.name().contains(text))
-        .limit(most)
-        .map(this::of)
-        .toList();
+    return withAllLags(
+        listing.entries(prefix, after).filter(topic -> topic.name().contains(text)).limit(most));
   }
 
   /** Returns the topics with a prefix that have the highest rates. */
   public List<TopicSummary> busiest(String prefix, int most) {
-    return listing.busiest(prefix, most).map(this::of).toList();
+    return withAllLags(listing.busiest(prefix, most));
   }
 
-  private TopicSummary of(TopicEntry entry) {
+  private List<TopicSummary> withAllLags(Stream<? extends TopicEntry> entries) {
+    List<? extends TopicEntry> topics = entries.toList();
+    Map<TopicEntry, List<Subscription>> members = new HashMap<>();
+    topics.forEach(topic -> members.put(topic, new ArrayList<>(0)));
+    for (Subscription one : registry.subscriptions().all()) {
+      new SubscriptionReport(one)
+          .visitLagsOfMember((topic, lag) -> {
+            List<Subscription> behind = members.get(topic);
+            if (behind != null) {
+              behind.add(one);
+            }
+          });
+    }
+    return topics.stream().map(topic -> of(topic, members)).toList();
+  }
+
+  private TopicSummary of(TopicEntry entry, Map<? extends TopicEntry, List<Subscription>> members) {
     if (!(entry instanceof BrokerTopic topic)) {
       return new TopicSummary(listing.stats(entry), 0);
     }
-    Set<Subscription> listed = new HashSet<>(busy.getOrDefault(topic, List.of()));
+    Set<Subscription> listed = new HashSet<>(members.getOrDefault(topic, List.of()));
     listed.addAll(registry.subscriptions().readingWithCursors(topic.name()));
     int idle = 0;
     for (IndexingReader reader : topic.indexes()) {

@@ -3,9 +3,9 @@ package io.blipmq.core.admin;
 import io.blipmq.api.TopicStats;
 
 /**
- * A topic's statistics, for those who need no row for each caught-up subscriber of a wide pattern.
+ * A topic's statistics, for those who need no row for each subscriber of a wide pattern.
  *
- * @param idle how many subscriptions are left out of {@code stats}; none has lag, pins or losses
+ * @param idle how many subscriptions are left out of {@code stats}; see {@link TopicSummaries}
  */
 public record TopicSummary(TopicStats stats, int idle) {
   public String name() {

@@ -3,6 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.delivery.attempt.Failure;
+import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
@@ -11,12 +12,14 @@ import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ObjLongConsumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -129,22 +132,44 @@ public record SubscriptionReport(Subscription subscription) {
   }
 
   /**
-   * Returns the topics in which a member of tails has a cursor or lag; none for another
-   * subscription.
+   * Visits the topics in which a member of tails has a cursor or lag, under the subscription's
+   * lock.
+   *
+   * @return those that matter whatever their lag: no tail has them, or they have lost messages
    */
-  public Set<BrokerTopic> busyTopicsOfMember() {
+  public Set<BrokerTopic> visitLagsOfMember(ObjLongConsumer<BrokerTopic> visitor) {
     return !subscription.sharesTails()
         ? Set.of()
-        : subscription.lock.call(() -> {
-          TailMemberships tails = subscription.tails;
-          Set<BrokerTopic> topics = new HashSet<>();
-          if (tails != null) {
-            subscription.cursors().forEach(cursor -> topics.add(cursor.brokerTopic()));
-            tails.window.partitions().forEach(source -> topics.add(source.brokerTopic()));
-            tails.behind().forEach(pair -> topics.add(pair.source().brokerTopic()));
-          }
-          return topics;
-        });
+        : subscription.lock.call(() -> visitLags(visitor));
+  }
+
+  private Set<BrokerTopic> visitLags(ObjLongConsumer<BrokerTopic> visitor) {
+    TailMemberships tails = subscription.tails;
+    if (tails == null) {
+      return Set.of();
+    }
+    Set<BrokerTopic> alwaysListed = new HashSet<>();
+    Map<BrokerTopic, Long> sums = new HashMap<>();
+    for (Cursor cursor : subscription.cursors()) {
+      sums.merge(cursor.brokerTopic(), cursor.lag(), Long::sum);
+      if (tails.find(cursor.partition) == null
+          || cursor.partition.countLost(0, cursor.partition.visible()) > 0) {
+        alwaysListed.add(cursor.brokerTopic());
+      }
+    }
+    tails.window.visitSizes((source, size) -> sums.merge(source.brokerTopic(), size, Long::sum));
+    for (TailMember member : tails.members) {
+      for (TailPartition source : member.behind()) {
+        BrokerTopic topic = source.brokerTopic();
+        if (topic.partitions().size() > 1 || sums.containsKey(topic)) {
+          sums.merge(topic, member.unread(source), Long::sum);
+        } else {
+          visitor.accept(topic, member.unread(source));
+        }
+      }
+    }
+    sums.forEach(visitor::accept);
+    return alwaysListed;
   }
 
   /** Returns whether one of its tails has a topic. */

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -295,8 +296,9 @@ final class TailWindow {
     return pair == null ? List.of() : pair.queue;
   }
 
-  Stream<TailPartition> partitions() {
-    return pairs.values().stream().map(Pair::source);
+  /** Visits each partition with its number of deliveries. */
+  void visitSizes(ObjLongConsumer<TailPartition> visitor) {
+    pairs.values().forEach(pair -> visitor.accept(pair.source, pair.queue.size()));
   }
 
   LongStream sinceNanos() {

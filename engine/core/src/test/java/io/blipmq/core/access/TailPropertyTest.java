@@ -168,7 +168,13 @@ final class TailPropertyTest {
         seen.add(topic.name() + " " + topic.drops());
         topic.subscriptions().forEach(one -> seen.add(one.toString()));
       }
-      for (TopicSummary one : engine.broker.summaries().awake(0)) {
+      List<Map.Entry<String, Long>> lags = new ArrayList<>();
+      for (TopicSummary one : engine.broker.summaries().awake(3)) {
+        seen.add(one.name() + " has " + one.subscriptions());
+        one.stats().subscriptions().forEach(row -> lags.add(Map.entry(one.name(), -row.lag())));
+      }
+      seen.add("longest " + lags.stream().sorted(Map.Entry.comparingByValue()).limit(3).toList());
+      for (TopicSummary one : engine.broker.summaries().page("", "", "", Integer.MAX_VALUE)) {
         seen.add(
             "%s has %d subscriptions with lag %d"
                 .formatted(

@@ -7,6 +7,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.SubscriptionStats;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.MemoryLog;
@@ -382,6 +383,23 @@ final class WidePatternTest {
     assertThat(engine.broker.explainer().memory().findings())
         .filteredOn(one -> one.code().equals("memory-of-backlog"))
         .hasSize(1);
+  }
+
+  @Test
+  void summariesOfStalledViewersListOnlyTheLongestLags() {
+    round(QoS.AT_MOST_ONCE, 0);
+    List<Page> pages = pages();
+    round(QoS.AT_LEAST_ONCE, 0);
+    pages.subList(2, 10).forEach(Page::read);
+    engine.publish("fleet/77", "again");
+
+    assertThat(engine.broker.summaries().awake(5))
+        .hasSize(VEHICLES)
+        .allMatch(topic -> topic.subscriptions() == VIEWERS)
+        .filteredOn(topic -> !topic.name().equals("fleet/0"))
+        .flatMap(topic -> topic.stats().subscriptions())
+        .map(SubscriptionStats::lag)
+        .containsExactly(2L, 2L, 2L, 2L, 2L);
   }
 
   @Test

@@ -351,8 +351,10 @@ final class TailWindowTest extends TailFixture {
     session.ack(session.poll().getFirst());
     assertThat(stats(0).positions())
         .containsExactly(new Position("f/0", 0, 2, 5, 5, 3, Duration.ofMillis(300)));
-    assertThat(new SubscriptionReport(subscription).busyTopicsOfMember())
-        .containsExactly(partition(0).topic());
+    List<String> lags = new ArrayList<>();
+    new SubscriptionReport(subscription)
+        .visitLagsOfMember((topic, lag) -> lags.add(topic.name() + " " + lag));
+    assertThat(lags).containsExactly("f/0 3");
   }
 
   @ParameterizedTest
