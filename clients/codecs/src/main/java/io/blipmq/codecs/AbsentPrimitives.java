@@ -1,11 +1,15 @@
 package io.blipmq.codecs;
 
+import io.blipmq.api.internal.MissingPrimitives;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.util.ClassUtil;
 
 /**
@@ -18,22 +22,40 @@ final class AbsentPrimitives extends ValueDeserializerModifier {
   public ValueDeserializer<?> modifyDeserializer(
       DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> usual) {
     return bean.getType().isPrimitive() && ClassUtil.isJacksonStdImpl(usual)
-        ? new ZeroIfAbsent(usual)
+        ? new ZeroIfAbsent(usual, "")
         : usual;
   }
 
   private static final class ZeroIfAbsent extends DelegatingDeserializer {
-    ZeroIfAbsent(ValueDeserializer<?> usual) {
+    private final String member;
+
+    ZeroIfAbsent(ValueDeserializer<?> usual, String member) {
       super(usual);
+      this.member = member;
+    }
+
+    @Override
+    public ValueDeserializer<?> createContextual(
+        DeserializationContext context, @Nullable BeanProperty property) {
+      ValueDeserializer<?> usual = super.createContextual(context, property).getDelegatee();
+      return new ZeroIfAbsent(usual, property == null ? member : property.getName());
     }
 
     @Override
     protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> usual) {
-      return new ZeroIfAbsent(usual);
+      return new ZeroIfAbsent(usual, member);
     }
 
     @Override
     public Object getAbsentValue(DeserializationContext context) {
+      if (context.getAttribute(MissingPrimitives.class) instanceof MissingPrimitives missing
+          && !missing.names().contains(member)) {
+        try {
+          var ignored = super.getAbsentValue(context);
+        } catch (MismatchedInputException refused) {
+          missing.names().add(member);
+        }
+      }
       return getEmptyValue(context);
     }
   }

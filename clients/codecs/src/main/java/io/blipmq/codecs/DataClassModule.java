@@ -42,6 +42,7 @@ final class DataClassModule extends SimpleModule {
     context.addDeserializerModifier(new RenamedParameters());
     context.addDeserializerModifier(new FinalFields());
     context.addDeserializerModifier(new AbsentPrimitives());
+    context.addDeserializerModifier(new KindCheck());
     context.addValueInstantiators(
         new ValueInstantiators.Base() {
           @Override

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,8 @@ import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
+import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.deser.BeanDeserializerBuilder;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
@@ -49,9 +52,17 @@ final class DroppedData extends SimpleModule {
         }
       };
 
+  private final Predicate<Class<?>> named;
+
+  /** Takes the sealed interfaces for which the mapper writes {@code @type}. */
+  DroppedData(Predicate<Class<?>> named) {
+    this.named = named;
+  }
+
   @Override
   public void setupModule(SetupContext context) {
     context.addSerializerModifier(new NoProperties());
+    context.addSerializerModifier(new UnnamedMembers());
     context.addDeserializerModifier(new UnreadFields());
   }
 
@@ -154,6 +165,29 @@ final class DroppedData extends SimpleModule {
             "the class has no property, so it is written as {}; use a record, or add getters");
       }
       return properties;
+    }
+  }
+
+  private final class UnnamedMembers extends ValueSerializerModifier {
+    @Override
+    public List<BeanPropertyWriter> changeProperties(
+        SerializationConfig config,
+        BeanDescription.Supplier bean,
+        List<BeanPropertyWriter> properties) {
+      warn(
+          bean.getBeanClass(),
+          properties.stream().filter(this::losesKind).map(BeanPropertyWriter::getName).toList(),
+          "these sealed members are written without @type, so they cannot be read; annotate their"
+              + " interface with @JsonTypeInfo(use = SIMPLE_NAME)");
+      return properties;
+    }
+
+    private boolean losesKind(BeanPropertyWriter property) {
+      Class<?> element = SealedRecords.elementOf(property.getType());
+      return SealedRecords.appliesTo(element)
+          && !named.test(element)
+          && Stream.of(JsonTypeInfo.class, JsonSerialize.class, JsonDeserialize.class)
+              .allMatch(mapping -> property.getAnnotation(mapping) == null);
     }
   }
 

@@ -30,6 +30,7 @@ public final class JacksonCodecs {
    *   <li>A final field with an abstract type that is not data, such as {@code Clock}, keeps its
    *       initial value.
    *   <li>A missing primitive is zero or false, with every version of Jackson.
+   *   <li>A record is refused if {@code @type} names another record of its sealed interface.
    * </ul>
    *
    * @throws UnsupportedOperationException if the mapper is of a subclass that cannot be rebuilt

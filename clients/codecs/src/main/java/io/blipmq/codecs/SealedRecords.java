@@ -11,51 +11,101 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DatabindContext;
 import tools.jackson.databind.DefaultTyping;
 import tools.jackson.databind.JacksonSerializable;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.exc.InvalidTypeIdException;
 import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.jsontype.PolymorphicTypeValidator;
 import tools.jackson.databind.jsontype.TypeIdResolver;
+import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.jsontype.impl.DefaultTypeResolverBuilder;
 import tools.jackson.databind.jsontype.impl.TypeIdResolverBase;
+import tools.jackson.databind.util.ClassUtil;
 
 /**
  * Writes a value of a sealed interface of records with its record's simple name in {@code @type}.
- * Looks that name up only among the permitted records, so a payload can load no class. Thread-safe.
+ * An enum constant beside the records becomes an array of the enum's name and its own. Looks a name
+ * up only among the permitted types, so a payload can load no class. Thread-safe.
  */
 @SuppressWarnings("serial") // the standard mappers are never serialized
 final class SealedRecords extends DefaultTypeResolverBuilder {
-  private static final String MEMBER = "@type";
+  static final String MEMBER = "@type";
   private static final int MAX_SHOWN_CHARS = 100;
+  private static final int MAX_DEPTH = 16;
 
-  /** The overrides below replace the validator and the choice of types. */
-  SealedRecords() {
+  private final Predicate<Class<?>> named;
+
+  /** Writes names for the interfaces that the predicate accepts, and reads them for all. */
+  SealedRecords(Predicate<Class<?>> named) {
+    // The overrides below replace the validator and the choice of types.
     super(
         BasicPolymorphicTypeValidator.builder().build(),
         DefaultTyping.OBJECT_AND_NON_CONCRETE,
         JsonTypeInfo.As.PROPERTY,
         JsonTypeInfo.Id.SIMPLE_NAME,
         MEMBER);
+    this.named = named;
   }
 
-  /** Returns whether a type is a sealed interface of records that has no mapping of its own. */
+  /**
+   * Returns whether a type is a sealed interface of records and enums that has no mapping of its
+   * own.
+   */
   static boolean appliesTo(Class<?> type) {
     return type.isInterface()
         && type.isSealed()
-        && leaves(type).allMatch(Class::isRecord)
+        && leaves(type).allMatch(leaf -> leaf.isRecord() || leaf.isEnum())
         && Stream.of(Iterable.class, Map.class, JacksonSerializable.class)
             .noneMatch(special -> special.isAssignableFrom(type))
         && !hasAnnotations(type);
   }
 
+  /** Returns whether the standard codec of a type writes names. */
+  static boolean needsNames(Class<?> type) {
+    return appliesTo(type) && !hasAllGetters(type);
+  }
+
+  static boolean hasEnums(Class<?> type) {
+    return leaves(type).anyMatch(Class::isEnum);
+  }
+
+  /** Returns the other names that the codecs of a record's interfaces write, with the interface. */
+  static Map<String, Class<?>> otherKinds(Class<?> record) {
+    Map<String, Class<?>> kinds = new TreeMap<>();
+    for (Class<?> parent : ClassUtil.findRawSuperTypes(record, null, false)) {
+      if (needsNames(parent)) {
+        leaves(parent).forEach(leaf -> kinds.putIfAbsent(leaf.getSimpleName(), parent));
+      }
+    }
+    kinds.remove(record.getSimpleName());
+    return kinds;
+  }
+
+  /** Returns the class of a container's innermost elements, or else the type's own class. */
+  static Class<?> elementOf(JavaType type) {
+    JavaType element = type;
+    // A class can be a collection of itself.
+    for (int depth = 0; isContainer(element) && depth < MAX_DEPTH; depth++) {
+      element = element.getContentType();
+    }
+    return element.getRawClass();
+  }
+
+  /** The plain mapping writes the elements of an iterator or a stream whole. */
+  private static boolean isContainer(JavaType type) {
+    return type.getContentType() != null && !type.isIterationType();
+  }
+
   /** Returns whether the interface's getters already write every component of its records. */
-  static boolean hasAllGetters(Class<?> type) {
+  private static boolean hasAllGetters(Class<?> type) {
     List<String> properties =
         Stream.of(type.getMethods())
             .filter(method -> method.getParameterCount() == 0)
@@ -65,6 +115,7 @@ final class SealedRecords extends DefaultTypeResolverBuilder {
             .toList();
     return !properties.isEmpty()
         && leaves(type)
+            .filter(Class::isRecord)
             .flatMap(leaf -> Stream.of(leaf.getRecordComponents()))
             .allMatch(each -> properties.stream().anyMatch(each.getName()::equalsIgnoreCase));
   }
@@ -90,9 +141,19 @@ final class SealedRecords extends DefaultTypeResolverBuilder {
                 || each.isAnnotationPresent(JacksonAnnotationsInside.class));
   }
 
+  boolean names(Class<?> sealed) {
+    return named.test(sealed);
+  }
+
   @Override
   public boolean useForType(JavaType type) {
     return appliesTo(type.getRawClass());
+  }
+
+  @Override
+  public @Nullable TypeSerializer buildTypeSerializer(
+      SerializationContext context, JavaType type, Collection<NamedType> subtypes) {
+    return names(type.getRawClass()) ? super.buildTypeSerializer(context, type, subtypes) : null;
   }
 
   @Override
@@ -128,7 +189,9 @@ final class SealedRecords extends DefaultTypeResolverBuilder {
 
     @Override
     public String idFromValue(DatabindContext context, Object value) {
-      return named(value.getClass().getSimpleName()).getSimpleName();
+      Class<?> type =
+          value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
+      return named(type.getSimpleName()).getSimpleName();
     }
 
     @Override

@@ -5,7 +5,6 @@ import java.lang.reflect.Type;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.cfg.MapperBuilder;
 import tools.jackson.databind.json.JsonMapper;
@@ -13,14 +12,18 @@ import tools.jackson.dataformat.cbor.CBORMapper;
 
 /** The mappers behind the factory methods of {@link Codec}. Thread-safe. */
 final class StandardMapping {
-  private static final int MAX_DEPTH = 16;
   private static final StandardMapping PLAIN = new StandardMapping(null);
 
   /**
    * Only for codecs of sealed interfaces and their containers. Other codecs write such a member
-   * whole, with no name.
+   * whole, with no name, and so do these if the member's interface has an enum.
    */
-  private static final StandardMapping SEALED = new StandardMapping(new SealedRecords());
+  private static final StandardMapping SEALED =
+      new StandardMapping(new SealedRecords(type -> !SealedRecords.hasEnums(type)));
+
+  /** For codecs of sealed interfaces that have an enum, which name every sealed member. */
+  private static final StandardMapping WITH_ENUMS =
+      new StandardMapping(new SealedRecords(type -> true));
 
   private final ObjectMapper json;
   private final ObjectMapper cbor;
@@ -34,7 +37,7 @@ final class StandardMapping {
   private static ObjectMapper mapper(MapperBuilder<?, ?> builder, @Nullable SealedRecords types) {
     return builder
         .setDefaultTyping(types)
-        .addModule(new DroppedData())
+        .addModule(new DroppedData(type -> types != null && types.names(type)))
         .addModule(new DataClassModule())
         .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
@@ -43,22 +46,16 @@ final class StandardMapping {
 
   /** Returns the codec for a media type; empty if that is unsupported. */
   static <T> Optional<Codec<T>> codec(String contentType, Type type) {
-    JavaType element = PLAIN.json.constructType(type);
-    // A class can be a collection of itself.
-    for (int depth = 0; isContainer(element) && depth < MAX_DEPTH; depth++) {
-      element = element.getContentType();
-    }
-    boolean sealed =
-        SealedRecords.appliesTo(element.getRawClass())
-            && !SealedRecords.hasAllGetters(element.getRawClass());
-    return (sealed ? SEALED : PLAIN)
+    return of(SealedRecords.elementOf(PLAIN.json.constructType(type)))
         .syntax(contentType)
         .map(syntax -> MappedCodec.standard(syntax, type));
   }
 
-  /** The plain mapping writes the elements of an iterator or a stream whole. */
-  private static boolean isContainer(JavaType type) {
-    return type.getContentType() != null && !type.isIterationType();
+  private static StandardMapping of(Class<?> element) {
+    if (!SealedRecords.needsNames(element)) {
+      return PLAIN;
+    }
+    return SealedRecords.hasEnums(element) ? WITH_ENUMS : SEALED;
   }
 
   private Optional<Syntax> syntax(String contentType) {

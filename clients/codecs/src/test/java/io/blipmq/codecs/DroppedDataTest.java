@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.blipmq.api.codec.Codec;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -130,5 +131,28 @@ final class DroppedDataTest {
         .singleElement()
         .asString()
         .contains("$Gift members=card ");
+  }
+
+  sealed interface Step {}
+
+  record Rest() implements Step {}
+
+  record Repeat(Step step, SealedRecordsTest.Command command) implements Step {}
+
+  record Plan(
+      Step first,
+      @JsonProperty("then") List<Step> rest,
+      @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME) Step last) {}
+
+  @Test
+  void warnsOnceOfSealedMembersThatLoseTheirKind() {
+    assertThat(warnings(Plan.class, new Plan(new Rest(), List.of(), new Rest())))
+        .singleElement()
+        .asString()
+        .contains("$Plan members=first,then ", "@JsonTypeInfo");
+    assertThat(warnings(Step.class, new Repeat(new Rest(), SealedRecordsTest.Signal.STOP)))
+        .singleElement()
+        .asString()
+        .contains("$Repeat members=command ");
   }
 }

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.blipmq.api.codec.Codec;
@@ -151,5 +153,80 @@ final class SealedRecordsTest {
     assertThat(read(Paid.class, "{}")).isEqualTo(new Paid(0));
     assertThatThrownBy(() -> read(Paid.class, "{'cents':null}"))
         .isInstanceOf(MalformedPayloadException.class);
+  }
+
+  sealed interface Command {}
+
+  record Move(int steps) implements Command {}
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Back(int steps) implements Command {}
+
+  record Any(@JsonProperty("@type") String kind) implements Command {}
+
+  enum Signal implements Command {
+    STOP
+  }
+
+  private static <T> void assertRefused(Codec<T> writer, T value, Codec<?> reader) {
+    byte[] bytes = writer.encode(value);
+    assertThatThrownBy(() -> reader.decode(bytes, 0, bytes.length))
+        .isInstanceOf(MalformedPayloadException.class)
+        .hasMessageContaining("read the interface");
+  }
+
+  @Test
+  void refusesAnotherRecordOfTheSameInterface() {
+    assertThatThrownBy(() -> read(Paid.class, "{'cents':5,'more':{},'@type':'Undone'}"))
+        .hasMessageStartingWith("@type Undone is not Paid; read the interface Event");
+    assertRefused(Codec.json(Event.class), new Paid(5), Codec.json(Closed.class));
+    assertRefused(Codec.cbor(Event.class), new Closed(), Codec.cbor(Paid.class));
+    assertRefused(Codec.messagePack(Event.class), new Closed(), Codec.messagePack(Paid.class));
+    assertRefused(Codec.json(Command.class), new Move(1), Codec.json(Back.class));
+    Event[] mixed = {new Paid(1), new Closed()};
+    assertRefused(Codec.json(Event[].class), mixed, Codec.json(Paid[].class));
+    assertThatThrownBy(() -> read(Event.class, "{'first':{'@type':'Closed'},'@type':'Undone'}"))
+        .hasMessageContaining("read the interface");
+  }
+
+  sealed interface Fare {
+    default int getCents() {
+      return 0;
+    }
+  }
+
+  record Single(int cents) implements Fare {}
+
+  record Return(int cents) implements Fare {}
+
+  @Test
+  void aRecordIgnoresEveryOtherName() {
+    for (String name :
+        List.of("'Gone'", "'Move'", "7", "null", "['Closed']", "{'@type':'Closed'}")) {
+      assertThat(read(Paid.class, "{'@type':" + name + ",'cents':5}")).isEqualTo(new Paid(5));
+    }
+    assertThat(read(Undone.class, "{'first':{'@type':'Paid','cents':5}}").first())
+        .isEqualTo(new Paid(5));
+    assertThat(read(Single.class, "{'@type':'Return','cents':5}")).isEqualTo(new Single(5));
+    assertThat(read(Any.class, "{'@type':'Move'}")).isEqualTo(new Any("Move"));
+  }
+
+  @Test
+  void carriesEnumsBesideRecords() {
+    assertThat(write(Codec.json(Command.class), Signal.STOP)).isEqualTo("['Signal','STOP']");
+    for (Command command : List.of(Signal.STOP, new Move(3))) {
+      assertSurvives(Codec.json(Command.class), command);
+      assertSurvives(Codec.json(Command[].class), new Command[] {command});
+    }
+  }
+
+  sealed interface Entry {}
+
+  record Logged(Command command) implements Entry {}
+
+  @Test
+  void readsAMemberFromBeforeItsInterfaceHadAnEnum() {
+    assertThat(read(Entry.class, "{'@type':'Logged','command':{'@type':'Move','steps':3}}"))
+        .isEqualTo(new Logged(new Move(3)));
   }
 }

@@ -10,9 +10,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.exc.InvalidDefinitionException;
+import tools.jackson.databind.exc.InvalidTypeIdException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -24,6 +26,9 @@ import tools.jackson.databind.json.JsonMapper;
  * payload whose members the application's mapper knows is parsed only once.
  */
 final class ApplicationJsonCodec implements Codec<Object> {
+  /** Only the property shows a choice, because the mapper's feature is on by default. */
+  static final String STRICT = "spring.jackson.deserialization.fail-on-null-for-primitives";
+
   private static final Log LOG = LogFactory.getLog(ApplicationJsonCodec.class);
 
   private final Type type;
@@ -31,19 +36,24 @@ final class ApplicationJsonCodec implements Codec<Object> {
   private final Codec<Object> standard;
   private final MappingProbe applicationProbe;
   private final MappingProbe standardProbe;
+  private final boolean demandsPrimitives;
+  private final boolean strict;
   private final AtomicBoolean warned = new AtomicBoolean();
+  private final AtomicBoolean warnedOfMissing = new AtomicBoolean();
 
-  private ApplicationJsonCodec(ObjectMapper mapper, Type type) {
+  private ApplicationJsonCodec(ObjectMapper mapper, Type type, boolean strict) {
     this.type = type;
+    this.strict = strict;
+    demandsPrimitives = mapper.isEnabled(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
     application = JacksonCodecs.of(mapper, "application/json", type);
     standard = Codec.json(type);
     applicationProbe = new MappingProbe(mapper, type);
     standardProbe = new MappingProbe(JacksonCodecs.withImmutableClasses(JsonMapper.shared()), type);
   }
 
-  static Codec<Object> of(ObjectMapper mapper, Type type) {
+  static Codec<Object> of(ObjectMapper mapper, Type type, boolean strict) {
     try {
-      return new ApplicationJsonCodec(JacksonCodecs.withImmutableClasses(mapper), type);
+      return new ApplicationJsonCodec(JacksonCodecs.withImmutableClasses(mapper), type, strict);
     } catch (UnsupportedOperationException subclassWithoutRebuild) {
       return JacksonCodecs.of(mapper, "application/json", type);
     }
@@ -63,10 +73,12 @@ final class ApplicationJsonCodec implements Codec<Object> {
   public Object decode(byte[] array, int start, int length) {
     Optional<MappingProbe.Result> own = applicationProbe.read(array, start, length);
     if (own.isPresent() && own.get().skipped().isEmpty()) {
+      checkMissing(own.get());
       return own.get().value();
     }
     Optional<MappingProbe.Result> usual = standardProbe.read(array, start, length);
     if (usual.isPresent() && fitsBetter(usual.get(), own, array, start, length)) {
+      checkMissing(usual.get());
       warnOfLoss(applicationProbe.known(usual.get().skipped()));
       return standard.decode(array, start, length);
     }
@@ -74,6 +86,10 @@ final class ApplicationJsonCodec implements Codec<Object> {
       // Throws, where the application's mapper would skip the broken member.
       return standard.decode(array, start, length);
     }
+    if (usual.isEmpty() && own.isPresent() && own.get().skipped().contains("@type")) {
+      refuseOtherKind(array, start, length);
+    }
+    own.ifPresent(this::checkMissing);
     own.ifPresent(result -> warnOfLoss(standardProbe.known(result.skipped())));
     try {
       return application.decode(array, start, length);
@@ -85,6 +101,34 @@ final class ApplicationJsonCodec implements Codec<Object> {
         return standard.decode(array, start, length);
       }
       throw e;
+    }
+  }
+
+  /** A mapper with Jackson's Kotlin module does not check the kind of a record by itself. */
+  private void refuseOtherKind(byte[] array, int start, int length) {
+    try {
+      standard.decode(array, start, length);
+    } catch (MalformedPayloadException e) {
+      if (e.getCause() instanceof InvalidTypeIdException other
+          && other.getBaseType().isRecordType()) {
+        throw e;
+      }
+    }
+  }
+
+  private void checkMissing(MappingProbe.Result chosen) {
+    if (chosen.missing().isEmpty() || !demandsPrimitives) {
+      return;
+    }
+    if (strict) {
+      throw new MalformedPayloadException(
+          "the payload lacks " + chosen.missing() + ", and " + STRICT + " is set");
+    }
+    if (warnedOfMissing.compareAndSet(false, true)) {
+      LOG.warn(
+          "event=json_members_missing type=%s members=%s these are read as zero or false; set"
+                  .formatted(type.getTypeName(), chosen.missing())
+              + " %s=true to refuse such payloads, or use boxed types".formatted(STRICT));
     }
   }
 

@@ -18,6 +18,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.DestructionAwareBeanPostProcessor;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -180,8 +181,10 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
     }
     ObjectMapper mapper = beans.getBeanProvider(JsonMapper.class).getIfUnique();
     mapper = mapper == null ? beans.getBeanProvider(ObjectMapper.class).getIfUnique() : mapper;
+    boolean strict =
+        Binder.get(environment).bind(ApplicationJsonCodec.STRICT, Boolean.class).orElse(false);
     return mapper != null && mapper.tokenStreamFactory() instanceof JsonFactory
-        ? ApplicationJsonCodec.of(mapper, type)
+        ? ApplicationJsonCodec.of(mapper, type, strict)
         : Codec.json(type);
   }
 

@@ -1,10 +1,12 @@
 package io.blipmq.spring;
 
+import io.blipmq.api.internal.MissingPrimitives;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -27,8 +29,11 @@ final class MappingProbe {
 
   private final ObjectReader reader;
 
-  /** A decoded value, and the names of the payload's members that are not in it. */
-  record Result(Object value, List<String> skipped) {}
+  /**
+   * A decoded value, the names of the payload's members that are not in it, and its {@link
+   * MissingPrimitives}.
+   */
+  record Result(Object value, List<String> skipped, Set<String> missing) {}
 
   private record Skipped(List<String> names) {}
 
@@ -42,9 +47,15 @@ final class MappingProbe {
   /** Returns empty if the mapper cannot read the payload, or reads it as null. */
   Optional<Result> read(byte[] array, int start, int length) {
     Skipped skipped = new Skipped(new ArrayList<>());
+    var missing = new MissingPrimitives(new TreeSet<>());
     try {
-      Object value = reader.withAttribute(Skipped.class, skipped).readValue(array, start, length);
-      return Optional.ofNullable(value).map(each -> new Result(each, skipped.names()));
+      Object value =
+          reader
+              .withAttribute(Skipped.class, skipped)
+              .withAttribute(MissingPrimitives.class, missing)
+              .readValue(array, start, length);
+      return Optional.ofNullable(value)
+          .map(each -> new Result(each, skipped.names(), missing.names()));
     } catch (JacksonException e) {
       return Optional.empty();
     }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 
 /** Payloads from the application's mapper and from the standard mapping both arrive whole. */
 final class ApplicationJsonCodecTest {
@@ -44,7 +45,7 @@ final class ApplicationJsonCodecTest {
 
   private static Object decode(Class<?> type, String json) {
     byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
-    return ApplicationJsonCodec.of(SNAKE, type).decode(bytes, 0, bytes.length);
+    return ApplicationJsonCodec.of(SNAKE, type, false).decode(bytes, 0, bytes.length);
   }
 
   private static <T> void assertBothMappingsAreRead(Class<T> type, T value) {
@@ -117,7 +118,7 @@ final class ApplicationJsonCodecTest {
               .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
               .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
               .build();
-      Codec<Object> codec = ApplicationJsonCodec.of(strict, Bill.class);
+      Codec<Object> codec = ApplicationJsonCodec.of(strict, Bill.class, false);
       for (String json :
           List.of(
               "{'customer':'ann','total':49.9,'day':'2024-02-29'}",
@@ -142,5 +143,30 @@ final class ApplicationJsonCodecTest {
   void readsASealedInterfaceThatOnlyTheStandardMappingKnows() {
     assertThat(decode(Shipment.class, "{\"@type\":\"Sent\",\"carrierName\":\"post\"}"))
         .isEqualTo(new Sent("post"));
+    assertThat(decode(Shipment.class, "[\"Mishap\",\"LOST\"]")).isEqualTo(Mishap.LOST);
+  }
+
+  enum Mishap implements Shipment {
+    LOST
+  }
+
+  record Returned(String carrierName) implements Shipment {}
+
+  /** A mapper with a module of this name is used as it is. */
+  @SuppressWarnings("serial") // never serialized
+  private static final class KotlinModule extends SimpleModule {}
+
+  @Test
+  void aRecordIsNotReadFromAnotherKindOfItsInterface() {
+    byte[] sent = Codec.json(Shipment.class).encode(new Sent("post"));
+    byte[] returned = Codec.json(Shipment.class).encode(new Returned("post"));
+    JsonMapper kotlin = JsonMapper.builder().addModule(new KotlinModule()).build();
+    for (JsonMapper mapper : List.of(JsonMapper.shared(), SNAKE, kotlin)) {
+      Codec<Object> codec = ApplicationJsonCodec.of(mapper, Sent.class, false);
+      assertThat(codec.decode(sent, 0, sent.length)).isEqualTo(new Sent("post"));
+      assertThatThrownBy(() -> codec.decode(returned, 0, returned.length))
+          .isInstanceOf(MalformedPayloadException.class)
+          .hasMessageContaining("read the interface Shipment");
+    }
   }
 }
