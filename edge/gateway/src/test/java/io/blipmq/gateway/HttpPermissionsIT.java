@@ -14,9 +14,13 @@ import java.net.http.HttpResponse;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 
 /** What API keys permit over HTTP. */
+@ParameterizedClass
+@EnumSource(DeliveryPath.class)
 final class HttpPermissionsIT {
   private static final String T = "/api/v1/topics/";
   private static final String[] ALL = bearer("all");
@@ -28,14 +32,20 @@ final class HttpPermissionsIT {
           .with("some", List.of("in/#"), List.of("out/#"))
           .withManager("boss", List.of(), List.of())
           .withAnonymous(List.of("in/#"), List.of());
-  private final RunningGateway server =
-      RunningGateway.with(
-          keys,
-          config ->
-              config.with(
-                  Listener.fixed(config.listeners().getFirst().bind(), "http")
-                      .withAnonymous(true)));
-  private final HttpPeer http = new HttpPeer(server.port());
+  private final RunningGateway server;
+  private final HttpPeer http;
+
+  HttpPermissionsIT(DeliveryPath path) {
+    server =
+        RunningGateway.with(
+            path,
+            keys,
+            config ->
+                config.with(
+                    Listener.fixed(config.listeners().getFirst().bind(), "http")
+                        .withAnonymous(true)));
+    http = new HttpPeer(server.port());
+  }
 
   @AfterEach
   void close() {

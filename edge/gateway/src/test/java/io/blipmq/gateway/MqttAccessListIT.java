@@ -11,27 +11,41 @@ import java.util.Set;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client that subscribes to more than its access control list lets it read. */
+@ParameterizedClass
+@EnumSource(DeliveryPath.class)
 final class MqttAccessListIT {
-  private final RunningGateway gateway =
-      RunningGateway.with(
-          new Authenticator() {
-            @Override
-            public boolean required() {
-              return true;
-            }
+  private final RunningGateway gateway;
+  private final MqttPeer boss;
 
-            @Override
-            public Optional<Principal> authenticate(String name) {
-              List<String> reads = name.equals("panel") ? List.of("home/#", "+/alarm") : List.of();
-              Permissions listed =
-                  Permissions.of(List.of("#"), reads, false).asAccessList(List.of());
-              return Optional.of(new Principal(name, listed));
-            }
-          },
-          config -> config);
-  private final MqttPeer boss = client("boss");
+  MqttAccessListIT(DeliveryPath path) {
+    gateway =
+        RunningGateway.with(
+            path,
+            new Authenticator() {
+              @Override
+              public boolean required() {
+                return true;
+              }
+
+              @Override
+              public Optional<Principal> authenticate(String name) {
+                List<String> reads =
+                    name.equals("panel") ? List.of("home/#", "+/alarm") : List.of();
+                List<String> denied = name.equals("panel") ? List.of("home/safe") : List.of();
+                Permissions listed =
+                    Permissions.of(List.of("#"), reads, false).asAccessList(denied);
+                return Optional.of(new Principal(name, listed));
+              }
+            },
+            config -> config);
+    boss = client("boss");
+  }
 
   @AfterEach
   void close() {
@@ -65,5 +79,30 @@ final class MqttAccessListIT {
     assertThat(gateway.broker().filters("panel")).containsExactlyInAnyOrder("home/#", "+/alarm");
     panel.send("a2", "0004" + MqttPeer.text("#")).expect(0xb0, "0004");
     assertThat(gateway.broker().filters("panel")).isEmpty();
+  }
+
+  /** Only a clean session shares a tail. */
+  private MqttPeer viewer() {
+    return MqttPeer.keyed(gateway.port(), 4, "panel", "panel", true).subscribe("home/#", "00");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDeniedTopicIsWithheldAndItsNeighborsAreNot(boolean deniedFirst) {
+    MqttPeer panel = viewer();
+    if (deniedFirst) {
+      boss.publish("home/safe", "1234");
+    }
+    boss.publish("home/lamp", "on").publish("home/safe", "5678").publish("home/door", "open");
+    panel.message(0x30, "home/lamp", 0, "on").message(0x30, "home/door", 0, "open").nothing();
+  }
+
+  @Test
+  void aSecondSubscribeChangesTheQosAndKeepsTheDenial() {
+    MqttPeer panel = viewer();
+    boss.publish("home/lamp", "on");
+    panel.message(0x30, "home/lamp", 0, "on").subscribe("home/#", "01");
+    boss.publish("home/door", "open").publish("home/safe", "1234").publish("home/lamp", "off");
+    panel.message(0x32, "home/door", 1, "open").message(0x32, "home/lamp", 2, "off").nothing();
   }
 }

@@ -7,8 +7,12 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What API keys permit in MQTT. Clients of version 5 take one unacknowledged message at a time. */
+@ParameterizedClass
+@EnumSource(DeliveryPath.class)
 final class MqttPermissionsIT {
   private final KeyRing keys =
       new KeyRing()
@@ -16,15 +20,22 @@ final class MqttPermissionsIT {
           .with("other", List.of("#"), List.of("#"))
           .withManager("operator", List.of("in/#"), List.of("out/#"))
           .withAnonymous(List.of("in/#"), List.of("out/#"));
-  private final RunningGateway gateway =
-      RunningGateway.with(
-          keys,
-          config ->
-              config.with(
-                  Listener.fixed(config.listeners().getFirst().bind(), "mqtt")
-                      .withAnonymous(true)));
-  private final int port = gateway.port();
-  private final MqttPeer reader = MqttPeer.keyed(port, 4, "all", "reader", true);
+  private final RunningGateway gateway;
+  private final int port;
+  private final MqttPeer reader;
+
+  MqttPermissionsIT(DeliveryPath path) {
+    gateway =
+        RunningGateway.with(
+            path,
+            keys,
+            config ->
+                config.with(
+                    Listener.fixed(config.listeners().getFirst().bind(), "mqtt")
+                        .withAnonymous(true)));
+    port = gateway.port();
+    reader = MqttPeer.keyed(port, 4, "all", "reader", true);
+  }
 
   @AfterEach
   void close() {

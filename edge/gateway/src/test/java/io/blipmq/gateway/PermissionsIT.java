@@ -17,23 +17,32 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What API keys permit, through every protocol but MQTT. */
+@ParameterizedClass
+@EnumSource(DeliveryPath.class)
 final class PermissionsIT {
   private final KeyRing keys =
       new KeyRing()
           .with("some", List.of("in/#"), List.of("out/#"))
           .withManager("boss", List.of(), List.of())
           .withAnonymous(List.of("in/#"), List.of("out/#"));
-  private final RunningGateway server =
-      RunningGateway.with(
-          keys,
-          config ->
-              config
-                  .with(anonymous(config, "jsonlines"))
-                  .with(anonymous(config, "flatbuffers"))
-                  .with(anonymous(config, "native"))
-                  .with(anonymous(config, "http")));
+  private final RunningGateway server;
+
+  PermissionsIT(DeliveryPath path) {
+    server =
+        RunningGateway.with(
+            path,
+            keys,
+            config ->
+                config
+                    .with(anonymous(config, "jsonlines"))
+                    .with(anonymous(config, "flatbuffers"))
+                    .with(anonymous(config, "native"))
+                    .with(anonymous(config, "http")));
+  }
 
   private static Listener anonymous(GatewayConfig config, String protocol) {
     return Listener.fixed(config.listeners().getFirst().bind(), protocol).withAnonymous(true);
@@ -242,6 +251,19 @@ final class PermissionsIT {
   private static Peer publish(Peer peer, long id, String topic) {
     return peer.send(
         out -> PollFrameCodec.publish(out, id, QoS.AT_LEAST_ONCE, topic, Message.of("x")));
+  }
+
+  // ---- Redis
+
+  @Test
+  void redisChannelsNeedThePermissionForTheirOneTopic() {
+    try (var some = new RedisPeer(server.port()).is("AUTH some", "+OK");
+        var all = new RedisPeer(server.port()).is("AUTH all", "+OK")) {
+      all.is("PSUBSCRIBE *", "[psubscribe, *, :1]");
+      some.fails("PSUBSCRIBE out/*", "NOPERM").fails("PUBLISH in/a hidden", "NOPERM");
+      some.is("AUTH all", "+OK").is("PUBLISH out/a seen", ":1");
+      all.expect("[pmessage, *, out/a, seen]");
+    }
   }
 
   // ---- protocols without keys

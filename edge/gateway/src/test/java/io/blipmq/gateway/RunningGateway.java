@@ -4,6 +4,7 @@ import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.port.Environment;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.port.TailLimits;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.Limits;
@@ -34,7 +35,13 @@ final class RunningGateway implements AutoCloseable {
       Authenticator authenticator,
       UnaryOperator<GatewayConfig> configure,
       Transport transport) {
-    this(log, authenticator, configure, transport, BrokerConfig.defaults(64 << 20));
+    this(
+        log,
+        authenticator,
+        configure,
+        transport,
+        BrokerConfig.defaults(64 << 20),
+        TailLimits.USUAL);
   }
 
   private RunningGateway(
@@ -42,11 +49,12 @@ final class RunningGateway implements AutoCloseable {
       Authenticator authenticator,
       UnaryOperator<GatewayConfig> configure,
       Transport transport,
-      BrokerConfig engine) {
+      BrokerConfig engine,
+      TailLimits tails) {
     Environment environment =
         new Environment(
             nanos::get, () -> Instant.EPOCH.plusNanos(nanos.get()), new Random(1), true);
-    broker = Broker.open(engine, log, environment);
+    broker = Broker.open(engine, log, environment.withTails(tails));
     try {
       GatewayConfig config =
           GatewayConfig.on(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -60,13 +68,13 @@ final class RunningGateway implements AutoCloseable {
       Optional<MessageLog> log,
       Authenticator authenticator,
       UnaryOperator<GatewayConfig> configure) {
-    this(
-        log,
-        authenticator,
-        configure,
-        Boolean.getBoolean("blipmq.campaign")
-            ? RestlessLoops.on(Transport.best())
-            : Transport.best());
+    this(log, authenticator, configure, transport());
+  }
+
+  private static Transport transport() {
+    return Boolean.getBoolean("blipmq.campaign")
+        ? RestlessLoops.on(Transport.best())
+        : Transport.best();
   }
 
   static RunningGateway start(UnaryOperator<GatewayConfig> configure, Transport transport) {
@@ -81,7 +89,8 @@ final class RunningGateway implements AutoCloseable {
         Authenticator.OPEN,
         config -> config.withLimits(limits),
         Transport.best(),
-        Configs.with(BrokerConfig.defaults(64 << 20), "maxMessageBytes", bytes));
+        Configs.with(BrokerConfig.defaults(64 << 20), "maxMessageBytes", bytes),
+        TailLimits.USUAL);
   }
 
   static RunningGateway start() {
@@ -127,6 +136,13 @@ final class RunningGateway implements AutoCloseable {
 
   static RunningGateway with(Authenticator authenticator, UnaryOperator<GatewayConfig> configure) {
     return new RunningGateway(Optional.empty(), authenticator, configure);
+  }
+
+  static RunningGateway with(
+      DeliveryPath path, Authenticator authenticator, UnaryOperator<GatewayConfig> configure) {
+    BrokerConfig engine = BrokerConfig.defaults(64 << 20);
+    return new RunningGateway(
+        Optional.empty(), authenticator, configure, transport(), engine, path.limits());
   }
 
   int port() {

@@ -12,10 +12,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Browser tokens over event streams, WebSockets and MQTT. */
+@ParameterizedClass
+@EnumSource(DeliveryPath.class)
 final class TokensIT {
   private static final String TOKENS = "/api/v1/tokens";
   private static final String TOPICS = "/api/v1/topics/";
@@ -23,14 +27,20 @@ final class TokensIT {
   private static final String SUBSCRIBE = "{\"command\":\"subscribe\",\"topic\":\"u/1/a\"}";
 
   private final KeyRing keys = new KeyRing().withManager("app", List.of("u/#"), List.of("u/#"));
-  private final RunningGateway server = RunningGateway.with(keys, config -> config);
-  private final HttpPeer http = new HttpPeer(server.port());
-  private final String token =
-      issue("{\"topics\":[\"u/1/#\"],\"ttl_ms\":\"10s\"}")
-          .expect(200)
-          .json()
-          .get("token")
-          .asString();
+  private final RunningGateway server;
+  private final HttpPeer http;
+  private final String token;
+
+  TokensIT(DeliveryPath path) {
+    server = RunningGateway.with(path, keys, config -> config);
+    http = new HttpPeer(server.port());
+    token =
+        issue("{\"topics\":[\"u/1/#\"],\"ttl_ms\":\"10s\"}")
+            .expect(200)
+            .json()
+            .get("token")
+            .asString();
+  }
 
   @AfterEach
   void close() {
