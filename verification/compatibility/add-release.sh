@@ -49,8 +49,8 @@ jars=(
   --sun-misc-unsafe-memory-access=allow src/test/java/io/blipmq/compatibility/Recorder.java \
   "$tree" "$work/recording" "$work/scratch"
 git -C ../.. archive --output "$work/recording/packages.zip" "$name:clients" python node
-# The tests of the Django backend also run its example and the code in its manual.
-git -C ../.. archive --output "$work/recording/django.zip" "$name" docs/django.md examples/django
+# The Python tests also run the Django example and the code in two guides.
+git -C ../.. archive --output "$work/recording/django.zip" "$name" docs/{caches,django}.md examples/django
 mkdir -p releases
 mv "$work/recording" "releases/$name"
 echo "Commit verification/compatibility/releases/$name"

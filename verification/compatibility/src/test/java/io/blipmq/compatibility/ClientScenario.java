@@ -67,6 +67,7 @@ final class ClientScenario {
       follow(client);
       removeValues(client);
       mirror(client);
+      boundPrefetch(client);
     }
   }
 
@@ -272,6 +273,15 @@ final class ClientScenario {
         client.topic(topic).publish(message(topic).build());
         expect(topic, mirror.receive());
       }
+    }
+  }
+
+  private static void boundPrefetch(BlipMQ client) throws InterruptedException {
+    client.topics().create("videos", TopicOptions.defaults());
+    try (var viewer =
+        client.subscribe("videos", SubscribeOptions.unnamed().withBoundedPrefetch())) {
+      client.publish("videos", message("clip").build());
+      viewer.settle(new Settlement.Accept(List.of(expect("clip", viewer.receive())))).join();
     }
   }
 

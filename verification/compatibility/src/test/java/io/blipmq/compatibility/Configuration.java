@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -75,7 +76,9 @@ final class Configuration {
         .forEach(name -> names.add(key.replaceFirst("\\w+$", name)));
     names.addAll(find(section, "in a file without tables", "`(.*?)`"));
     names.forEach(name -> settings.add(FILE + name + " = " + value));
-    for (String variable : find(section, "environment", "`(.*?)`")) {
+    Set<String> variables = new TreeSet<>(find(section, "environment", "`(.*?)`"));
+    variables.add("BLIPMQ_" + key.replace('.', '_').toUpperCase(Locale.ROOT));
+    for (String variable : variables) {
       settings.add(ENVIRONMENT + variable + "=" + value.replaceAll("[\"\\[\\]]", ""));
     }
     find(section, "takes", "((?<=from |to )\\d+|\"[a-z_]+\")")

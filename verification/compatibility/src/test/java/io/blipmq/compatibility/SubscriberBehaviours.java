@@ -3,6 +3,7 @@ package io.blipmq.compatibility;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.DeliveryListener;
 import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -24,16 +25,21 @@ record SubscriberBehaviours(Session session, BlipMQ client) {
   }
 
   static Map<String, Program> programs() {
-    return Map.of(
-        "the short forms of subscribe", SubscriberBehaviours::shortForms,
-        "a listener without an executor", SubscriberBehaviours::plainListener,
-        "the order of a pattern's messages", SubscriberBehaviours::patternOrder,
-        "retained values and their changes", SubscriberBehaviours::retainedValues,
-        "a value that leaves its filter", SubscriberBehaviours::removedValue,
-        "a handler that awaits the current values", SubscriberBehaviours::awaitedValues,
-        "a subscriber whose connection is closed", SubscriberBehaviours::reconnect,
-        "a subscriber that starts at a purged offset", SubscriberBehaviours::purgedStart,
-        "a request from the command line", SubscriberBehaviours::request);
+    return Map.ofEntries(
+        Map.entry("the short forms of subscribe", SubscriberBehaviours::shortForms),
+        Map.entry("a listener without an executor", SubscriberBehaviours::plainListener),
+        Map.entry("the order of a pattern's messages", SubscriberBehaviours::patternOrder),
+        Map.entry("retained values and their changes", SubscriberBehaviours::retainedValues),
+        Map.entry("a value that leaves its filter", SubscriberBehaviours::removedValue),
+        Map.entry("a handler that awaits the current values", SubscriberBehaviours::awaitedValues),
+        Map.entry("a subscriber whose connection is closed", SubscriberBehaviours::reconnect),
+        Map.entry("a subscriber that starts at a purged offset", SubscriberBehaviours::purgedStart),
+        Map.entry("a request from the command line", SubscriberBehaviours::request),
+        Map.entry("a handler that is subscribed in one call", SubscriberBehaviours::oneCall),
+        Map.entry("a failed change with ordered retries", SubscriberBehaviours::orderedRetries),
+        Map.entry("old retained messages with a TTL", SubscriberBehaviours::ttlFromReceipt),
+        Map.entry("two subscribers of a wide pattern", SubscriberBehaviours::widePattern),
+        Map.entry("an array that is reused after a publish", _ -> reusedArray()));
   }
 
   private String shortForms() throws InterruptedException {
@@ -145,6 +151,74 @@ record SubscriberBehaviours(Session session, BlipMQ client) {
         var _ =
             stock.listen(asked -> client.reply(asked, Message.of(asked.text() + ": 3")).join())) {
       return "prints " + session.run("blipmq request stock hats --timeout 60s").text().strip();
+    }
+  }
+
+  private String oneCall() throws InterruptedException {
+    client.publish("stock", "old");
+    List<String> seen = new CopyOnWriteArrayList<>();
+    DeliveryListener handler =
+        asked -> {
+          seen.add(asked.text());
+          client.reply(asked, Message.of("3")).join();
+        };
+    try (var _ = client.subscribe("stock", handler)) {
+      return "answers %s to %s".formatted(client.request("stock", "hats", PATIENCE).text(), seen);
+    }
+  }
+
+  private String orderedRetries() throws Exception {
+    List<String> seen = new CopyOnWriteArrayList<>();
+    var last = new CompletableFuture<List<String>>();
+    DeliveryListener handler =
+        change -> {
+          seen.add(change.text());
+          if (change.text().equals("bad")) {
+            throw new IllegalArgumentException("a bad value");
+          }
+          last.complete(List.copyOf(seen));
+        };
+    try (Consumer copy =
+            client.subscribe("flags/+", SubscribeOptions.unnamed().withOrderedRetries());
+        var listening = copy.onMessage(handler)) {
+      listening.awaitRetained(PATIENCE);
+      retain("bad");
+      retain("good");
+      return "is handled as " + last.get();
+    }
+  }
+
+  private String ttlFromReceipt() throws InterruptedException {
+    Message old =
+        Message.builder("up").retained().createdMillis(1).ttl(Duration.ofHours(1)).build();
+    client.publish("from/creation", old);
+    client.publish("from/receipt", old.toBuilder().ttlFromReceipt().build());
+    try (Consumer copy = client.subscribe("from/+", SubscribeOptions.unnamed().withRetained())) {
+      String first = copy.receiveRetained(PATIENCE).orElseThrow().topic();
+      return copy.receiveRetained(PATIENCE).isEmpty() ? "remain only on " + first : "both remain";
+    }
+  }
+
+  private String widePattern() throws InterruptedException {
+    for (int device = 0; device < 40; device++) {
+      client.publish("fleet/" + device, "old");
+    }
+    try (Consumer first = client.subscribe("fleet/+");
+        Consumer second = client.subscribe("fleet/+")) {
+      for (String device : List.of("39", "0", "new", "39")) {
+        client.publish("fleet/" + device, device);
+      }
+      return "get %s and %s".formatted(take(first, 4), take(second, 4));
+    }
+  }
+
+  private static String reusedArray() throws InterruptedException {
+    try (BlipMQ embedded = BlipMQ.open();
+        Consumer consumer = embedded.subscribe("news")) {
+      byte[] array = {'a'};
+      embedded.topic("news").publish(array);
+      array[0] = 'b';
+      return "arrives as " + take(consumer, 1);
     }
   }
 
