@@ -27,24 +27,39 @@ abstract class PackageSuites {
     CELERY("celery", "test_celery"),
     CELERY_OPTIONS("celery", "test_celery_options"),
     DJANGO("django.tasks", "test_django"),
-    APPLICATIONS(
-        "sys",
-        "test_applications test_http test_keeper test_pickles test_processes test_queues"
-            + " test_queue_permissions test_settlements test_follow test_pubsub");
+    DATABASE("psycopg", "test_django_database"),
+    /** Django's Python is new enough for eager tasks. */
+    ORDER("django.tasks", "test_order"),
+    SERVERS("gunicorn", "test_servers"),
+    /** Every module that no other suite names. */
+    APPLICATIONS("sys", "");
 
     private final String requirement;
-    private final String modules;
+    private final String module;
 
-    Suite(String requirement, String modules) {
+    Suite(String requirement, String module) {
       this.requirement = requirement;
-      this.modules = modules;
+      this.module = module;
     }
 
     /** Returns those of its modules that a folder of packages has. */
-    List<String> modulesIn(Path clients) {
-      return Stream.of(modules.split(" "))
-          .filter(name -> Files.exists(clients.resolve("python/tests/" + name + ".py")))
-          .toList();
+    List<String> modulesIn(Path clients) throws IOException {
+      try (Stream<Path> files = Files.list(clients.resolve("python/tests"))) {
+        return files
+            .map(file -> file.getFileName().toString())
+            .filter(name -> name.matches("test_.*\\.py"))
+            .map(name -> name.replace(".py", ""))
+            .filter(name -> of(name) == this)
+            .sorted()
+            .toList();
+      }
+    }
+
+    private static Suite of(String module) {
+      return Stream.of(values())
+          .filter(suite -> suite.module.equals(module))
+          .findFirst()
+          .orElse(APPLICATIONS);
     }
   }
 

@@ -49,8 +49,7 @@ final class PackagesSystemTest extends PackageSuites {
   @Test
   @Tag("slow")
   void djangoOutlastsARestartOfPostgres() throws Exception {
-    expectSuccess(
-        start("python/tests", "", pythonWith("psycopg"), "-m", "unittest", "test_django_database"));
+    run(Suite.DATABASE);
   }
 
   @Test
@@ -62,16 +61,13 @@ final class PackagesSystemTest extends PackageSuites {
   @Test
   @Tag("slow")
   void asyncioKeepsTheOrderOfItsCalls() throws Exception {
-    // Django's Python is new enough for eager tasks.
-    expectSuccess(
-        start("python/tests", "", pythonWith("django.tasks"), "-m", "unittest", "test_order"));
+    run(Suite.ORDER);
   }
 
   @Test
   @Tag("slow")
   void pythonInServersThatForkAndBehindProxies() throws Exception {
-    expectSuccess(
-        start("python/tests", "", pythonWith("gunicorn"), "-m", "unittest", "test_servers"));
+    run(Suite.SERVERS);
   }
 
   @Test
@@ -119,6 +115,19 @@ final class PackagesSystemTest extends PackageSuites {
   void everySubscriberOfThePreviousReleaseResumes() throws Exception {
     Path previous = EarlierRelease.all().getLast().checkout(folder);
     runSubscribers("--clients-of=" + previous, "--journal-of=" + previous);
+  }
+
+  @Test
+  void npmTestNamesEveryTestFile() throws IOException {
+    try (Stream<Path> files = Files.list(CLIENTS.resolve("node/test"))) {
+      assertThat(CLIENTS.resolve("node/package.json"))
+          .content()
+          .contains(
+              files
+                  .map(file -> "test/" + file.getFileName())
+                  .filter(name -> name.endsWith(".test.js"))
+                  .toList());
+    }
   }
 
   @Test

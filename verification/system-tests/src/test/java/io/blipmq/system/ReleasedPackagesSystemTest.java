@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -34,7 +35,7 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
   @Tag("slow")
   void releasedPythonTestsPass(Path release, Version version, Suite suite) throws Exception {
     unpack(release, "python", version);
-    if (suite == Suite.DJANGO) {
+    if (suite == Suite.DJANGO || suite == Suite.SERVERS) {
       try (FileSystem zip = FileSystems.newFileSystem(release.resolve("django.zip"))) {
         copy(zip.getPath("/"), folder);
       }
@@ -93,7 +94,8 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
     List<Arguments> all = new ArrayList<>();
     for (Path release : testedRecordings()) {
       try (FileSystem zip = FileSystems.newFileSystem(release.resolve(RECORDING))) {
-        for (Suite suite : Suite.values()) {
+        // Restarts of PostgreSQL are slow, so only today's tests have them.
+        for (Suite suite : EnumSet.complementOf(EnumSet.of(Suite.DATABASE))) {
           if (!suite.modulesIn(zip.getPath("/")).isEmpty()) {
             Stream.of(Version.values()).forEach(it -> all.add(Arguments.of(release, it, suite)));
           }
