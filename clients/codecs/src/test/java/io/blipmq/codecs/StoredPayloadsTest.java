@@ -25,28 +25,28 @@ final class StoredPayloadsTest {
 
   record Undone(Event event) implements Event {}
 
-  record Sent(Later.Event first, List<Later.Event> rest) implements Event {}
+  record Sent(Later.Change first, List<Later.Change> rest) implements Event {}
 
   record Envelope(Event event) {}
 
   /** The program after it has added an enum. */
   interface Later {
-    sealed interface Event {}
+    sealed interface Change {}
 
-    record Paid(int cents) implements Event {}
+    record Paid(int cents) implements Change {}
 
-    record Closed() implements Event {}
+    record Closed() implements Change {}
 
-    record Undone(Event event) implements Event {}
+    record Undone(Change event) implements Change {}
 
-    enum Signal implements Event {
+    enum Signal implements Change {
       STOP,
       GO {}
     }
   }
 
   private static final GenericType<List<Event>> EVENTS = new GenericType<>() {};
-  private static final GenericType<List<Later.Event>> LATER = new GenericType<>() {};
+  private static final GenericType<List<Later.Change>> LATER = new GenericType<>() {};
 
   @ParameterizedTest
   @ValueSource(strings = {"json", "cbor", "msgpack"})
@@ -68,7 +68,7 @@ final class StoredPayloadsTest {
   @ParameterizedTest
   @ValueSource(strings = {"json", "cbor", "msgpack"})
   void addingAnEnumChangesNothingForRecords(String format) throws IOException {
-    List<Later.Event> events = List.of(new Later.Paid(5), new Later.Undone(new Later.Closed()));
+    List<Later.Change> events = List.of(new Later.Paid(5), new Later.Undone(new Later.Closed()));
     assertThat(read("sealed-1/records", format, LATER)).isEqualTo(events);
     assertWrites("sealed-1/records", format, LATER, events);
   }
@@ -76,7 +76,7 @@ final class StoredPayloadsTest {
   @ParameterizedTest
   @ValueSource(strings = {"json", "cbor", "msgpack"})
   void enumsKeepTheirNames(String format) throws IOException {
-    List<Later.Event> events = List.of(Later.Signal.STOP, new Later.Undone(Later.Signal.GO));
+    List<Later.Change> events = List.of(Later.Signal.STOP, new Later.Undone(Later.Signal.GO));
     assertWrites("sealed-2/enums", format, LATER, events);
     assertThat(read("sealed-2/enums", format, LATER)).isEqualTo(events);
   }
