@@ -678,18 +678,27 @@
           <version>3.2.0</version>
           <executions>
             <execution>
-              <id>find-jdk</id>
+              <!-- The goal's error cannot be changed, but Maven prints this id with it. -->
+              <id>BlipMQ requires JDK ${java.release}. If none is found, run apt install openjdk-${java.release}-jdk, get it from https://adoptium.net, or set JAVA_HOME</id>
+              <inherited>false</inherited>
               <phase>validate</phase>
               <goals>
                 <goal>select-jdk-toolchain</goal>
               </goals>
-              <configuration>
-                <version>[${java.release},)</version>
-                <!-- A Maven that runs on this JDK compiles in its own JVM, which stays warm. -->
-                <useJdk>IfMatch</useJdk>
-              </configuration>
+            </execution>
+            <execution>
+              <id>find JDK ${java.release}</id>
+              <phase>validate</phase>
+              <goals>
+                <goal>select-jdk-toolchain</goal>
+              </goals>
             </execution>
           </executions>
+          <configuration>
+            <version>[${java.release},)</version>
+            <!-- A Maven that runs on this JDK compiles in its own JVM, which stays warm. -->
+            <useJdk>IfMatch</useJdk>
+          </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
