@@ -2,6 +2,7 @@ package io.blipmq.threads;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Listening;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
@@ -9,8 +10,10 @@ import io.blipmq.api.Topics;
 import io.blipmq.threads.Program.Behavior;
 import io.blipmq.threads.Program.Load;
 import io.blipmq.threads.Program.Style;
+import io.blipmq.threads.Program.Upset;
 import io.blipmq.threads.Program.Way;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Execution {
   private static final String GROUP = "workers";
+  private static final Duration NEVER = Duration.ofHours(1);
   private static final int LOOKS = 6;
   private static final long POLL_NANOS = 2_000_000;
   private static final long MAX_POLL_NANOS = 50_000_000;
@@ -46,6 +50,7 @@ final class Execution {
   private final Ledger ledger;
   private final Handler handler;
   private final List<Reader> readers = new CopyOnWriteArrayList<>();
+  private final List<Thread> drains = new ArrayList<>();
   private final AtomicBoolean closedByHandler = new AtomicBoolean();
 
   /** Null if the reader owns its consumer. */
@@ -61,7 +66,14 @@ final class Execution {
     this.sideTopic = topic + "-side";
     this.scope = new Scope(threads);
     this.ledger = new Ledger(program, scope);
-    this.handler = new Handler(program, ledger, scope, broker, sideTopic, this::closeOnce);
+    this.handler =
+        new Handler(
+            program,
+            ledger,
+            scope,
+            broker,
+            sideTopic,
+            program.behavior() == Behavior.DRAINS ? this::drainInHandler : this::closeOnce);
   }
 
   /**
@@ -120,6 +132,13 @@ final class Execution {
     for (Thread thread : publishing) {
       thread.join();
     }
+    if (!drains.isEmpty()) {
+      startDrain(false);
+    }
+    awaited = "the drains";
+    for (Thread thread : drains) {
+      thread.join();
+    }
     awaitMessages(publishers);
     finish();
     scope.outcome().complete(null);
@@ -173,11 +192,35 @@ final class Execution {
       if (open != null && program.behavior() == Behavior.CLOSES_CONSUMER) {
         open.close();
       } else if (program.behavior() == Behavior.UNSUBSCRIBES) {
-        readers.getFirst().unsubscribe().run();
+        readers.getFirst().listening().orElseThrow().unsubscribe();
       } else {
         readers.getFirst().stop().run();
       }
     }
+  }
+
+  /** A listener that replaces the first can run its handler before it is among the readers. */
+  private void drainInHandler() throws InterruptedException {
+    Listening own = readers.getFirst().listening().orElseThrow();
+    try {
+      scope.check(!own.drain(NEVER) && own.ended().isDone(), "a handler drained itself", ledger);
+    } catch (IllegalStateException expected) {
+      // The call has been refused.
+    }
+  }
+
+  /** Drains on a new thread, so that the publishers and later upsets go on meanwhile. */
+  private void startDrain(boolean mayEnd) {
+    Listening listening = readers.getFirst().listening().orElseThrow();
+    long end = site.embedded().topics().describe(topic).partitions().getFirst().nextOffset();
+    drains.add(
+        scope.fork(() -> {
+          if (listening.drain(NEVER)) {
+            ledger.drained(end);
+          } else {
+            scope.check(mayEnd, "drain gave up on a running listener", ledger);
+          }
+        }));
   }
 
   private void awaitBrokenExecutor() {
@@ -210,6 +253,7 @@ final class Execution {
           "progress",
           () -> ledger.concluded() >= due || publishing.stream().noneMatch(Thread::isAlive));
       switch (program.upsets().get(i)) {
+        case DRAIN -> startDrain(program.upsets().lastIndexOf(Upset.REPLACE_READER) > i);
         case CUT -> site.cut();
         case REPLACE_READER -> {
           stop(0);

@@ -19,7 +19,7 @@ final class Handler implements DeliveryListener {
   private final Scope scope;
   private final BlipMQ broker;
   private final String sideTopic;
-  private final Runnable close;
+  private final Scope.Task callReader;
   private final AtomicInteger published = new AtomicInteger();
 
   Handler(
@@ -28,13 +28,13 @@ final class Handler implements DeliveryListener {
       Scope scope,
       BlipMQ broker,
       String sideTopic,
-      Runnable close) {
+      Scope.Task callReader) {
     this.program = program;
     this.ledger = ledger;
     this.scope = scope;
     this.broker = broker;
     this.sideTopic = sideTopic;
-    this.close = close;
+    this.callReader = callReader;
   }
 
   /** Returns how many of the handler's own publishes have returned normally. */
@@ -83,7 +83,7 @@ final class Handler implements DeliveryListener {
             broker.publish(sideTopic, "bill");
             published.incrementAndGet();
           });
-      case CLOSES_READER, CLOSES_CONSUMER, UNSUBSCRIBES -> scope.guard(close::run);
+      case DRAINS, CLOSES_READER, CLOSES_CONSUMER, UNSUBSCRIBES -> scope.guard(callReader);
     }
   }
 

@@ -2,9 +2,11 @@ package io.blipmq.threads;
 
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -24,7 +26,11 @@ final class Ledger {
   private final Map<String, Integer> newestByKey = new HashMap<>();
   private final Set<String> runningKeys = new HashSet<>();
   private long newestOffset = -1;
-  private int running;
+  private final List<Long> runningOffsets = new ArrayList<>();
+
+  /** A drain has reported that the messages before this offset are finished. */
+  private long drainedTo;
+
   private int gaps;
   private boolean gapReported;
 
@@ -37,13 +43,16 @@ final class Ledger {
   synchronized boolean began(int number, Delivery delivery) {
     boolean first = !seen.get(number);
     seen.set(number);
-    running++;
+    runningOffsets.add(delivery.offset());
+    scope.check(delivery.offset() >= drainedTo, "a call after its drain", number);
     scope.check(
         !handled.get(number) || program.mayRepeat(), "a handled message came again", number);
     scope.check(first || program.isReliable(), "a QoS 0 message came twice", number);
     if (program.promisesOrder()) {
       scope.check(
-          running <= program.readers().getFirst().concurrency(), "too many calls at once", running);
+          running() <= program.readers().getFirst().concurrency(),
+          "too many calls at once",
+          running());
       delivery.key().ifPresent(key -> checkKey(key, number, first));
     }
     if (first && program.isSerial()) {
@@ -75,7 +84,7 @@ final class Ledger {
   }
 
   synchronized void ended(int number, Delivery delivery, boolean returned) {
-    running--;
+    runningOffsets.remove(Long.valueOf(delivery.offset()));
     delivery.key().ifPresent(runningKeys::remove);
     if (returned) {
       handled.set(number);
@@ -83,6 +92,14 @@ final class Ledger {
     if (returned || !program.isReliable() || delivery.attempt() > program.maxRetries()) {
       concluded.set(number);
     }
+  }
+
+  synchronized void drained(long end) {
+    drainedTo = Math.max(drainedTo, end);
+    scope.check(
+        runningOffsets.stream().allMatch(offset -> offset >= end),
+        "drain returned during a call",
+        this);
   }
 
   synchronized void gap(Gap gap) {
@@ -105,12 +122,12 @@ final class Ledger {
   }
 
   synchronized int running() {
-    return running;
+    return runningOffsets.size();
   }
 
   @Override
   public synchronized String toString() {
     return "%d concluded, first open message %d, %d running, %d gaps"
-        .formatted(concluded(), concluded.nextClearBit(0), running, gaps);
+        .formatted(concluded(), concluded.nextClearBit(0), running(), gaps);
   }
 }

@@ -45,6 +45,10 @@ record Program(Route route, List<Style> readers, Behavior behavior, Load load, L
       return this == SUBSCRIBE || this == SPRING;
     }
 
+    boolean returnsListening() {
+      return isListener() && this != SPRING;
+    }
+
     boolean isListener() {
       return this == LISTEN || this == ON_MESSAGE || ownsConsumer();
     }
@@ -57,6 +61,7 @@ record Program(Route route, List<Style> readers, Behavior behavior, Load load, L
     BLOCKS,
     INTERRUPTS,
     PUBLISHES,
+    DRAINS,
     CLOSES_READER,
     CLOSES_CONSUMER,
     UNSUBSCRIBES;
@@ -83,7 +88,8 @@ record Program(Route route, List<Style> readers, Behavior behavior, Load load, L
   /** What another thread does while messages flow. */
   enum Upset {
     REPLACE_READER,
-    CUT
+    CUT,
+    DRAIN
   }
 
   boolean isReliable() {

@@ -46,6 +46,10 @@ final class Programs {
         for (Behavior behavior : behaviors(style)) {
           all.add(small(route, style, behavior, List.of(Send.BLOCKING, Send.ASYNC), List.of()));
         }
+        if (style.way().returnsListening() && !style.pool().breaks()) {
+          List<Upset> drains = List.of(Upset.DRAIN, Upset.DRAIN);
+          all.add(small(route, style, Behavior.THROWS, List.of(Send.BLOCKING, Send.ASYNC), drains));
+        }
         if (!style.pool().breaks()) {
           List<Upset> upsets =
               style.way() == Way.SPRING
@@ -93,7 +97,10 @@ final class Programs {
     boolean steady = !style.pool().breaks() && !behavior.endsConsumer();
     if (steady) {
       Style second = style(random);
-      if (random.nextInt(4) == 0 && !second.pool().breaks() && behavior != Behavior.CLOSES_READER) {
+      if (random.nextInt(4) == 0
+          && !second.pool().breaks()
+          && behavior != Behavior.CLOSES_READER
+          && behavior != Behavior.DRAINS) {
         // An interrupt may stop the first reader, and must not hit a handler that borrows its
         // thread.
         boolean borrows =
@@ -104,6 +111,9 @@ final class Programs {
       }
       for (int i = random.nextInt(-3, 4); i > 0; i--) {
         upsets.add(route.remote() && random.nextBoolean() ? Upset.CUT : Upset.REPLACE_READER);
+      }
+      if (readers.size() == 1 && style.way().returnsListening() && random.nextBoolean()) {
+        upsets.add(random.nextInt(upsets.size() + 1), Upset.DRAIN);
       }
     }
     return new Program(
@@ -179,8 +189,8 @@ final class Programs {
         : Stream.of(Behavior.values())
             .filter(one -> style.way() != Way.SPRING || one != Behavior.CLOSES_READER)
             .filter(one ->
-                one != Behavior.UNSUBSCRIBES
-                    || (style.way().isListener() && style.way() != Way.SPRING))
+                (one != Behavior.UNSUBSCRIBES && one != Behavior.DRAINS)
+                    || style.way().returnsListening())
             .toList();
   }
 }

@@ -1,6 +1,7 @@
 package io.blipmq.threads;
 
 import io.blipmq.api.Listening;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -10,15 +11,18 @@ import java.util.concurrent.Executor;
  * @param stop stops it, from its handler or from any other thread
  * @param ended completes when it has stopped
  * @param executor runs its handler, if the way has an executor
- * @param unsubscribe ends a listener and its consumer without waiting
+ * @param listening empty unless the way returns one
  */
 record Reader(
-    Runnable stop, CompletableFuture<Void> ended, Executor executor, Runnable unsubscribe) {
+    Runnable stop,
+    CompletableFuture<Void> ended,
+    Executor executor,
+    Optional<Listening> listening) {
   Reader(Listening listening, Executor executor) {
-    this(listening::close, listening.ended(), executor, listening::unsubscribe);
+    this(listening::close, listening.ended(), executor, Optional.of(listening));
   }
 
   Reader(Runnable stop, CompletableFuture<Void> ended) {
-    this(stop, ended, Runnable::run, stop);
+    this(stop, ended, Runnable::run, Optional.empty());
   }
 }

@@ -28,7 +28,7 @@ import org.pastalab.fray.core.randomness.ControlledRandomProvider;
  */
 public final class Interleavings {
   private static final int MAX_EACH = 24;
-  private static final int SEEDS_PER_TAIL_RACE = 5;
+  private static final int SEEDS_PER_RACE = 5;
   private static final long STEP_NANOS = 5_000;
 
   /** Shorter than the client's heartbeat, which could hide a lost wake-up. */
@@ -97,7 +97,7 @@ public final class Interleavings {
 
   private Unit runNext() {
     Program program = Programs.random(++seed, MAX_EACH);
-    if (seed % SEEDS_PER_TAIL_RACE == 0) {
+    if (seed % SEEDS_PER_RACE == 0) {
       new TailRace(seed).run();
     }
     if (!Programs.isSelected(program)) {
@@ -119,6 +119,9 @@ public final class Interleavings {
     var site = new LocalSite(seed);
     try {
       new Execution(program, site, "topic", Thread.ofPlatform().factory()).run(PATIENCE);
+      if (seed % SEEDS_PER_RACE == 1) {
+        DrainRace.run(site, seed);
+      }
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
