@@ -107,7 +107,11 @@ final class ExamplesTest {
 
   private String run(String example, String... arguments) throws Exception {
     Path output = folder.resolve("output");
-    Process process = program(example, arguments).redirectOutput(output.toFile()).start();
+    Process process =
+        program(example, arguments)
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
     try {
       assertThat(process.waitFor(50, TimeUnit.SECONDS)).as("ends by itself").isTrue();
     } finally {
