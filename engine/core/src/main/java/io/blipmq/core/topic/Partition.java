@@ -920,6 +920,7 @@ public final class Partition {
       deleted = true;
       all = List.copyOf(readers);
       readers.clear();
+      orderedReaders = null;
       memory.releaseAll();
     } finally {
       lock.unlock();

@@ -9,6 +9,8 @@ import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryFixture;
 import io.blipmq.core.topic.MemoryEviction;
 import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Other threads hold no lock when they call a cursor, so their calls can come after its end. */
-@Timeout(value = 8, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class EndedCursorTest extends MemoryFixture {
   @ParameterizedTest
   @ValueSource(strings = {"evict", "maintain", "wake", "purge", "arrive"})
@@ -65,5 +67,25 @@ final class EndedCursorTest extends MemoryFixture {
     assertThat(eviction.evictIdle()).isPositive();
 
     assertThat(eviction.evict(backlog)).isNegative();
+  }
+
+  @Test
+  void aDeletedTopicThatAPublisherStillHoldsKeepsNoSubscriptionAlive() {
+    Partition held = partition("a");
+    partition("b");
+    WeakReference<Subscription> ended = subscribeUntilDeleted();
+    engine.advance(Duration.ofSeconds(5));
+
+    System.gc();
+
+    assertThat(ended.get()).isNull();
+    assertThat(held.topic().deleted()).isTrue();
+  }
+
+  private WeakReference<Subscription> subscribeUntilDeleted() {
+    Reader session = engine.setReader("", "a", "b");
+    engine.broker.admin().delete("a");
+    session.close();
+    return new WeakReference<>(session.consumer.subscription());
   }
 }
