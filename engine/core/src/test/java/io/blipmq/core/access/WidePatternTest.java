@@ -403,6 +403,21 @@ final class WidePatternTest {
   }
 
   @Test
+  void summariesListAViewerThatPinsTheJournalDespiteItsShortLag() {
+    round(QoS.AT_MOST_ONCE, 0);
+    pages();
+    round(QoS.AT_LEAST_ONCE, 0);
+    int pinned = engine.broker.topic("fleet/99").id();
+    engine.services().pins().set(List.of(new LogNeeds.Pin(1, pinned, 0, 1, 1, 4_096, 4_096)));
+
+    assertThat(engine.broker.summaries().awake(2))
+        .filteredOn(topic -> topic.name().equals("fleet/99"))
+        .flatMap(topic -> topic.stats().subscriptions())
+        .map(SubscriptionStats::pinnedBytes)
+        .containsExactly(4_096L, 4_096L);
+  }
+
+  @Test
   void theLagOfAViewerCostsNothingForEachTopic() {
     round(QoS.AT_MOST_ONCE, 0);
     Page page = new Page(SubscribeOptions.unnamed(), "fleet/#").connect(engine);
