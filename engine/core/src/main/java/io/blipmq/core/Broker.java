@@ -686,10 +686,27 @@ public final class Broker implements AutoCloseable {
     services.log().ifPresent(MessageLog::close);
   }
 
-  /** Writes a checkpoint, so that the next startup has little to replay. */
+  /**
+   * Returns whether the next run would use the offsets of QoS 0 messages again. A cluster's leader
+   * and a failing journal do not delay their stop for that.
+   */
+  private boolean wouldReuseOffsets() {
+    return services
+            .log()
+            .filter(log -> log.durability() != Durability.REPLICATED && log.health().healthy())
+            .isPresent()
+        && topics.all().stream()
+            .filter(topic -> !topic.name().startsWith("$"))
+            .flatMap(topic -> topic.partitions().stream())
+            .anyMatch(partition -> partition.recovery().endsWithUnloggedOffset());
+  }
+
+  /** Writes a checkpoint, so that the next startup has little to replay, and reuses no offset. */
   private void lastCheckpoint() {
     boolean worthIt =
-        jumps.takeCheckpointRequest() || logStats().sinceCheckpointBytes() >= WORTH_A_CHECKPOINT;
+        jumps.takeCheckpointRequest()
+            || logStats().sinceCheckpointBytes() >= WORTH_A_CHECKPOINT
+            || wouldReuseOffsets();
     if (services.environment().manual() || !worthIt || !maintenance.mayWrite()) {
       return;
     }

@@ -48,6 +48,13 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
     return checkpointed;
   }
 
+  /** Returns whether the last message is memory-only, and no checkpoint has recorded its offset. */
+  public boolean endsWithUnloggedOffset() {
+    return partition.locked(() ->
+        chain.next() > checkpointed
+            && partition.arrivals().unloggedRemoval().offset() == chain.next() - 1);
+  }
+
   /** Requires the lock. */
   CreationTimes times() {
     return chain.times();
