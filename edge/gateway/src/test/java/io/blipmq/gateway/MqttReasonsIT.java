@@ -68,6 +68,15 @@ final class MqttReasonsIT {
   }
 
   @Test
+  void theSessionOfAnotherKey() {
+    MqttPeer.keyed(port, 4, "all", "lamp", false).disconnect();
+    try (MqttPeer peer = MqttPeer.asking(port, 4, "some", "lamp", false)) {
+      peer.expect(0x20, "0005");
+    }
+    reported(Action.DISCONNECTED, Cause.NOT_PERMITTED, "the same name", "blipmq sessions delete");
+  }
+
+  @Test
   void aWrongLogin() {
     try (MqttPeer peer = MqttPeer.asking(port, 4, "secret", "lamp", true)) {
       peer.expect(0x20, "0004");

@@ -74,15 +74,18 @@ public record Access(Principal principal, GatewayStats stats) {
   }
 
   /**
-   * Throws if something belongs to another principal, unless the client may manage the broker.
+   * Throws if a session belongs to another principal, unless the client may manage the broker.
    *
    * @param owner the result of {@link Principal#owner} for the principal that created it
    */
-  public void takeOver(String owner, String what) {
+  public void takeOverSession(String owner) {
     if (!owner.isEmpty()
         && !owner.equals(principal.owner())
         && !principal.permissions().mayManage()) {
-      throw refused("take over " + what + ", which belongs to another API key");
+      throw refused(
+          "take over the session of this client identifier, which belongs to another API key",
+          "to replace a key, revoke it and add one with the same name, or discard the session"
+              + " with: blipmq sessions delete CLIENT");
     }
   }
 

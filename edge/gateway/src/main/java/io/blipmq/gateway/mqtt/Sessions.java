@@ -154,7 +154,7 @@ final class Sessions {
     if (slot.belongsTo.isEmpty()) {
       slot.belongsTo = access.principal().owner();
     }
-    access.takeOver(slot.belongsTo, "the session of this client identifier");
+    access.takeOverSession(slot.belongsTo);
     MqttConnection owner = slot.owner;
     if (owner == null) {
       handOver(slot, newcomer);
