@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -120,24 +121,71 @@ final class UsersIT {
     writer.retain("home/after");
   }
 
+  private static String addKey(ApiClient root, String name) throws Exception {
+    String key = "{\"name\":\"%s\",\"subscribe\":[\"#\"]}".formatted(name);
+    return root.call(200, "POST", "keys", key).get("key").asString();
+  }
+
+  @Test
+  void aReplacedKeyResumesTheSessionOnlyUnderTheOldName() throws Exception {
+    int port = start().port();
+    ApiClient root = new ApiClient(port, "root");
+    Device old = new Device(port, false, "lamp", addKey(root, "lamp"));
+    root.call(204, "DELETE", "keys/lamp", "");
+    assertThat(old.in.read()).as("the end of its connection").isEqualTo(-1);
+
+    String renamed = addKey(root, "lamp-2");
+    assertThat(new Device(port, false, "lamp", renamed).code).isEqualTo(NOT_AUTHORIZED);
+    assertThat(new Device(port, false, "lamp", addKey(root, "lamp")).resumed).isTrue();
+
+    root.call(204, "DELETE", "sessions/lamp", "");
+    assertThat(new Device(port, false, "lamp", renamed).code).isEqualTo(ACCEPTED);
+  }
+
+  private List<String> warnings(int users, int iterations) throws Exception {
+    String hash = ":$7$" + iterations + "$c2Fs$" + "A".repeat(86) + "==";
+    Path file = folder.resolve("passwd");
+    Files.write(file, IntStream.range(0, users).mapToObj(i -> "d" + i + hash).toList());
+    var options = Map.of("auth.password_file", file.toString(), "wal.enabled", "false");
+    return ServerConfig.load(Optional.empty(), Map.of(), options).warnings();
+  }
+
+  @Test
+  void warnsIfThePasswordsTakeMinutesTogether() throws Exception {
+    assertThat(warnings(299, 210_000)).isEmpty();
+    assertThat(warnings(10_000, 101)).isEmpty();
+    assertThat(warnings(15_000, 210_000))
+        .singleElement()
+        .asString()
+        .contains("15000 users", "100 processor minutes", "blipmq keys add");
+  }
+
   /** Speaks MQTT 3.1.1 in packets of less than 128 bytes. */
   private final class Device {
     private final Socket socket;
     final DataInputStream in;
     final int code;
+    final boolean resumed;
 
     /** Connects without a login, with a user name, or with a user name and a password. */
     Device(int port, String id, String... login) throws IOException {
+      this(port, true, id, login);
+    }
+
+    Device(int port, boolean clean, String id, String... login) throws IOException {
       socket = new Socket(InetAddress.getLoopbackAddress(), port);
       opened.add(socket);
       socket.setSoTimeout(30_000);
       in = new DataInputStream(socket.getInputStream());
       List<byte[]> parts = new ArrayList<>();
-      int flags = 0x02 | (login.length > 0 ? 0x80 : 0) | (login.length > 1 ? 0x40 : 0);
+      int flags =
+          (clean ? 0x02 : 0) | (login.length > 0 ? 0x80 : 0) | (login.length > 1 ? 0x40 : 0);
       parts.addAll(List.of(text("MQTT"), new byte[] {4, (byte) flags, 0, 0}, text(id)));
       List.of(login).forEach(each -> parts.add(text(each)));
       send(0x10, parts);
-      code = read(0x20)[1];
+      byte[] connack = read(0x20);
+      resumed = connack[0] == 1;
+      code = connack[1];
     }
 
     /** Publishes at QoS 1, and waits for the acknowledgement. */

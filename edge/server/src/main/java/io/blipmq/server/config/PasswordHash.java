@@ -95,6 +95,10 @@ public final class PasswordHash {
     throw new BlipException.InvalidRequest(problem + "; make a hash with: blipmq passwd USER");
   }
 
+  int iterations() {
+    return iterations;
+  }
+
   /** Whether a password matches this hash. May take a large part of a second. */
   public boolean matches(String password) {
     return MessageDigest.isEqual(hash, derive(password, salt, iterations));

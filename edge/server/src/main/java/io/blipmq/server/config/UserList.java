@@ -23,6 +23,21 @@ public record UserList(Sources sources, Map<String, User> users, Optional<User.R
               new AccessRule(AccessRule.Kind.READ, "$SYS/broker/#", false)),
           true);
 
+  /** Roughly how many iterations of a password hash one processor computes in a minute. */
+  private static final long ITERATIONS_PER_MINUTE = 31_500_000;
+
+  /** Returns a warning if it takes minutes to check the password of every user once. */
+  public Optional<String> warning() {
+    long iterations = users.values().stream().mapToLong(user -> user.hash().iterations()).sum();
+    long minutes = iterations / ITERATIONS_PER_MINUTE;
+    return minutes < 2
+        ? Optional.empty()
+        : Optional.of(
+            ("checking the passwords of %d users takes about %d processor minutes after each"
+                    + " start; give devices API keys instead, with: blipmq keys add NAME")
+                .formatted(users.size(), minutes));
+  }
+
   /** Where users come from. */
   public record Sources(List<User> entries, Optional<Path> passwordFile, Optional<Path> aclFile) {
     /** Whether clients must log in. An empty password file does not open the broker. */
