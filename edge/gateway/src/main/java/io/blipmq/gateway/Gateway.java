@@ -45,6 +45,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -415,7 +416,12 @@ public final class Gateway implements AutoCloseable {
 
   /** Closes the connections of a principal whose credentials are no longer valid. */
   public void disconnect(Principal principal) {
-    connections.closeAll(principal);
+    disconnectAll(Set.of(principal.name()));
+  }
+
+  /** Like {@link #disconnect}, for the names of any number of principals in one pass. */
+  public void disconnectAll(Set<String> principals) {
+    connections.closeAll(principals);
   }
 
   /**

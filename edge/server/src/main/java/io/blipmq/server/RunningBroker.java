@@ -119,7 +119,7 @@ final class RunningBroker implements BlipServer.Serving {
       Gateway gateway = listen(process, broker, keys, requests.routes());
       opened.add(gateway);
       keys.whenRevoked(gateway::disconnect);
-      process.users().whenChanged(gateway::disconnect);
+      process.users().whenChanged(gateway::disconnectAll);
       requests.listening(gateway.addresses());
       process.pages().running(broker, journal, gateway, connectors::stats, connectors::whyNotReady);
       broker.explainer().segments(new SegmentExplainer(broker, journal));

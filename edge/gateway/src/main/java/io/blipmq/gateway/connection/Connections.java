@@ -1,6 +1,7 @@
 package io.blipmq.gateway.connection;
 
-import io.blipmq.gateway.connection.auth.Principal;
+import static java.util.stream.Collectors.groupingBy;
+
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
@@ -120,19 +121,25 @@ public final class Connections {
   }
 
   /**
-   * Closes the connections of a principal whose key was revoked. Each is checked on its own event
-   * loop, where a login verifies a key and records its principal in one task. So no concurrent
-   * login is missed.
+   * Closes the connections of the principals with these names, whose logins are no longer valid.
+   * Each event loop checks all its connections in one task. A login verifies a key and records its
+   * principal in another task of that loop, so no concurrent login is missed.
    */
-  public void closeAll(Principal principal) {
-    for (Channel channel : channels()) {
-      ChannelExecutor.of(channel)
-          .execute(() -> {
-            ClientConnection connection = ClientConnection.of(channel);
-            if (connection.principal().name().equals(principal.name())) {
-              connection.close(Cause.KEY_REVOKED, "");
-            }
-          });
+  public void closeAll(Set<String> principals) {
+    for (List<Channel> ofLoop :
+        channels().stream().collect(groupingBy(Channel::eventLoop)).values()) {
+      ChannelExecutor.of(ofLoop.getFirst())
+          .submit(() -> ofLoop.forEach(channel -> closeIfAmong(principals, channel)));
+    }
+  }
+
+  private static void closeIfAmong(Set<String> principals, Channel channel) {
+    ClientConnection connection = ClientConnection.of(channel);
+    if (!channel.eventLoop().inEventLoop()) {
+      // The connection has moved to another loop.
+      ChannelExecutor.of(channel).execute(() -> closeIfAmong(principals, channel));
+    } else if (principals.contains(connection.principal().name())) {
+      connection.closeLater(Cause.KEY_REVOKED, "");
     }
   }
 

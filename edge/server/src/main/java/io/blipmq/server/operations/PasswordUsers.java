@@ -1,7 +1,7 @@
 package io.blipmq.server.operations;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.server.config.ApiKeys;
@@ -10,10 +10,12 @@ import io.blipmq.server.config.User;
 import io.blipmq.server.config.UserList;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -37,7 +39,7 @@ public final class PasswordUsers implements Users {
 
   private final Executor hashing;
   private volatile UserList list;
-  private volatile Consumer<Principal> disconnect = principal -> {};
+  private volatile Consumer<Set<String>> disconnect = principals -> {};
 
   // Guarded by this. A user has a queue while a task for that user is waiting or running.
   private final Map<String, Queue<Attempt>> waiting = new HashMap<>();
@@ -170,9 +172,10 @@ public final class PasswordUsers implements Users {
   }
 
   /**
-   * Sets the listener that closes the connections of a user whose password or permissions changed.
+   * Sets the listener that closes the connections of users whose password or permissions changed.
+   * Each reload calls it once, with the names of their principals.
    */
-  public void whenChanged(Consumer<Principal> listener) {
+  public void whenChanged(Consumer<Set<String>> listener) {
     disconnect = listener;
   }
 
@@ -188,11 +191,19 @@ public final class PasswordUsers implements Users {
       list = after;
       verified.keySet().removeIf(user -> !user.equals(after.users().get(user.name())));
     }
+    Set<String> changed = new HashSet<>();
     before.users().values().stream()
         .filter(user -> !user.equals(after.users().get(user.name())))
-        .forEach(user -> disconnect.accept(user.principal("")));
+        .forEach(user -> changed.add(Principal.USER_PREFIX + user.name()));
     if (!before.anonymous().equals(after.anonymous())) {
-      disconnect.accept(new Principal(Principal.ANYONE.name(), Permissions.NONE));
+      changed.add(Principal.ANYONE.name());
+    }
+    disconnect.accept(changed);
+    if (before.warning().isEmpty()) {
+      after
+          .warning()
+          .ifPresent(text ->
+              Logger.of(PasswordUsers.class).warn("event=config_warning reason=\"{}\"", text));
     }
   }
 }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,7 +66,7 @@ final class PasswordUsersTest {
   void aReloadDisconnectsWhoHasChangedAndForgetsTheOldPassword() throws Exception {
     PasswordUsers users = users();
     List<String> closed = new ArrayList<>();
-    users.whenChanged(principal -> closed.add(principal.name()));
+    users.whenChanged(closed::addAll);
     var before = users.check("anna", "pässwort", "");
     tasks.remove().run();
     assertThat(before.getNow(Optional.empty())).isPresent();
@@ -81,5 +82,20 @@ final class PasswordUsersTest {
 
     assertThat(closed).containsExactly("user:anna");
     assertThat(after).isCompletedWithValue(Optional.empty());
+  }
+
+  @Test
+  void aNewPatternDisconnectsEverybodyInOnePass() throws Exception {
+    Path file = write(Passwords.ANNA, Passwords.OLD_USER);
+    Path acl = Files.writeString(folder.resolve("acl"), "pattern read a/%u");
+    var sources = new UserList.Sources(List.of(), Optional.of(file), Optional.of(acl));
+    PasswordUsers users = new PasswordUsers(sources.read(), tasks::add);
+    List<Set<String>> passes = new ArrayList<>();
+    users.whenChanged(passes::add);
+
+    Files.writeString(acl, "pattern read b/%u");
+    users.reload();
+
+    assertThat(passes).containsExactly(Set.of("user:anna", "user:old user", "anyone"));
   }
 }
