@@ -92,9 +92,7 @@ final class WebSocketPeer implements WebSocket.Listener, AutoCloseable {
   public @Nullable CompletionStage<?> onBinary(WebSocket from, ByteBuffer data, boolean last) {
     byte[] bytes = new byte[data.remaining()];
     data.get(bytes);
-    received.add(HexFormat.of().formatHex(bytes));
-    from.request(1);
-    return null;
+    return onText(from, HexFormat.of().formatHex(bytes), last);
   }
 
   @Override

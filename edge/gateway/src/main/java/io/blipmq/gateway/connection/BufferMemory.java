@@ -8,6 +8,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -59,6 +60,11 @@ public final class BufferMemory {
   /** The part of the used memory that is unsent output. Guarded by this. */
   private long output;
 
+  /** The arrays of shared payloads, each with the number of its holders. Guarded by this. */
+  private final IdentityHashMap<byte[], Integer> payloads = new IdentityHashMap<>();
+
+  private long payloadBytes;
+
   public BufferMemory(long limitBytes, GatewayStats stats) {
     this.limit = limitBytes;
     this.stats = stats;
@@ -81,7 +87,12 @@ public final class BufferMemory {
 
   /** Returns the account for a connection's unsent output. */
   public Buffer written(Channel channel) {
-    return new Written(channel);
+    return written(channel, () -> 0);
+  }
+
+  /** Like {@link #written(Channel)}, with further output that waits outside the channel. */
+  Buffer written(Channel channel, LongSupplier waitingBytes) {
+    return new Written(channel, waitingBytes);
   }
 
   public long limitBytes() {
@@ -96,6 +107,41 @@ public final class BufferMemory {
     used += bytes;
   }
 
+  /** Whether so little is used that each connection may copy a payload, which is faster. */
+  boolean isMostlyUnused() {
+    return used < limit / 8;
+  }
+
+  /**
+   * Counts a payload's array once, however many connections hold it. Returns false if such arrays
+   * would exceed a quarter of the limit, because closing one connection does not free them.
+   */
+  synchronized boolean share(byte[] array) {
+    if (!payloads.containsKey(array)) {
+      if (payloadBytes + array.length > limit / 4) {
+        return false;
+      }
+      countPayload(array.length);
+    }
+    payloads.merge(array, 1, Integer::sum);
+    return true;
+  }
+
+  /** Undoes one successful {@link #share}. */
+  synchronized void unshare(byte[] array) {
+    payloads.merge(array, -1, Integer::sum);
+    if (payloads.getOrDefault(array, 0) == 0) {
+      payloads.remove(array);
+      countPayload(-array.length);
+    }
+  }
+
+  private void countPayload(long bytes) {
+    payloadBytes += bytes;
+    output += bytes;
+    countShared(bytes);
+  }
+
   /** Whether connections should hold less than usual. */
   boolean isShort() {
     return used > limit / 2;
@@ -103,7 +149,7 @@ public final class BufferMemory {
 
   /** Whether connections may hold more than usual: the limit is high and mostly unused. */
   boolean isPlentiful() {
-    return limit > SMALL_LIMIT_BYTES && used < limit / 8;
+    return limit > SMALL_LIMIT_BYTES && isMostlyUnused();
   }
 
   /** Whether a connection has been chosen for eviction, but still holds its memory. */
@@ -296,8 +342,10 @@ public final class BufferMemory {
     private static final int WRITABILITY = 1;
     private boolean paused;
 
-    Written(Channel channel) {
-      super(channel, () -> unsentBytes(channel) + otherBytesOfFirstBuffer(channel));
+    Written(Channel channel, LongSupplier waitingBytes) {
+      super(
+          channel,
+          () -> unsentBytes(channel) + otherBytesOfFirstBuffer(channel) + waitingBytes.getAsLong());
     }
 
     private static long unsentBytes(Channel channel) {

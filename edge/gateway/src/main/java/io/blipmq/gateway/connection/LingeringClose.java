@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
  * the connection's event loop.
  */
 public final class LingeringClose extends ChannelDuplexHandler {
-  private static final long MAX_MILLIS = 1_000;
+  static final long MAX_MILLIS = 1_000;
 
   private boolean closing;
 

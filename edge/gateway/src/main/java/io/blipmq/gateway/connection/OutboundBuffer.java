@@ -3,17 +3,22 @@ package io.blipmq.gateway.connection;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the output of one connection in a single buffer, which goes to the socket in one write.
- * It holds no memory between writes. Used only on the connection's event loop.
+ * It holds no memory between writes, unless a large payload waits in {@link SlicedOutput}. Used
+ * only on the connection's event loop.
  */
 public final class OutboundBuffer {
   private static final int MIN_CAPACITY = 256;
   private static final int MAX_CAPACITY = 512 * 1024;
   private static final int OVERFULL_BYTES = 1024 * 1024;
+  private static final int MIN_SHARED_BYTES = 32 * 1024;
 
   // The size at which the buffer is full, by the state of the BufferMemory. The largest leaves room
   // for one more message, so that the buffer rarely has to grow by copying.
@@ -30,13 +35,17 @@ public final class OutboundBuffer {
   private int expectedBytes = MIN_CAPACITY;
   private int fullBytes = FULL_BYTES;
   private boolean gone;
+  private @Nullable SlicedOutput sliced;
+
+  /** Marks a handler that accepts only whole packets, so that nothing is written in slices. */
+  public interface WholePackets extends ChannelHandler {}
 
   public OutboundBuffer(Channel channel, GatewayStats stats, BufferMemory memory) {
     this.channel = channel;
     this.connection = ClientConnection.of(channel);
     this.stats = stats;
     this.memory = memory;
-    this.unread = memory.written(channel);
+    this.unread = memory.written(channel, this::waitingBytes);
   }
 
   /** Returns the peer's address, such as {@code 127.0.0.1:51402}. Any thread. */
@@ -58,8 +67,8 @@ public final class OutboundBuffer {
   }
 
   /**
-   * Returns the buffer to encode into, which is valid until the next {@link #flush}. After the
-   * connection has ended, it is a scratch buffer that needs no release.
+   * Returns the buffer to encode into, which is valid until {@link #flush} or {@link #share}. After
+   * the connection has ended, it is a scratch buffer that needs no release.
    */
   public ByteBuf buffer() {
     assert channel.eventLoop().inEventLoop();
@@ -71,6 +80,33 @@ public final class OutboundBuffer {
       gathered = buffer;
     }
     return buffer;
+  }
+
+  /** Returns whether a payload of this size should go to {@link #share} and not to the buffer. */
+  public boolean shouldShare(int payloadBytes) {
+    return payloadBytes >= MIN_SHARED_BYTES
+        && !memory.isMostlyUnused()
+        && channel.pipeline().get(WholePackets.class) == null;
+  }
+
+  /** Appends bytes that never change, if possible without a copy for this connection. */
+  public void share(byte[] array, int start, int length) {
+    ByteBuf before = buffer();
+    if (!channel.isOpen() || !memory.share(array)) {
+      before.writeBytes(array, start, length);
+      return;
+    }
+    if (sliced == null) {
+      sliced = new SlicedOutput(channel, memory, unread);
+    }
+    gathered = null;
+    countSent(before.readableBytes() + length);
+    sliced.addCopy(before);
+    sliced.addShared(ByteBuffer.wrap(array, start, length));
+  }
+
+  private long waitingBytes() {
+    return sliced == null ? 0 : sliced.ownBytes();
   }
 
   private int currentFullBytes() {
@@ -99,7 +135,7 @@ public final class OutboundBuffer {
     }
     // A closed output reports MAX_VALUE. Its answers are discarded, so requests need not wait.
     long waiting = channel.bytesBeforeWritable();
-    return waiting > OVERFULL_BYTES && waiting != Long.MAX_VALUE;
+    return waiting > OVERFULL_BYTES - waitingBytes() && waiting != Long.MAX_VALUE;
   }
 
   /** Returns whether the socket accepts more. If not, a writability event follows when it does. */
@@ -109,6 +145,31 @@ public final class OutboundBuffer {
 
   /** Writes the buffer to the socket. */
   public void flush() {
+    flushGathered();
+    if (sliced != null) {
+      sliced.write();
+    }
+  }
+
+  /** Flushes, and runs an action once the channel has been given all output. */
+  void flushThen(Runnable action) {
+    flush();
+    if (sliced != null && waitingBytes() > 0) {
+      sliced.whenEmpty(action);
+    } else {
+      action.run();
+    }
+  }
+
+  /** Discards the output that the channel has not been given within this time. */
+  void giveUpAfter(long millis) {
+    if (sliced != null && waitingBytes() > 0) {
+      var ignored =
+          ChannelExecutor.of(channel).schedule(sliced::clear, millis, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void flushGathered() {
     ByteBuf buffer = gathered;
     if (buffer == null) {
       return;
@@ -122,10 +183,18 @@ public final class OutboundBuffer {
     // The estimate falls slowly, because a buffer that is too small grows by copying.
     long estimate = Math.max(Integer.highestOneBit(bytes) * 2L, expectedBytes / 2);
     expectedBytes = Math.clamp(estimate, MIN_CAPACITY, MAX_CAPACITY);
+    countSent(bytes);
+    if (sliced != null && waitingBytes() > 0) {
+      sliced.addCopy(buffer);
+    } else {
+      var ignored = channel.writeAndFlush(buffer, channel.voidPromise());
+    }
+    unread.changed();
+  }
+
+  private void countSent(int bytes) {
     stats.countFlush(bytes);
     connection.countSent(bytes);
-    var ignored = channel.writeAndFlush(buffer, channel.voidPromise());
-    unread.changed();
   }
 
   /** Discards the buffer after the connection has ended. */

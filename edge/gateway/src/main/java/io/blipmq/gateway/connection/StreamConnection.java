@@ -347,8 +347,8 @@ public abstract class StreamConnection extends Connection {
     }
     client().closing(cause, detail);
     closing = true;
-    outbound.flush();
-    LingeringClose.begin(context());
+    outbound.flushThen(() -> LingeringClose.begin(context()));
+    outbound.giveUpAfter(LingeringClose.MAX_MILLIS);
     // Sessions and subscriptions need not wait for the client to close.
     executor().execute(this::end);
   }
@@ -357,9 +357,8 @@ public abstract class StreamConnection extends Connection {
   public final void closeWhenWritten() {
     closing = true;
     gate.close(ReadGate.Reason.UNCONFIRMED);
-    outbound.flush();
-    var ignored =
-        context().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    outbound.flushThen(() ->
+        context().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE));
   }
 
   /**

@@ -14,6 +14,7 @@ import io.netty.channel.ChannelPromise;
  * <p>A buffer is freed only when its last byte has been sent. A large buffer is therefore copied
  * into pieces, unless memory is plentiful. A mostly empty buffer is copied too if it has to wait
  * behind others, because {@link BufferMemory} counts the unused capacity of the first one only.
+ * While memory is short, so is the first: TLS allocates a full record even for a small slice.
  */
 @Sharable
 final class WriteBuffers extends ChannelOutboundHandlerAdapter {
@@ -40,11 +41,11 @@ final class WriteBuffers extends ChannelOutboundHandlerAdapter {
     return bytes.capacity() > LARGE_BYTES && !memory.isPlentiful();
   }
 
-  private static boolean wouldWaitMostlyEmpty(ChannelHandlerContext ctx, ByteBuf bytes) {
+  private boolean wouldWaitMostlyEmpty(ChannelHandlerContext ctx, ByteBuf bytes) {
     ChannelOutboundBuffer unsent = ctx.channel().unsafe().outboundBuffer();
     int unused = bytes.capacity() - bytes.readableBytes();
     return unsent != null
-        && unsent.totalPendingWriteBytes() > 0
+        && (unsent.totalPendingWriteBytes() > 0 || memory.isShort())
         && unused > bytes.readableBytes() / 2 + TOLERATED_UNUSED_BYTES;
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.gateway.mqtt;
 
 import io.blipmq.api.Message;
 import io.blipmq.gateway.connection.Cause;
+import io.blipmq.gateway.connection.OutboundBuffer;
 import io.blipmq.gateway.mqtt.packet.MqttPublishEncoder;
 import io.blipmq.gateway.mqtt.packet.PacketDescriptor;
 import java.nio.ByteBuffer;
@@ -65,10 +66,16 @@ final class PublishWriter {
     }
     boolean retain =
         route.retain() || (route.retainAsPublished() && MessageMapping.retain(message));
-    ByteBuffer payload =
-        encoder.encode(
-            peer.outbound().buffer(), flags | (retain ? 1 : 0), topic, packetId, message.size());
-    message.readPayload(payload::put);
+    int allFlags = flags | (retain ? 1 : 0);
+    OutboundBuffer out = peer.outbound();
+    if (out.shouldShare(message.size())) {
+      encoder.encodeHeader(out.buffer(), allFlags, topic, packetId, message.size());
+      // Keeping the array is safe, because the engine never reuses a message's bytes.
+      message.readPayload(out::share);
+    } else {
+      ByteBuffer payload = encoder.encode(out.buffer(), allFlags, topic, packetId, message.size());
+      message.readPayload(payload::put);
+    }
     payloadBytes += message.size();
   }
 

@@ -9,6 +9,7 @@ import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.HttpRequestDecoder;
 import java.io.ByteArrayOutputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -44,6 +45,12 @@ final class HeldMemoryTest {
     void send(byte[] bytes) {
       outbound.buffer().writeBytes(bytes);
       outbound.flush();
+    }
+
+    Socket share(byte[] payload) {
+      outbound.share(payload, 0, payload.length);
+      outbound.flush();
+      return this;
     }
 
     Socket peerReads(int bytes) {
@@ -178,5 +185,53 @@ final class HeldMemoryTest {
     stalled.runPendingTasks();
     assertThat(stalled.isOpen()).isFalse();
     assertThat(healthy.readBytes()).isEqualTo(128 * KIB);
+  }
+
+  @Test
+  void aSharedPayloadCountsOnceUntilItsLastHolderIsDone() {
+    BufferMemory memory = new BufferMemory(4 * MIB, stats);
+    byte[] payload = new byte[MIB];
+    for (int i = 0; i < 300; i++) {
+      assertThat(new Socket(memory).share(payload).isWritable()).isFalse();
+    }
+    assertThat(allocatedBytes()).isLessThan(3 * MIB);
+    assertThat(stats.evicted()).isZero();
+
+    sockets.stream().skip(1).forEach(Socket::finishAndReleaseAll);
+    assertThat(memory.isMostlyUnused()).isFalse();
+    assertThat(sockets.getFirst().peerReads(MIB).isWritable()).isTrue();
+    assertThat(memory.isMostlyUnused()).isTrue();
+  }
+
+  @Test
+  void stalledReadersOfDifferentPayloadsAreStillEvicted() {
+    BufferMemory memory = new BufferMemory(4 * MIB, stats);
+    for (int i = 0; i < 30; i++) {
+      new Socket(memory).share(new byte[MIB]);
+    }
+    assertThat(sockets).filteredOn(Socket::isOpen).hasSizeBetween(1, 8);
+  }
+
+  @Test
+  void answersAndACloseWaitBehindSharedPayloadsAndAreCounted() {
+    BufferMemory memory = new BufferMemory(8 * MIB, stats);
+    byte[] all = new byte[2 * MIB];
+    new Random(1).nextBytes(all);
+    Socket socket = new Socket(memory);
+    socket.records = true;
+    for (int start : List.of(0, 100_000)) {
+      socket.outbound.buffer().writeBytes(all, start, 10);
+      socket.outbound.share(all, start + 10, 99_990);
+    }
+    assertThat(socket.outbound.overfull()).isFalse();
+    socket.outbound.buffer().writeBytes(all, 200_000, all.length - 200_000);
+    socket.outbound.flushThen(() -> socket.send(new byte[] {7}));
+
+    assertThat(socket.outbound.overfull()).isTrue();
+    assertThat(memory.stalled(Duration.ZERO).getFirst().bytes()).isGreaterThan(MIB);
+    for (int read = 0; read <= all.length; read += 7_000) {
+      socket.peerReads(7_000);
+    }
+    assertThat(socket.received.toByteArray()).hasSize(all.length + 1).startsWith(all).endsWith(7);
   }
 }

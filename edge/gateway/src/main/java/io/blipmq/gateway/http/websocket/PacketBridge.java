@@ -1,6 +1,7 @@
 package io.blipmq.gateway.http.websocket;
 
 import io.blipmq.gateway.connection.GatewayStats;
+import io.blipmq.gateway.connection.OutboundBuffer;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
@@ -13,7 +14,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrame;
  * closes the connection [MQTT-6.0.0-1]. Each outgoing packet gets its own frame, because Paho for C
  * ignores the rest of a frame until more arrives. Used on the connection's event loop.
  */
-final class PacketBridge extends Bridge {
+final class PacketBridge extends Bridge implements OutboundBuffer.WholePackets {
   PacketBridge(GatewayStats stats) {
     super(stats);
   }

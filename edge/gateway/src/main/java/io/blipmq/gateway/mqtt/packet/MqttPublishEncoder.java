@@ -88,10 +88,20 @@ public final class MqttPublishEncoder {
    * @return the space for the payload, which must be filled before anything else is written
    */
   public ByteBuffer encode(ByteBuf out, int flags, byte[] topic, int packetId, int payloadBytes) {
+    return write(out, flags, topic, packetId, payloadBytes, payloadBytes);
+  }
+
+  /** Like {@link #encode}, but leaves no space, because the caller appends the payload. */
+  public void encodeHeader(ByteBuf out, int flags, byte[] topic, int packetId, int payloadBytes) {
+    var ignored = write(out, flags, topic, packetId, payloadBytes, 0);
+  }
+
+  private ByteBuffer write(
+      ByteBuf out, int flags, byte[] topic, int packetId, int payloadBytes, int spaceBytes) {
     int qos = flags >> 1 & 3;
     int properties = five ? properties(null) : 0;
     int remaining = (int) remaining(topic.length, qos, payloadBytes, properties);
-    int bytes = 1 + PacketDescriptor.varintBytes(remaining) + remaining;
+    int bytes = 1 + PacketDescriptor.varintBytes(remaining) + remaining - payloadBytes + spaceBytes;
     int start = out.writerIndex();
     out.ensureWritable(bytes);
     ByteBuffer packet = out.internalNioBuffer(start, bytes);
@@ -107,7 +117,7 @@ public final class MqttPublishEncoder {
     if (properties > 0) {
       out.writerIndex(start + bytes - packet.remaining());
       properties(out);
-      packet = out.internalNioBuffer(out.writerIndex(), payloadBytes);
+      packet = out.internalNioBuffer(out.writerIndex(), spaceBytes);
     }
     out.writerIndex(start + bytes);
     return packet;
