@@ -55,8 +55,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
           }
           if (tls != null && listener.encryption() == Listener.Encryption.TLS) {
             pipeline.addLast(
-                tls.handler(pipeline.channel(), services.buffers()),
-                new TlsFailures(services.stats()));
+                tls.handler(pipeline.channel(), services), new TlsFailures(services.stats()));
           }
           boolean told = listener.encryption() == Listener.Encryption.TOLD;
           if (protocols.size() == 1 && services.admits(protocols.getFirst())) {

@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
  * Used on the connection's event loop.
  */
 final class ProtocolSelector extends ChannelInboundHandlerAdapter {
-  /** The type byte of the first TLS record, a handshake. */
-  private static final int TLS_HANDSHAKE = 0x16;
-
   private final GatewayServices services;
   private final List<Protocol> protocols;
 
@@ -45,10 +42,10 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
       return;
     }
     Tls encryption = tls;
-    if (encryption != null && bytes.getByte(bytes.readerIndex()) == TLS_HANDSHAKE) {
+    if (encryption != null && CountedTlsHandler.beginsHandshake(bytes)) {
       tls = null;
       ctx.pipeline()
-          .addBefore(ctx.name(), null, encryption.handler(ctx.channel(), services.buffers()))
+          .addBefore(ctx.name(), null, encryption.handler(ctx.channel(), services))
           .addBefore(ctx.name(), null, new TlsFailures(services.stats()))
           .fireChannelRead(bytes);
       return;

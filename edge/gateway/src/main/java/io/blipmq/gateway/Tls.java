@@ -2,7 +2,7 @@ package io.blipmq.gateway;
 
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.spi.Logger;
-import io.blipmq.gateway.connection.BufferMemory;
+import io.blipmq.gateway.connection.GatewayServices;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import javax.crypto.spec.PBEParameterSpec;
 import javax.net.ssl.KeyManagerFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -97,19 +98,19 @@ final class Tls {
   /** Creates the TLS handler for an incoming connection from another node. */
   SslHandler handler(ByteBufAllocator allocator) {
     checkForChanges();
-    return withHandshakeLimit(context().newHandler(allocator));
+    SslHandler handler = context().newHandler(allocator);
+    handler.setHandshakeTimeoutMillis(handshakeLimit.toMillis());
+    return handler;
   }
 
   /** Creates the TLS handler for a client's connection. */
-  SslHandler handler(Channel channel, BufferMemory memory) {
+  SslHandler handler(Channel channel, GatewayServices services) {
     checkForChanges();
-    return withHandshakeLimit(
-        new CountedTlsHandler(context().newEngine(channel.alloc()), memory, channel));
-  }
-
-  private SslHandler withHandshakeLimit(SslHandler handler) {
-    handler.setHandshakeTimeoutMillis(handshakeLimit.toMillis());
-    return handler;
+    return new CountedTlsHandler(
+        context().newEngine(channel.alloc()),
+        services.buffers(),
+        channel,
+        services.hasRoomToWait());
   }
 
   private void checkForChanges() {
@@ -170,7 +171,7 @@ final class Tls {
       }
       return new Loaded(
           builder.build(), protocols.equals(BETWEEN_NODES) ? client(config) : null, times);
-    } catch (GeneralSecurityException e) {
+    } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new IOException("TLS can't be set up: " + e.getMessage(), e);
     }
   }
@@ -199,19 +200,29 @@ final class Tls {
     return defaults.stream().filter(each -> !each.contains("_CBC_")).toArray(String[]::new);
   }
 
-  private static KeyManagerFactory keys(TlsConfig config)
-      throws IOException, GeneralSecurityException {
+  /**
+   * Returns the keys in a store that never leaves memory. The key manager decrypts a key again in
+   * each handshake, so the keys get one round of protection instead of the usual thousands.
+   */
+  static KeyStore store(TlsConfig config) throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
-    char[] noPassword = {};
+    var oneRound =
+        new KeyStore.PasswordProtection(
+            new char[0], "PBEWithHmacSHA256AndAES_256", new PBEParameterSpec(new byte[20], 1));
     for (int i = 0; i < config.certificates().size(); i++) {
       PemFiles.Identity own = PemFiles.identity(config.certificates().get(i), config.keys().get(i));
-      store.setKeyEntry(
-          "key-" + i, own.key(), noPassword, own.chain().toArray(X509Certificate[]::new));
+      X509Certificate[] chain = own.chain().toArray(X509Certificate[]::new);
+      store.setEntry("key-" + i, new KeyStore.PrivateKeyEntry(own.key(), chain), oneRound);
     }
+    return store;
+  }
+
+  private static KeyManagerFactory keys(TlsConfig config)
+      throws IOException, GeneralSecurityException {
     // This key manager selects a certificate by server name (SNI).
     KeyManagerFactory factory = KeyManagerFactory.getInstance("NewSunX509");
-    factory.init(store, noPassword);
+    factory.init(store(config), new char[0]);
     return factory;
   }
 

@@ -85,6 +85,23 @@ public final class ChannelExecutor implements Executor {
     return left <= 0 && socket != null && socket.isWaiting() ? INPUT_WAIT_NANOS : left;
   }
 
+  /**
+   * Runs the expensive first step of a handshake when the event loop has time for it, or never if
+   * the connection closes first. Call it at most once, on the event loop.
+   */
+  public void defer(Runnable step) {
+    if (socket == null) {
+      execute(step);
+    } else {
+      socket.defer(step);
+    }
+  }
+
+  /** Returns how long the peer has waited for its first answer. Call it on the event loop. */
+  long delayNanos() {
+    return socket == null ? 0 : socket.delayNanos();
+  }
+
   /** Whether the caller is on the event loop of the connection. */
   boolean inEventLoop() {
     return channel.eventLoop().inEventLoop();

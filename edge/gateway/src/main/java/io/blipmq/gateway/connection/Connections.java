@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The connections of all listeners, the oldest first. Any thread. */
 public final class Connections {
+  /** Room for the connections that listeners accept in several turns. */
+  private static final int SPARE_PLACES = 512;
+
   private final Set<Channel> open = new LinkedHashSet<>();
   private final SequencedSet<Channel> withToken = new LinkedHashSet<>();
   private final Pacing pacing = new Pacing();
@@ -67,6 +70,10 @@ public final class Connections {
           stats.countEnded();
         });
     return true;
+  }
+
+  synchronized boolean isNearlyFull() {
+    return most - open.size() < SPARE_PLACES;
   }
 
   private synchronized boolean add(Channel channel) {

@@ -15,6 +15,9 @@ import io.netty.channel.nio.NioIoHandle;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.util.concurrent.Ticker;
 import java.nio.channels.SelectableChannel;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,14 +26,25 @@ import org.jspecify.annotations.Nullable;
  * once. Netty alone serves every ready socket before it runs a task or polls again. Used on the
  * event loop, except for {@link #wakeup}.
  *
- * <p>A connection that was recently active is always served. The others are in two lanes, and each
- * lane gets a slice of every turn: one for listeners and for connections that are new or ending,
- * and one for established connections that were quiet. An event that does not fit is ignored. Its
- * bytes stay in the kernel, and the next poll reports it again, because both transports are
- * level-triggered.
+ * <p>A connection that was recently active is always served. The others are in three lanes, and
+ * each lane gets a slice of a turn:
  *
- * <p>A lane works in rounds: a socket that becomes ready while others wait is served after all of
- * them. So no socket starves, and a listener accepts no faster than handshakes are completed.
+ * <ul>
+ *   <li>{@code joining}: new connections whose handshake has begun.
+ *   <li>{@code arriving}: listeners, a connection's first input, and hang-ups. While the first lane
+ *       is behind, this one gets only some turns, so that begun handshakes finish in time.
+ *   <li>{@code quiet}: established connections that were quiet.
+ * </ul>
+ *
+ * <p>An event that does not fit is ignored. Its bytes stay in the kernel, and the next poll reports
+ * it again, because both transports are level-triggered. A lane works in rounds: a socket that
+ * becomes ready while others wait is served after all of them. So no socket starves, and a socket
+ * without input holds no place.
+ *
+ * <p>A handshake with an expensive first step, as in TLS, defers that step. Its socket is still
+ * read, so a client that gives up costs little. Deferred steps get a slice of the same turns as
+ * arrivals. They run in order until the wait is long, and then mostly newest first: the oldest
+ * clients are about to give up, which would waste the work.
  */
 final class FairIoHandler implements IoHandler {
   static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -41,20 +55,36 @@ final class FairIoHandler implements IoHandler {
    */
   private static final int GROWTH_DIVISOR = 128;
 
-  /** A connection is new until it has had this many events, or has reached {@link #NEW_NANOS}. */
+  /**
+   * A connection is new until it has had this many events, or has reached {@link #NEW_NANOS}, not
+   * counting its wait for the first answer.
+   */
   static final int NEW_EVENTS = 16;
 
   static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(5);
   static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Arrivals get at least one of this many turns. */
+  private static final int ARRIVAL_SHARE = 8;
+
+  /** After this wait, the oldest deferred step is chosen only once in {@link #OLDEST_SHARE}. */
+  static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final int OLDEST_SHARE = 16;
 
   /** Idle only while the loop waits for its sockets. */
   final Heartbeat heartbeat = new Heartbeat();
 
   private final IoHandler transport;
   private final Ticker clock;
-  private final Lane changing = new Lane();
+  private final Lane joining = new Lane();
+  private final Lane arriving = new Lane();
   private final Lane quiet = new Lane();
 
+  /** The sockets with a deferred step, oldest first. */
+  private final SequencedSet<Socket> deferred = new LinkedHashSet<>();
+
+  private long deferredSteps;
   private long turn;
 
   /** Whether this turn has had an event, and when its first one was. */
@@ -71,12 +101,47 @@ final class FairIoHandler implements IoHandler {
   public int run(IoHandlerContext context) {
     turn++;
     begun = false;
+    if (!deferred.isEmpty()) {
+      // A task keeps the poll from blocking, and counts as the loop's load.
+      long beganNanos = clock.nanoTime();
+      deferred.getFirst().executor.submit(() -> runDeferred(beganNanos));
+    }
     heartbeat.idle();
     int events = transport.run(context);
     heartbeat.working();
-    changing.endTurn();
+    joining.endTurn();
+    arriving.endTurn();
     quiet.endTurn();
     return events;
+  }
+
+  private boolean arrivalsYield() {
+    return joining.behind && turn % ARRIVAL_SHARE != 0;
+  }
+
+  /** Runs deferred steps for a slice, which grows if other sockets have made the turn long. */
+  private void runDeferred(long turnBeganNanos) {
+    long beganNanos = clock.nanoTime();
+    long sliceNanos =
+        arrivalsYield() ? 0 : Math.max(SLICE_NANOS, (beganNanos - turnBeganNanos) / 4);
+    while (clock.nanoTime() - beganNanos < sliceNanos && nextDeferred() instanceof Socket next) {
+      deferredSteps++;
+      next.runStep();
+    }
+  }
+
+  private @Nullable Socket nextDeferred() {
+    boolean newestFirst =
+        !deferred.isEmpty()
+            && deferred.getFirst().delayNanos() >= LONG_WAIT_NANOS
+            && deferredSteps % OLDEST_SHARE != 0;
+    for (Socket socket : newestFirst ? deferred.reversed() : deferred) {
+      // A step runs only after a poll without news of its socket, because that may be a hang-up.
+      if (socket.reportedTurn != turn) {
+        return socket;
+      }
+    }
+    return null;
   }
 
   @Override
@@ -137,8 +202,16 @@ final class FairIoHandler implements IoHandler {
         return false;
       }
       roundBeganNanos = behind ? roundBeganNanos : nowNanos;
-      unfinished = spentNanos >= SLICE_NANOS + (nowNanos - roundBeganNanos) / GROWTH_DIVISOR;
+      // Begun handshakes never get a smaller slice than arrivals.
+      long ageNanos = this == joining ? Math.max(ageNanos(), arriving.ageNanos()) : ageNanos();
+      unfinished =
+          spentNanos >= SLICE_NANOS + ageNanos / GROWTH_DIVISOR
+              || (this == arriving && arrivalsYield());
       return !unfinished;
+    }
+
+    private long ageNanos() {
+      return behind ? nowNanos - roundBeganNanos : 0;
     }
 
     void endTurn() {
@@ -154,6 +227,8 @@ final class FairIoHandler implements IoHandler {
   @SuppressWarnings("try")
   abstract class Socket implements IoHandle {
     final IoHandle handle;
+    private final ChannelExecutor executor;
+    private final Channel channel;
     private final boolean listens;
     private long openedNanos = clock.nanoTime();
     private long servedNanos = openedNanos;
@@ -167,15 +242,48 @@ final class FairIoHandler implements IoHandler {
     private long round;
     private long reportedTurn;
 
+    /** The deferred step, until it runs. */
+    private @Nullable Runnable step;
+
+    /** When the first input was reported, and how long it waited for its answer. */
+    private long arrivedNanos;
+
+    private long delayNanos;
+
     Socket(Channel channel, IoHandle handle) {
       this.handle = handle;
+      this.channel = channel;
       this.listens = channel instanceof ServerChannel;
-      Socket beforeMove = ChannelExecutor.of(channel).socket;
+      this.executor = ChannelExecutor.of(channel);
+      Socket beforeMove = executor.socket;
       if (beforeMove != null) {
         openedNanos = beforeMove.openedNanos;
         servedNanos = beforeMove.servedNanos;
         events = beforeMove.events;
+        arrivedNanos = beforeMove.arrivedNanos;
+        if (beforeMove.step != null) {
+          defer(beforeMove.step);
+        }
       }
+    }
+
+    final void defer(Runnable expensive) {
+      step = expensive;
+      deferred.add(this);
+    }
+
+    private void runStep() {
+      Runnable due = Objects.requireNonNull(step);
+      delayNanos = delayNanos();
+      step = null;
+      deferred.remove(this);
+      if (channel.isOpen()) {
+        due.run();
+      }
+    }
+
+    final long delayNanos() {
+      return step == null ? delayNanos : clock.nanoTime() - arrivedNanos;
     }
 
     /** Returns whether the last turn has left an event of this socket waiting. */
@@ -192,6 +300,11 @@ final class FairIoHandler implements IoHandler {
         begun = true;
         nowNanos = clock.nanoTime();
       }
+      reportedTurn = turn;
+      if (events == 0) {
+        arrivedNanos = lane == null ? nowNanos : arrivedNanos;
+        delayNanos = nowNanos - arrivedNanos;
+      }
       Lane own = lane == null ? join(event) : lane;
       if (own == null) {
         serve(registration, event);
@@ -200,16 +313,16 @@ final class FairIoHandler implements IoHandler {
         long beganNanos = clock.nanoTime();
         serve(registration, event);
         own.spentNanos += clock.nanoTime() - beganNanos;
-      } else {
-        reportedTurn = turn;
       }
     }
 
     /** Enters the lane for an event, and returns it; null if the event need not wait. */
     private @Nullable Lane join(IoEvent event) {
-      boolean isNew = events < NEW_EVENTS && nowNanos - openedNanos < NEW_NANOS;
-      if (listens || isNew || isHangUp(event)) {
-        lane = changing;
+      boolean isNew = events < NEW_EVENTS && nowNanos - openedNanos < NEW_NANOS + delayNanos;
+      if (listens || (isNew && events == 0) || step != null || isHangUp(event)) {
+        lane = arriving;
+      } else if (isNew) {
+        lane = joining;
       } else if (nowNanos - servedNanos >= QUIET_NANOS) {
         lane = quiet;
       } else {
@@ -232,6 +345,7 @@ final class FairIoHandler implements IoHandler {
 
     @Override
     public final void unregistered() {
+      deferred.remove(this);
       handle.unregistered();
     }
 

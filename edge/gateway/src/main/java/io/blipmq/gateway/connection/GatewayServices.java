@@ -64,6 +64,15 @@ public record GatewayServices(
     return protocol.showsKeys() || !authenticator.required();
   }
 
+  /**
+   * Returns whether a new connection may {@linkplain ChannelExecutor#defer defer} its handshake.
+   * Near a limit it may not, which slows accepting, so that the crowd waits in the kernel instead
+   * of being refused.
+   */
+  public boolean hasRoomToWait() {
+    return !connections.isNearlyFull() && !buffers.isShort();
+  }
+
   public Audit audit() {
     return new Audit(startedBroker);
   }

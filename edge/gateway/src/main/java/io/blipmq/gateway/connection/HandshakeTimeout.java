@@ -7,11 +7,17 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Closes a connection that has not introduced itself in time. On the connection's event loop. */
+/**
+ * Closes a connection that has not introduced itself in time. Its wait for the broker's first
+ * answer does not count. On the connection's event loop.
+ */
 public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
   private final Duration limit;
   private final GatewayStats stats;
   private @Nullable Future<?> timer;
+
+  /** The deadline, without the connection's delay. */
+  private long deadlineNanos;
 
   public HandshakeTimeout(Duration limit, GatewayStats stats) {
     this.limit = limit;
@@ -29,7 +35,10 @@ public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    waitFor(ctx, TimeUnit.MILLISECONDS.toNanos(limit.toMillis()));
+    ChannelExecutor executor = ChannelExecutor.of(ctx.channel());
+    long nanos = TimeUnit.MILLISECONDS.toNanos(limit.toMillis());
+    deadlineNanos = executor.nanoTime() + nanos - executor.delayNanos();
+    waitFor(ctx, nanos);
   }
 
   private void waitFor(ChannelHandlerContext ctx, long nanos) {
@@ -46,7 +55,7 @@ public final class HandshakeTimeout extends ChannelInboundHandlerAdapter {
 
   private void passed(ChannelHandlerContext ctx) {
     ChannelExecutor executor = ChannelExecutor.of(ctx.channel());
-    long left = executor.nanosUntil(executor.nanoTime());
+    long left = executor.nanosUntil(deadlineNanos + executor.delayNanos());
     if (left > 0) {
       waitFor(ctx, left);
       return;

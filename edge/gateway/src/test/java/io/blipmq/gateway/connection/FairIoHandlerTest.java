@@ -42,6 +42,7 @@ final class FairIoHandlerTest {
   private final List<Channel> served = new ArrayList<>();
   private ManualIoEventLoop loop;
   private InetSocketAddress address;
+  private int steps;
 
   private record Client(Socket socket, Channel channel) {
     void send() throws IOException {
@@ -115,6 +116,10 @@ final class FairIoHandlerTest {
     return List.copyOf(served);
   }
 
+  private List<Channel> turns(int count) {
+    return Stream.generate(this::turn).limit(count).flatMap(List::stream).toList();
+  }
+
   private Client connect() throws IOException {
     int before = accepted.size();
     var socket = new Socket(address.getAddress(), address.getPort());
@@ -129,6 +134,14 @@ final class FairIoHandlerTest {
     while (crowd.size() < CROWD) {
       crowd.add(connect());
     }
+    return crowd;
+  }
+
+  /** Returns clients whose first input has been served. */
+  private List<Client> begunCrowd() throws IOException {
+    List<Client> crowd = crowd();
+    send(crowd);
+    assertThat(turns(CROWD)).hasSize(CROWD);
     return crowd;
   }
 
@@ -224,7 +237,22 @@ final class FairIoHandlerTest {
 
   @ParameterizedTest
   @MethodSource("transports")
-  void laterInputAndLaterClientsWaitForThoseThatAreWaiting(String transport) throws IOException {
+  void laterInputWaitsForThoseThatAreWaiting(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = begunCrowd();
+    List<Channel> order = new ArrayList<>();
+
+    while (order.size() < CROWD) {
+      send(crowd);
+      order.addAll(turn());
+    }
+
+    assertThat(order).containsExactlyInAnyOrderElementsOf(channels(crowd));
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void laterClientsWaitForThoseThatAreWaiting(String transport) throws IOException {
     listen(transport);
     List<Client> crowd = crowd();
     send(crowd);
@@ -232,7 +260,6 @@ final class FairIoHandlerTest {
 
     try (var _ = new Socket(address.getAddress(), address.getPort())) {
       while (order.size() < CROWD) {
-        send(crowd);
         order.addAll(turn());
       }
 
@@ -240,6 +267,147 @@ final class FairIoHandlerTest {
       assertThat(accepted).hasSize(CROWD);
       turnUntil(() -> accepted.size() > CROWD);
     }
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aBegunHandshakeDoesNotWaitForTheCrowd(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = crowd();
+    send(crowd);
+    Client begun = crowd.get(channels(crowd).indexOf(turn().getFirst()));
+
+    begun.send();
+
+    assertThat(turn()).hasSize(2).contains(begun.channel());
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void arrivalsKeepAShareWhileBegunHandshakesWait(String transport) throws IOException {
+    listen(transport);
+    List<Client> begun = begunCrowd();
+    List<Client> arrivals = crowd();
+    send(begun);
+    turn();
+
+    send(arrivals);
+    List<Channel> order = turns(16);
+
+    assertThat(order).filteredOn(channels(begun)::contains).hasSize(16);
+    assertThat(order).filteredOn(channels(arrivals)::contains).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void theWaitForTheFirstAnswerDoesNotCountAgainstAClient(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = crowd();
+    limitHandshakes(Duration.ofSeconds(10));
+    send(crowd);
+    List<Channel> waiting = new ArrayList<>(channels(crowd));
+    waiting.removeAll(turn());
+
+    assertTenSecondsAfterALongWait(waiting);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void theWaitForADeferredStepDoesNotCountAgainstAClient(String transport) throws IOException {
+    listen(transport);
+    List<Client> crowd = deferredCrowd();
+    limitHandshakes(Duration.ofSeconds(10));
+
+    assertTenSecondsAfterALongWait(channels(crowd));
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void deferredStepsDoNotHoldUpABusyClient(String transport) throws IOException {
+    listen(transport);
+    assertServedInEveryTurn(busyClient(), deferredCrowd());
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void deferredStepsRunInOrderUntilTheWaitIsLong(String transport) throws IOException {
+    listen(transport);
+    List<Channel> crowd = channels(deferredCrowd());
+    assertThat(turns(3)).isEqualTo(crowd.subList(0, 3));
+
+    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+
+    assertThat(turns(CROWD))
+        .map(crowd::indexOf)
+        .containsExactly(19, 18, 17, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 3, 6, 5, 4);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void deferredStepsYieldToBegunHandshakes(String transport) throws IOException {
+    listen(transport);
+    List<Client> begun = begunCrowd();
+    List<Client> deferred = deferredCrowd();
+
+    send(begun);
+
+    assertThat(turns(16)).hasSize(18).filteredOn(channels(deferred)::contains).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void theStepsOfClientsThatGaveUpDoNotRun(String transport) throws IOException {
+    listen(transport);
+    for (Client client : deferredCrowd()) {
+      client.socket().close();
+    }
+
+    turnUntil(() -> accepted.stream().noneMatch(Channel::isOpen));
+    turns(CROWD);
+
+    assertThat(steps).isZero();
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aDeferredStepRunsOnceAfterAMove(String transport) throws IOException {
+    listen(transport);
+    Channel moved = deferredCrowd().getLast().channel();
+    turnUntil(moved.deregister()::isDone);
+    turn();
+    turnUntil(moved.eventLoop().register(moved)::isDone);
+
+    assertThat(turns(2 * CROWD)).containsOnlyOnce(moved);
+  }
+
+  /** Returns clients with a deferred step each, which takes as long as a read. */
+  private List<Client> deferredCrowd() throws IOException {
+    List<Client> crowd = begunCrowd();
+    for (Channel channel : channels(crowd)) {
+      ChannelExecutor.of(channel)
+          .defer(() -> {
+            steps++;
+            channel.pipeline().fireChannelReadComplete();
+          });
+    }
+    return crowd;
+  }
+
+  private void limitHandshakes(Duration limit) {
+    accepted.forEach(
+        one -> one.pipeline().addFirst(new HandshakeTimeout(limit, new GatewayStats())));
+  }
+
+  private void assertTenSecondsAfterALongWait(List<Channel> waiting) {
+    clock.advanceMillis(15_000);
+    turns(CROWD);
+    clock.advanceMillis(9_000);
+    turn();
+    assertThat(waiting).allMatch(Channel::isOpen);
+
+    clock.advanceMillis(1_000);
+    turn();
+    assertThat(waiting).noneMatch(Channel::isOpen);
   }
 
   @ParameterizedTest
