@@ -11,6 +11,8 @@ import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Ticker;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class EventLoops extends MultiThreadIoEventLoopGroup {
   /** The fraction of a processor that must be idle before another loop may use it. */
   private static final double IDLE = 0.75;
+
+  /** With more deferred handshakes than this, a loop is busy before its measured load shows it. */
+  private static final int SMALL_BACKLOG = 16;
 
   private final List<Loop> loops = new ArrayList<>();
   private final LoopBalance balance;
@@ -40,7 +45,10 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
   /** Returns the loop for a new connection. */
   @Override
   public IoEventLoop next() {
-    return loops.get(balance.place(System.nanoTime()));
+    Loop placed = loops.get(balance.place(System.nanoTime()));
+    return placed.backlog() <= SMALL_BACKLOG
+        ? placed
+        : Collections.min(loops, Comparator.comparingInt(Loop::backlog));
   }
 
   /** Returns the heartbeat of each loop. */
@@ -75,6 +83,10 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
 
     private Heartbeat heartbeat() {
       return ((FairIoHandler) ioHandler()).heartbeat;
+    }
+
+    private int backlog() {
+      return ((FairIoHandler) ioHandler()).backlog;
     }
 
     private EventLoops group() {

@@ -75,6 +75,9 @@ final class FairIoHandler implements IoHandler {
   /** Idle only while the loop waits for its sockets. */
   final Heartbeat heartbeat = new Heartbeat();
 
+  /** The number of deferred steps at the start of the last turn. Any thread may read it. */
+  volatile int backlog;
+
   private final IoHandler transport;
   private final Ticker clock;
   private final Lane joining = new Lane();
@@ -101,6 +104,9 @@ final class FairIoHandler implements IoHandler {
   public int run(IoHandlerContext context) {
     turn++;
     begun = false;
+    if (backlog != deferred.size()) {
+      backlog = deferred.size();
+    }
     if (!deferred.isEmpty()) {
       // A task keeps the poll from blocking, and counts as the loop's load.
       long beganNanos = clock.nanoTime();
@@ -124,7 +130,11 @@ final class FairIoHandler implements IoHandler {
     long beganNanos = clock.nanoTime();
     long sliceNanos =
         arrivalsYield() ? 0 : Math.max(SLICE_NANOS, (beganNanos - turnBeganNanos) / 4);
-    while (clock.nanoTime() - beganNanos < sliceNanos && nextDeferred() instanceof Socket next) {
+    while (clock.nanoTime() - beganNanos < sliceNanos) {
+      Socket next = nextDeferred();
+      if (next == null) {
+        return;
+      }
       deferredSteps++;
       next.runStep();
     }
