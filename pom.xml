@@ -96,7 +96,7 @@
     <ratis.version>3.3.0</ratis.version>
     <spring-boot.version>4.2.0</spring-boot.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <zstd-jni.version>1.5.7-9</zstd-jni.version>
+    <zstd-jni.version>1.5.7-14</zstd-jni.version>
 
     <!-- Libraries of the console's page -->
     <lit-html.version>3.3.2</lit-html.version>
