@@ -20,11 +20,24 @@ def text(value: str) -> bytes:
     return len(value).to_bytes(2, "big") + value.encode()
 
 
+def packet(first: int, body: bytes) -> bytes:
+    head, length = [first], len(body)
+    while length > 0x7F:
+        head.append(length & 0x7F | 0x80)
+        length >>= 7
+    return bytes([*head, length]) + body
+
+
+def connect_packet(*fields: str, flags: int = 0x02, keep_alive: int = 0, mqtt5: bool = False) -> bytes:
+    """The fields are the client ID, and those that the flags announce."""
+    header = struct.pack(">BBH", 5 if mqtt5 else 4, flags, keep_alive) + (b"\x00" if mqtt5 else b"")
+    return packet(0x10, text("MQTT") + header + b"".join(map(text, fields)))
+
+
 def connect(stack: ExitStack, port: int, name: str, mqtt5: bool = False) -> socket.socket:
     client = stack.enter_context(socket.create_connection(("127.0.0.1", port)))
     client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    body = text("MQTT") + (b"\x05\x02\x00\x00\x00" if mqtt5 else b"\x04\x02\x00\x00") + text(name)
-    client.sendall(bytes([0x10, len(body)]) + body)
+    client.sendall(connect_packet(name, mqtt5=mqtt5))
     kind, length = client.recv(2, socket.MSG_WAITALL)
     check(kind == 0x20 and client.recv(length, socket.MSG_WAITALL)[:2] == b"\x00\x00", "the connection was refused")
     return client
