@@ -30,6 +30,9 @@ import java.util.Optional;
  * segment.
  */
 final class LogReader {
+  /** Allows for a record that is a little longer than the previous one. */
+  private static final int SPARE_BYTES = 64;
+
   private final Disk disk;
   private final LogSegments segments;
   private final SegmentIndexes indexes;
@@ -43,6 +46,9 @@ final class LogReader {
 
   /** The segment that is being read. */
   private long segmentId;
+
+  /** The bytes for each message in the last record that was wanted. */
+  private int messageBytes = 256;
 
   private record Read(ReadRequest request, PageBuilder page, PageLosses losses) {}
 
@@ -96,7 +102,7 @@ final class LogReader {
           for (int i = 0; i < offsets.length; i++) {
             read.losses().reached(entries.positions()[i], offsets[i], next);
             beyond |= offsets[i] >= request.to();
-            next = beyond ? next : readBlock(entries.positions()[i], offsets[i], read, next);
+            next = beyond ? next : readBlock(entries, i, read, next);
             if (read.page().isFull() || beyond || next >= request.to()) {
               return next;
             }
@@ -117,13 +123,17 @@ final class LogReader {
     return disk.open(SegmentDescriptor.name(segment.firstId()));
   }
 
-  /** Reads from the record with the offset {@code first} to the end of its block. */
-  private long readBlock(long position, long first, Read read, long from) throws IOException {
+  /** Reads an entry's block, until the index shows that the rest belongs to other partitions. */
+  private long readBlock(IndexEntries entries, int entry, Read read, long from) throws IOException {
     ReadRequest request = read.request();
+    long position = entries.positions()[entry];
+    long first = entries.offsets()[entry];
+    long to = Math.min(entries.end(entry), request.to());
+    reading.expect((to - first) * messageBytes + SPARE_BYTES);
     long end = Math.min(IndexDescriptor.blockEnd(position), reading.size());
     long next = from;
     long at = position;
-    while (at < end && !read.page().isFull() && !beyond && next < request.to()) {
+    while (at < end && !read.page().isFull() && !beyond && next < to) {
       int bytes = reading.record(at, 1, Long.MAX_VALUE);
       if (bytes == 0) {
         Optional<SegmentAudit.Hole> hole = indexes.holeAt(segmentId, at);
@@ -138,6 +148,7 @@ final class LogReader {
       if (RecordDescriptor.isGap(record)) {
         read.losses().crossed(Math.max(next, first));
       } else if (view.on(record) && view.isOf(request.topic(), request.partition())) {
+        messageBytes = bytes / (int) (view.end() - view.first());
         read.losses().reached(at, view.first(), next);
         if (view.end() > next) {
           next = addMessages(record, at, read, next);

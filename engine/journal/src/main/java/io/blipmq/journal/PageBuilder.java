@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Builds a {@link LogPage}. Not thread-safe. */
 final class PageBuilder {
-  private static final int INITIAL = 64;
+  private static final int INITIAL = 4;
 
   private final int maxBytes;
   private long[] offsets = new long[INITIAL];

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,8 @@ import java.util.random.RandomGenerator;
  * changed. Any thread.
  */
 final class MemoryDisk implements Disk {
+  private IntSummaryStatistics reads = new IntSummaryStatistics();
+
   /** A point of every call; throws to make it fail. */
   @FunctionalInterface
   interface Fault {
@@ -251,6 +254,7 @@ final class MemoryDisk implements Disk {
         }
         int length = (int) Math.min(target.remaining(), content.size - position);
         target.put(content.bytes, (int) position, length);
+        reads.accept(length);
         return length;
       }
     }
@@ -318,5 +322,12 @@ final class MemoryDisk implements Disk {
         handles.remove(this);
       }
     }
+  }
+
+  /** Returns the sizes of the reads that an action causes. */
+  synchronized IntSummaryStatistics readsOf(Runnable action) {
+    reads = new IntSummaryStatistics();
+    action.run();
+    return reads;
   }
 }

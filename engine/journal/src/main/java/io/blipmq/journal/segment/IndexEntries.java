@@ -24,6 +24,11 @@ public record IndexEntries(long[] offsets, long[] positions, long last, boolean 
     return new IndexEntries(EMPTY, EMPTY, last, false);
   }
 
+  /** Returns an offset above all that the partition has in an entry's block. */
+  public long end(int entry) {
+    return entry + 1 < offsets.length ? offsets[entry + 1] : last + 1;
+  }
+
   public boolean isEmpty() {
     return positions.length == 0;
   }

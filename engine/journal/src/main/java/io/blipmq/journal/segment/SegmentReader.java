@@ -23,6 +23,7 @@ public final class SegmentReader {
   private ByteBuffer window = ByteBuffer.allocateDirect(0);
   private @Nullable SegmentFile file;
   private int step = MIN_WINDOW_BYTES;
+  private int firstStep = MIN_WINDOW_BYTES;
   private long size;
 
   /** The file position at which the window begins. */
@@ -38,12 +39,17 @@ public final class SegmentReader {
     file = next;
     size = end;
     base = 0;
-    step = MIN_WINDOW_BYTES;
+    firstStep = MIN_WINDOW_BYTES;
     if (window.capacity() > WINDOW_BYTES) {
       window = ByteBuffer.allocateDirect(0);
     }
     window.limit(0);
     return this;
+  }
+
+  /** Reads no further ahead than this after a jump. Sequential reads still widen the window. */
+  public void expect(long bytes) {
+    firstStep = Math.clamp(bytes, RecordDescriptor.MIN_BYTES, MIN_WINDOW_BYTES);
   }
 
   public long size() {
@@ -62,8 +68,10 @@ public final class SegmentReader {
   }
 
   private void refill(long position, int length) throws IOException {
-    boolean onward = position >= base && position <= base + window.limit() + MIN_WINDOW_BYTES;
-    step = onward ? Math.min(2 * step, WINDOW_BYTES) : MIN_WINDOW_BYTES;
+    long skipped = position - base - window.limit();
+    boolean onward =
+        window.limit() > 0 && position >= base && skipped <= Math.min(step, MIN_WINDOW_BYTES);
+    step = onward ? Math.clamp(2L * step, firstStep, WINDOW_BYTES) : firstStep;
     int wanted = (int) Math.min(size - position, Math.max(step, length));
     if (length > wanted) {
       throw new IOException("%d bytes at %d of a file of %d".formatted(length, position, size));
