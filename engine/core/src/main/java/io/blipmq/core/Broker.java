@@ -181,6 +181,7 @@ public final class Broker implements AutoCloseable {
 
     @Override
     public void makeRoom(long bytes) {
+      services.pages().shared().giveWay();
       explainer.finder().reclaim();
       registry.reclaimer().makeRoom(bytes);
     }

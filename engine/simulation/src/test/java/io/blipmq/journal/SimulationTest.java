@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.delivery.TailPath;
 import io.blipmq.core.registry.MemoryReclaimer.Stage;
+import io.blipmq.core.topic.SharedPages;
 import io.blipmq.testkit.Sizes;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +47,8 @@ final class SimulationTest {
     forEachSeed(HISTORIES, seed -> run(SimulationPlan.random(seed), seed, -1));
 
     List<Enum<?>> paths =
-        Stream.<Enum<?>[]>of(GapCause.values(), Stage.values(), TailPath.values())
+        Stream.<Enum<?>[]>of(
+                GapCause.values(), Stage.values(), TailPath.values(), SharedPages.Path.values())
             .flatMap(Stream::of)
             .filter(path -> !UNREACHABLE.contains(path))
             .toList();

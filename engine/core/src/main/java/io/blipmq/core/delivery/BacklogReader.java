@@ -9,6 +9,7 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.PageBudget;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
+import io.blipmq.core.topic.SharedPages;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +81,9 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
   /** The queue in which this reader waits for memory; null if it does not. */
   private PageBudget.@Nullable Queue waitingIn;
 
+  /** Whether a shared page was found, and the cursor has not been checked since. */
+  private boolean unannounced;
+
   private boolean closed;
   private boolean failing;
 
@@ -133,23 +137,28 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       return true;
     }
     drop(read);
-    current = ahead;
-    ahead = null;
-    Page page = current;
-    if (page != null) {
-      walker.jump(page.chunks, walker.offset);
-      if (!scheduler.isWanted()) {
-        ask();
+    current = null;
+    if (ahead == null) {
+      walker.jump(Chunk.none(), walker.offset);
+      if (asked == 0) {
+        next = Math.max(next, walker.offset);
+        scheduler.leave(this);
+        scheduler.want(this);
+        // The caller goes on with a shared page itself.
+        unannounced &= ahead == null || cursor.head == null;
       }
-      return true;
     }
-    walker.jump(Chunk.none(), walker.offset);
-    if (asked == 0) {
-      next = Math.max(next, walker.offset);
-      scheduler.leave(this);
-      scheduler.want(this);
+    Page page = ahead;
+    if (page == null) {
+      return false;
     }
-    return false;
+    current = page;
+    ahead = null;
+    walker.jump(page.chunks, walker.offset);
+    if (!scheduler.isWanted()) {
+      ask();
+    }
+    return true;
   }
 
   boolean reads(String topic) {
@@ -166,7 +175,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
 
   /** Whether the cursor has nothing to deliver until the requested page arrives. */
   boolean awaitsPage() {
-    return asked > 0 && current == null && ahead == null && !failing;
+    return current == null && (unannounced || (asked > 0 && ahead == null && !failing));
   }
 
   /** Queues this reader in {@link BacklogScheduler}, unless it has or has requested a page. */
@@ -212,9 +221,28 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       return;
     }
     int bytes = Math.min(windowBytes, shareOf(pages.freeBytes()));
-    asked = bytes + largestBytes;
-    charge(asked);
-    partition.read(next, end, place, bytes, this);
+    var request = new SharedPages.Request(partition, next, end, place, bytes);
+    LogPage shared = pages.shared().find(request);
+    if (shared == null) {
+      asked = bytes + largestBytes;
+      charge(asked);
+      pages.shared().read(request, this);
+    } else {
+      failing = false;
+      unannounced = true;
+      keep(shared, measure(shared));
+      whenFree(this::announce);
+    }
+  }
+
+  private void announce() {
+    cursor.subscription.dispatcher.pageSettled();
+    if (unannounced) {
+      unannounced = false;
+      if (!closed) {
+        cursor.subscription.checkReady(cursor);
+      }
+    }
   }
 
   /** Returns the size of a page. A share of what is free leaves room for any number of readers. */
@@ -284,6 +312,17 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       return;
     }
     charge(-charged);
+    int taken = measure(page);
+    if (taken > charged && !services.pages().hasRoom(memoryQueue())) {
+      ask();
+      return;
+    }
+    keep(page, taken);
+    cursor.subscription.checkReady(cursor);
+  }
+
+  /** Returns the memory of a page, and notes its largest message. */
+  private int measure(LogPage page) {
     int taken = 0;
     largestBytes = 0;
     for (int i = 0; i < page.size(); i++) {
@@ -291,10 +330,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       taken += bytes;
       largestBytes = Math.max(largestBytes, bytes);
     }
-    if (taken > charged && !services.pages().hasRoom(memoryQueue())) {
-      ask();
-      return;
-    }
+    return taken;
+  }
+
+  private void keep(LogPage page, int taken) {
     next = page.nextOffset();
     place = page.place();
     charge(taken);
@@ -303,7 +342,6 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     if (cursor.head != null) {
       scheduler.hold(this);
     }
-    cursor.subscription.checkReady(cursor);
   }
 
   /**

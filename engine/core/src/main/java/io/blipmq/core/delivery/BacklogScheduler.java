@@ -34,6 +34,7 @@ final class BacklogScheduler extends Timeout {
 
   private boolean consumers;
   private boolean lingering;
+  private boolean givingOut;
 
   /** Whether the current consumers have begun to read, and the queue of their wave. */
   private boolean begun;
@@ -186,12 +187,21 @@ final class BacklogScheduler extends Timeout {
     });
   }
 
+  /** A reader that finds a shared page frees its slot at once, so this method must not nest. */
   private void giveOut() {
-    while (consumers && reading.size() < MAX_READERS && !waiting.isEmpty()) {
-      BacklogReader next = waiting.removeFirst();
-      next.queued = false;
-      reading.add(next);
-      next.ask();
+    if (givingOut) {
+      return;
+    }
+    givingOut = true;
+    try {
+      while (consumers && reading.size() < MAX_READERS && !waiting.isEmpty()) {
+        BacklogReader next = waiting.removeFirst();
+        next.queued = false;
+        reading.add(next);
+        next.ask();
+      }
+    } finally {
+      givingOut = false;
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.blipmq.core.port;
 
 import io.blipmq.api.Message;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -70,6 +71,39 @@ public final class LogPage {
     return chosen == messages
         ? this
         : new LogPage(offsets, chosen, arrivals, size, nextOffset, place, lost);
+  }
+
+  /**
+   * Returns the part that answers another {@link ReadRequest}, whose first offset this page covers.
+   */
+  public LogPage slice(long from, long to, long fromPlace, int maxBytes) {
+    int found = Arrays.binarySearch(offsets, 0, size, from);
+    int first = found < 0 ? ~found : found;
+    int end = first;
+    for (long bytes = 0; end < size && offsets[end] < to && bytes < maxBytes; end++) {
+      bytes += messages[end].memoryBytes();
+    }
+    long next = Math.min(to, end < size ? offsets[end] : nextOffset);
+    if (first == 0 && next == nextOffset) {
+      return this;
+    }
+    return new LogPage(
+        Arrays.copyOfRange(offsets, first, end),
+        Arrays.copyOfRange(messages, first, end),
+        Arrays.copyOfRange(arrivals, Math.min(first, arrivals.length), end),
+        end - first,
+        next,
+        next == nextOffset ? place : fromPlace,
+        lost);
+  }
+
+  /** Returns the memory of its messages. */
+  public long memoryBytes() {
+    long bytes = 0;
+    for (int i = 0; i < size; i++) {
+      bytes += messages[i].memoryBytes();
+    }
+    return bytes;
   }
 
   public int size() {

@@ -124,7 +124,7 @@ public final class DeferringLock {
   }
 
   /** Makes every call, even if some throw: each may be the only signal that a consumer gets. */
-  private static void runAll(List<Runnable> calls) {
+  public static void runAll(List<Runnable> calls) {
     for (int i = 0; i < calls.size(); i++) {
       try {
         calls.get(i).run();

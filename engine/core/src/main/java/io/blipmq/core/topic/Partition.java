@@ -762,6 +762,18 @@ public final class Partition {
     log.read(request, aside == null ? listener : aside.around(request, listener));
   }
 
+  /**
+   * Returns whether a page that was read earlier still equals the log from an offset on. The log
+   * may drop any settled dead letter, and lacks the QoS 0 messages that are set aside.
+   */
+  boolean sharesPagesFrom(long offset) {
+    return !topic.hasDeadLetters() && memory.unlogged() == null && offset >= firstKept();
+  }
+
+  boolean hasSeveralReaders() {
+    return locked(() -> readers.size() > 1);
+  }
+
   /** Converts a page from the log into chunks. */
   public Chunk chunks(LogPage page) {
     for (int i = 0; i < page.lost().size(); i += 2) {

@@ -20,9 +20,6 @@ public final class PartitionArrivals {
    */
   private static final int[] RECENT_DISTANCES = {64, 16, 4, 1};
 
-  /** Such a landmark is worth its memory only after this many kept messages. */
-  private static final int MIN_SKIPPED = 16;
-
   private final Partition partition;
   private final ChunkChain chain;
   private final History history;
@@ -285,7 +282,7 @@ public final class PartitionArrivals {
     for (; chunk != null && chunk != until; chunk = chunk.next) {
       for (int distance : RECENT_DISTANCES) {
         long offset = chain.next() - distance;
-        if (offset > chunk.base && offset < end(chunk) && offset - floor >= MIN_SKIPPED) {
+        if (offset > chunk.base && offset < end(chunk)) {
           addLandmark(landmarks, chunk, offset);
         }
       }
