@@ -12,6 +12,7 @@ import io.blipmq.core.port.ReadRequest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,7 @@ public final class MemoryLog implements MessageLog {
   private volatile boolean delaysRefused;
   private volatile boolean checkpointDue;
   private volatile long damagedOffset = -1;
+  private volatile Executor readExecutor = Runnable::run;
   private int reads;
   private int messagesRead;
   private volatile boolean olderMember;
@@ -136,6 +138,15 @@ public final class MemoryLog implements MessageLog {
   /** Reads at once; so what a page holds is what the log holds at the call. */
   @Override
   public void read(ReadRequest request, PageListener listener) {
+    readExecutor.execute(() -> readNow(request, listener));
+  }
+
+  /** Lets a test decide when reads happen. */
+  public void readOn(Executor executor) {
+    readExecutor = executor;
+  }
+
+  private void readNow(ReadRequest request, PageListener listener) {
     BlipException unreadable = readFailure;
     if (unreadable != null) {
       listener.failed(unreadable);

@@ -47,6 +47,7 @@ final class ArrivalMerge {
   private final @Nullable NavigableSet<Head> unconfirmed;
 
   private int lastTailId;
+  private long deliveries;
   private boolean overtaking;
 
   /** The head that is delivering, and its {@link #limit}. Idle cursors need no such field. */
@@ -385,7 +386,13 @@ final class ArrivalMerge {
         break;
       }
     }
+    deliveries += taken;
     return taken;
+  }
+
+  /** Returns how many messages it has delivered. */
+  long deliveries() {
+    return deliveries;
   }
 
   /** Places the first waiting cursor again if its wake-up is on its way; false if it is not. */

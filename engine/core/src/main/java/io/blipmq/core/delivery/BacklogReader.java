@@ -142,8 +142,10 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       walker.jump(Chunk.none(), walker.offset);
       if (asked == 0) {
         next = Math.max(next, walker.offset);
-        scheduler.leave(this);
-        scheduler.want(this);
+        if (!queued) {
+          scheduler.leave(this);
+          scheduler.want(this);
+        }
         // The caller goes on with a shared page itself.
         unannounced &= ahead == null || cursor.head == null;
       }

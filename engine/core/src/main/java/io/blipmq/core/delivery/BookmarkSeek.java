@@ -56,8 +56,7 @@ record BookmarkSeek(Bookmark bookmark, GapDetector gaps, @Nullable OldPlace old)
       if (seek.position().chunk() == null) {
         gaps.seeksInLog();
       }
-      pair.member().cursors.park(source, offset);
-      pair.member().cursors.requireUnlessRationed(source);
+      pair.member().cursors.rewind(source, offset);
     }
   }
 

@@ -73,7 +73,20 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
       return true;
     }
     boolean needsNoRead =
-        chunk != null || (kept != null && kept.reader() != null && kept.reader().queued);
+        chunk != null
+            || (kept != null && kept.reader() != null && kept.reader().queued)
+            || (kept != null && pressure == MemoryPressure.NONE && awaitsOtherCursors(kept.page()));
     return needsNoRead && Backlog.isWithinLimits(cursor, pressure);
+  }
+
+  /** Returns whether a cursor of a merge has read its next message, and that has no TTL. */
+  private boolean awaitsOtherCursors(Chunk page) {
+    long next = cursor.position;
+    return cursor.head != null
+        && cursor.head.readable
+        && next >= page.base()
+        && next < page.end()
+        && page.has(next)
+        && page.deadline(next) == 0;
   }
 }

@@ -83,6 +83,7 @@ final class TailCursors {
 
   /** Returns a partition's cursor, and makes it if there is none. */
   Cursor require(TailPartition source) {
+    assert subscription.lock.isHeld();
     Partition partition = source.partition();
     if (member.hasCursor(source)) {
       return Objects.requireNonNull(subscription.cursors.of(partition));
@@ -162,8 +163,20 @@ final class TailCursors {
     return null;
   }
 
+  /**
+   * Moves a pair that has no cursor back to an offset. If the journal keeps its messages, it stays
+   * parked until a poll, because the caller holds the registry's lock.
+   */
+  void rewind(TailPartition source, long offset) {
+    park(source, offset);
+    if (memberships.turn.isFree(1) || source.partition().droppable() > 0) {
+      requireUnlessRationed(source);
+    }
+  }
+
   /** Parks a pair that has no cursor, at or before its position. */
   void park(TailPartition source, long offset) {
+    assert subscription.lock.isHeld();
     Blocking.reached(TailPath.PARKED);
     member.park(source, offset);
     subscription.dispatcher.checkTails();
@@ -176,6 +189,7 @@ final class TailCursors {
    * @param mayPark whether to end it even though it has unread messages
    */
   boolean giveBack(Cursor cursor, TailPartition source, boolean mayPark) {
+    assert subscription.lock.isHeld();
     if (source.isClosing() || !cursor.inspect(this::isPlain)) {
       return false;
     }

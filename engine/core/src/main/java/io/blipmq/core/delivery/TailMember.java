@@ -18,11 +18,14 @@ import io.blipmq.core.topic.MemoryPressure;
  * capacity or overtaking, it hands the partition to a cursor; see {@link TailCursors}.
  */
 final class TailMember extends TailPosition {
+  /** One poll makes at most this many cursors, because its thread serves other clients too. */
+  private static final int CURSORS_PER_POLL = 256;
+
   final Subscription subscription;
   final TailMemberships memberships;
   final TailCursors cursors;
 
-  /** Whether the last delivery ended because the consumer had no room or no credit. */
+  /** Whether the last delivery ended the poll: for lack of room or credit, or to yield. */
   boolean refused;
 
   TailMember(Tail tail, Subscription subscription, TailMemberships memberships) {
@@ -40,8 +43,8 @@ final class TailMember extends TailPosition {
     refused = false;
     if (parkedCount() > 0) {
       refused = !admits(consumer, 1);
-      if (!refused && memberships.turn.take(parkedCount())) {
-        parked().forEach(cursors::require);
+      if (!refused) {
+        unpark(consumer);
       }
       return 0;
     }
@@ -68,6 +71,18 @@ final class TailMember extends TailPosition {
       Blocking.reached(TailPath.DELIVERED_FROM_TAIL);
     }
     return taken;
+  }
+
+  private void unpark(ConsumerState consumer) {
+    int count =
+        Math.min(parkedCount(), subscription.services().environment().limit(CURSORS_PER_POLL));
+    if (memberships.turn.take(parkedCount(), count)) {
+      parked(count).forEach(cursors::require);
+      if (parkedCount() > 0) {
+        refused = true;
+        consumer.signalPollers();
+      }
+    }
   }
 
   private enum Step {
@@ -155,6 +170,15 @@ final class TailMember extends TailPosition {
       Cursor cursor = unread == null ? null : cursors.forRule(unread, pressure);
       if (cursor != null) {
         new CursorUpkeep(cursor).run(pressure);
+      }
+    });
+  }
+
+  @Override
+  protected void storedInMemoryOnly(TailPartition source) {
+    subscription.lock.leave(() -> {
+      if (!subscription.hasEnded() && !source.isClosing() && isParked(source)) {
+        cursors.requireUnlessRationed(source);
       }
     });
   }

@@ -6,15 +6,20 @@ import io.blipmq.core.runtime.Timeout;
 import java.util.Objects;
 
 /**
- * A subscription's permission to have many cursors while the tails are crowded. Guarded by the
+ * A subscription's permission to make many cursors. Turns ration memory while the tails are
+ * crowded, and otherwise only keep a mass return from taking all processor time. Guarded by the
  * subscription's lock.
  *
- * <p>Only a poll asks for a turn, so a stalled subscriber takes none. The turn ends when its
- * cursors are returned. If others wait while its consumer holds it up, the cursors are parked.
+ * <p>Only a poll asks for a turn, so a stalled subscriber takes none. A turn is not for waiting on
+ * a consumer: once the cursors have their pages, it passes to the next subscription, and they stay.
+ * If memory has no room for that, they keep the turn for a slice of time, and are then parked.
  */
 final class TailTurn extends Timeout {
   /** A subscription needs no turn for this many cursors. */
   private static final int FREE_CURSORS = 32;
+
+  /** Unless the tails are crowded, it needs none to make this many at once. */
+  private static final int UNPACED_CURSORS = 256;
 
   private static final long RETRY_NANOS = 100_000_000;
   private static final long SLICE_NANOS = 2_000_000_000;
@@ -22,27 +27,46 @@ final class TailTurn extends Timeout {
   /** A slice is this much longer for each cursor, so that it is worth making them. */
   private static final long NANOS_PER_CURSOR = 1_000_000;
 
+  /** A consumer is slow if, for this long, it takes fewer messages than a slice allows for. */
+  private static final long SAMPLE_NANOS = 500_000_000;
+
   /** With its reader and its page, a cursor in the journal takes this many times the memory. */
   private static final int JOURNAL_WEIGHT = 6;
+
+  private enum State {
+    IDLE,
+    /** Waits in the budget's queue for the {@code pending} cursors. */
+    QUEUED,
+    /** Has reserved the {@code lent} cursors, and has yet to make the {@code pending} ones. */
+    RUNNING,
+    /** Was refused further cursors while running, and must queue again for all that it needs. */
+    OUTGROWN,
+    /** Has passed its turn on, and keeps its cursors until they catch up or memory is short. */
+    RESTING
+  }
 
   private final Subscription subscription;
   private final TailMemberships memberships;
   private final TailBudget budget;
+  private State state = State.IDLE;
+  private int pending;
   private long lent;
   private long sliceEndNanos;
 
   /** How many cursors the budget counts for each one of this turn. */
   private int weight = 1;
 
-  /** The cursors that it waits for in the queue, and those that were granted and not taken yet. */
-  private int wanted;
+  /** When the consumer's pace is next judged, and the deliveries that it must have by then. */
+  private long sampleEndNanos;
 
-  private int granted;
+  private long dueDeliveries;
+
+  /** Whether the consumer has held up a turn since it last caught up. */
+  private boolean slow;
+
+  // These hold in any state, because a full window also pauses the members.
   private boolean paused;
   private boolean timed;
-
-  /** Whether it was refused further cursors, and must queue again for all that it needs. */
-  private boolean outgrown;
 
   TailTurn(Subscription subscription, TailMemberships memberships) {
     this.subscription = subscription;
@@ -50,32 +74,45 @@ final class TailTurn extends Timeout {
     this.budget = memberships.budget;
   }
 
-  /** Returns whether so many further cursors need a turn. */
-  boolean isNeeded(int cursors) {
+  /** Returns whether so many further cursors are few enough to be made at any time. */
+  boolean isFree(int cursors) {
     int free = subscription.services().environment().limit(FREE_CURSORS);
-    return subscription.cursors().size() + cursors > free && budget.isCrowded();
+    return subscription.cursors().size() + cursors <= free;
+  }
+
+  /** Returns whether so many further cursors are rationed. */
+  boolean isNeeded(int cursors) {
+    return !isFree(cursors) && budget.isCrowded();
   }
 
   /** Asks for so many further cursors. If it returns false, the members are paused. */
   boolean take(int cursors) {
-    if (!isNeeded(cursors)) {
+    return take(cursors, cursors);
+  }
+
+  /** Like {@link #take(int)}, for a caller that makes only some now, and then asks for the rest. */
+  boolean take(int cursors, int now) {
+    assert subscription.lock.isHeld();
+    if (!isNeeded(cursors) && cursors <= UNPACED_CURSORS) {
+      pending = state == State.QUEUED ? pending : 0;
       return true;
     }
-    if (lent == 0) {
-      weight = wanted == 0 ? weigh() : weight;
-      wanted = cursors;
-      if (!begin()) {
-        pause();
-        return false;
-      }
+    if (state == State.IDLE || state == State.RESTING) {
+      weight = weigh();
+      state = State.QUEUED;
     }
-    outgrown = cursors > granted && !budget.mayGrow(lent * weight);
-    if (outgrown) {
+    if (state == State.QUEUED) {
+      pending = cursors;
+      begin();
+    } else {
+      state = cursors <= pending || budget.mayGrow(lent * weight) ? State.RUNNING : State.OUTGROWN;
+    }
+    if (state != State.RUNNING) {
       pause();
       return false;
     }
-    lend(Math.max(0, cursors - granted));
-    granted = 0;
+    lend(Math.max(0, cursors - pending));
+    pending = cursors - now;
     return true;
   }
 
@@ -91,21 +128,27 @@ final class TailTurn extends Timeout {
     return subscription.services().journaled() && 2 * inJournal > parked ? JOURNAL_WEIGHT : 1;
   }
 
-  private boolean begin() {
-    if (!budget.beginTurn(this, (long) wanted * weight)) {
-      return false;
+  private void begin() {
+    if (budget.beginTurn(this, (long) pending * weight, slow)) {
+      state = State.RUNNING;
+      lent = pending;
+      beginSlice();
+      beginSample();
+      schedule();
     }
-    lent = wanted;
-    granted = wanted;
-    outgrown = false;
-    wanted = 0;
-    beginSlice();
-    return true;
   }
 
   private void beginSlice() {
     sliceEndNanos = subscription.services().nanos() + SLICE_NANOS;
-    schedule();
+  }
+
+  private void beginSample() {
+    sampleEndNanos = subscription.services().nanos() + SAMPLE_NANOS;
+    dueDeliveries = merge().deliveries() + SAMPLE_NANOS / NANOS_PER_CURSOR;
+  }
+
+  private ArrivalMerge merge() {
+    return Objects.requireNonNull(subscription.dispatcher.merge());
   }
 
   private void lend(long cursors) {
@@ -114,14 +157,22 @@ final class TailTurn extends Timeout {
   }
 
   void cursorReturned() {
-    if (lent > 0) {
+    if (lent > 1) {
       lend(-1);
+    } else if (lent == 1) {
+      leave(State.RESTING);
     }
   }
 
   void end() {
-    wanted = 0;
-    granted = 0;
+    slow = false;
+    leave(State.IDLE);
+  }
+
+  private void leave(State next) {
+    assert subscription.lock.isHeld();
+    state = next;
+    pending = 0;
     lend(-lent);
     budget.withdraw(this);
   }
@@ -140,9 +191,9 @@ final class TailTurn extends Timeout {
   void resume() {
     paused = false;
     subscription.dispatcher.checkTails();
-    SubscriberState state = subscription.subscriber;
-    if (state != null) {
-      state.signalIfAwaited();
+    SubscriberState subscriber = subscription.subscriber;
+    if (subscriber != null) {
+      subscriber.signalIfAwaited();
     }
   }
 
@@ -160,38 +211,68 @@ final class TailTurn extends Timeout {
   protected void fire() {
     subscription.lock.run(() -> {
       timed = false;
-      if (wanted > 0 && !begin() && budget.isCrowded()) {
-        schedule();
-      } else if (paused) {
+      if (state == State.QUEUED && pending <= UNPACED_CURSORS && !budget.isCrowded()) {
+        leave(State.RESTING);
+      } else if (state == State.QUEUED) {
+        begin();
+      }
+      if (paused && state != State.QUEUED) {
         resume();
       }
-      if (lent > 0) {
-        review(Objects.requireNonNull(subscription.dispatcher.merge()));
+      if (state != State.IDLE && state != State.QUEUED) {
+        review();
+      }
+      if (state != State.IDLE) {
+        schedule();
       }
     });
   }
 
-  private void review(ArrivalMerge merge) {
-    long extraNanos = Math.max(0, lent - granted) * NANOS_PER_CURSOR;
-    if (merge.isEmpty()) {
+  private void review() {
+    if (merge().isEmpty()) {
       end();
-    } else if (outgrown) {
-      giveUp();
-    } else if (merge.awaitsPage()) {
-      // Parking would discard the pages, so the consumer gets a whole slice after them.
-      beginSlice();
-    } else if (subscription.services().nanos() < sliceEndNanos + extraNanos) {
-      schedule();
-    } else if (!budget.isTurnAwaited()) {
-      beginSlice();
-    } else {
-      giveUp();
+    } else if (state == State.RESTING) {
+      if (isNeeded(0) && budget.needsRoomBack()) {
+        park();
+      }
+    } else if (pending == 0
+        && !merge().awaitsPage()
+        && budget.isTurnAwaited()
+        && budget.hasRoomToRest()) {
+      leave(State.RESTING);
+    } else if (state == State.OUTGROWN || isOverdue()) {
+      slow |= state == State.RUNNING;
+      if (budget.isCrowded()) {
+        park();
+      } else {
+        leave(State.RESTING);
+      }
     }
   }
 
-  private void giveUp() {
+  /** Returns whether a running turn has kept others waiting for long enough. */
+  private boolean isOverdue() {
+    long now = subscription.services().nanos();
+    boolean awaitsPage = merge().awaitsPage();
+    if (pending > 0 || awaitsPage || merge().deliveries() >= dueDeliveries) {
+      beginSample();
+    } else if (now >= sampleEndNanos && budget.isTurnAwaitedByPrompt()) {
+      return true;
+    }
+    boolean crowded = budget.isCrowded();
+    long extraNanos = crowded ? Math.max(0, lent - pending) * NANOS_PER_CURSOR : 0;
+    boolean over = now >= sliceEndNanos + extraNanos;
+    // Parking would discard the pages, so the consumer gets a whole slice after them.
+    if ((awaitsPage && crowded) || (over && !budget.isTurnAwaited())) {
+      beginSlice();
+      return false;
+    }
+    return over;
+  }
+
+  private void park() {
     pause();
     memberships.parkCursors();
-    end();
+    leave(State.IDLE);
   }
 }

@@ -296,7 +296,8 @@ final class WidePatternTest {
     }
     journal.failReadsWith(new BlipException.StorageFull("busy"));
     pages.subList(0, 12).forEach(page -> assertThat(page.reconnect().read()).isEmpty());
-    for (int millis = 0; millis < 4_700; millis += 100) {
+    // The retries succeed at three seconds, which is after a whole slice.
+    for (int millis = 0; millis < 3_300; millis += 100) {
       if (millis == 2_500) {
         journal.failReadsWith(null);
       }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Engine.Got;
+import io.blipmq.core.runtime.Timeout;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,24 @@ final class TailTurnTest extends TailFixture {
     assertThat(tails.budget.mayGrow(cursors - 2 * ALLOWANCE + 1)).as("too many").isTrue();
   }
 
+  /** A slow consumer waits, and memory has no room for cursors outside a turn. */
+  private void letASlowOneWait() {
+    memory.take(LIMIT / 2);
+    tails.budget.lend(ALLOWANCE);
+    Timeout slow =
+        new Timeout() {
+          @Override
+          protected void fire() {
+            tails.budget.withdraw(this);
+          }
+        };
+    assertThat(tails.budget.beginTurn(slow, TOPICS, true)).isFalse();
+  }
+
+  private void stall() {
+    session.consumer.poll((_, _, _, _, _) -> false, 1);
+  }
+
   private void letAnotherWait() {
     tails.budget.lend(ALLOWANCE);
     Subscription other = engine.setReader("", "f/#").consumer.subscription();
@@ -37,8 +56,8 @@ final class TailTurnTest extends TailFixture {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, 31, true", "true, 32, false", "false, 1000, true"})
-  void onlyManyCursorsInACrowdNeedATurn(boolean crowded, int more, boolean allowed) {
+  @CsvSource({"true, 31, true", "true, 32, false", "false, 256, true", "false, 257, false"})
+  void onlyManyCursorsNeedATurn(boolean crowded, int more, boolean allowed) {
     open(crowded);
     engine.broker.addFilter(session.consumer, "f/0");
     tails.budget.lend(ALLOWANCE);
@@ -158,10 +177,10 @@ final class TailTurnTest extends TailFixture {
   @CsvSource({"0, 0, 2100", "460, 0, 2500", "0, 2200, 4200"})
   void aStalledTurnEndsWithTheFirstSliceThatAnotherAwaits(int more, int awaited, int end) {
     fallBehind();
-    session.consumer.poll((_, _, _, _, _) -> false, 1);
+    stall();
     take(more);
     pass(awaited);
-    letAnotherWait();
+    letASlowOneWait();
 
     pass(end - awaited - 100);
     assertThat(cursors()).isEqualTo(TOPICS);
@@ -196,7 +215,7 @@ final class TailTurnTest extends TailFixture {
     evictHistory(0);
     engine.log.failReadsWith(new BlipException.StorageFull("busy"));
     assertThat(session.poll()).isEmpty();
-    letAnotherWait();
+    letASlowOneWait();
     pass(2_900);
     engine.log.failReadsWith(null);
 
@@ -267,5 +286,44 @@ final class TailTurnTest extends TailFixture {
     assertSignals(() -> engine.broker.removeFilter(session.consumer, "f/#"));
 
     assertThat(session.texts()).containsExactly("later");
+  }
+
+  @Test
+  void aStalledConsumerPassesItsTurnOnAndKeepsItsCursorsUntilMemoryIsShort() {
+    fallBehind();
+    stall();
+    letAnotherWait();
+    long counted = memory.state().usedBytes();
+
+    pass(100);
+    assertReserved(ALLOWANCE);
+    pass(5_000);
+    assertThat(cursors()).isEqualTo(TOPICS);
+    assertThat(memory.state().usedBytes()).isEqualTo(counted);
+
+    memory.take(LIMIT / 4 * 3);
+    pass(100);
+    assertThat(cursors()).isZero();
+    assertThat(subscription.lag()).isEqualTo(TOPICS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, true", "99, true", "100, false"})
+  void withoutRoomASlowConsumerLosesItsTurnToAPromptOneInHalfASecond(int pace, boolean loses) {
+    open(true);
+    publish(0, 600);
+    publishToAll();
+    IntStream.range(0, TOPICS).forEach(this::park);
+    memory.take(LIMIT / 2);
+    stall();
+    letAnotherWait();
+
+    for (int i = 0; i < 5; i++) {
+      assertThat(cursors()).isEqualTo(TOPICS);
+      session.ackAll(pace == 0 ? List.of() : session.poll(pace));
+      pass(100);
+    }
+
+    assertThat(cursors()).isEqualTo(loses ? 0 : TOPICS);
   }
 }

@@ -121,13 +121,13 @@ final class MissedOffsetsTest {
   void aCheckpointHasLandmarksAtTheFirstKeptOffsetAndNearTheEnd() {
     assertThat(landmarkOffsets()).isEmpty();
     publish(10);
-    assertThat(landmarkOffsets()).containsExactly(10L);
+    assertThat(landmarkOffsets()).containsExactly(6L, 9L, 10L);
     publish(14);
-    assertThat(landmarkOffsets()).containsExactly(16L, 20L, 23L, 24L);
+    assertThat(landmarkOffsets()).containsExactly(8L, 16L, 20L, 23L, 24L);
     purge(4);
-    assertThat(landmarkOffsets()).containsExactly(4L, 16L, 20L, 23L, 24L);
+    assertThat(landmarkOffsets()).containsExactly(4L, 8L, 16L, 20L, 23L, 24L);
     purge(5);
-    assertThat(landmarkOffsets()).containsExactly(5L, 16L, 23L, 24L);
+    assertThat(landmarkOffsets()).containsExactly(5L, 8L, 16L, 20L, 23L, 24L);
   }
 
   @Test
@@ -204,7 +204,7 @@ final class MissedOffsetsTest {
     assertThat(arrivals().missed(0, partition().firstKept(), beginReplay())).isEqualTo(NONE);
     publish(1);
     assertThat(partition().firstKept()).isEqualTo(6);
-    assertThat(landmarkOffsets()).containsExactly(6L, 8L);
+    assertThat(landmarkOffsets()).containsExactly(6L, 7L, 8L);
   }
 
   @Test

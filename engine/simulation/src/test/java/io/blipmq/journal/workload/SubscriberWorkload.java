@@ -96,6 +96,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
     actions.always(2, this::join);
     actions.always(10, withAny(this::read));
     actions.always(4, withAny(SubscriberConnection::cut));
+    actions.add(2, this::returnTogether);
     actions.add(2, withAny(SubscriberConnection::heartbeat));
     actions.always(2, withAny(one -> catchUp(one, false)));
   }
@@ -315,6 +316,17 @@ public final class SubscriberWorkload implements SimulationWorkload {
       provoked = true;
       new ProvokedGaps(world).check(() -> connections.forEach(one -> one.model.allowDoubt()));
     }
+  }
+
+  /** All miss a message in each topic, and then need the same pages of the journal. */
+  private void returnTogether() {
+    connections.forEach(SubscriberConnection::cut);
+    topics.forEach(topic -> publish(topic, message -> {}));
+    world.sync();
+    for (String name : topics) {
+      topic(name).partitions().forEach(partition -> partition.memoryEviction().evictIdle());
+    }
+    connections.forEach(this::read);
   }
 
   private void read(SubscriberConnection connection) {

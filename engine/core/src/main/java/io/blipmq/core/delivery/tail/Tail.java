@@ -1,5 +1,6 @@
 package io.blipmq.core.delivery.tail;
 
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.topic.IndexingReader;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
@@ -33,14 +34,23 @@ public final class Tail {
   private volatile int size;
   private volatile boolean awaited;
 
-  // Guarded by the lock.
+  @GuardedBy("lock")
   private final List<@Nullable TailPartition> slots = new ArrayList<>();
+
+  @GuardedBy("lock")
   private final BitSet usedSlots = new BitSet();
+
+  @GuardedBy("lock")
   private List<TailPosition> waiting = new ArrayList<>();
+
+  @GuardedBy("lock")
   private @Nullable TailEntry oldest;
+
+  @GuardedBy("lock")
   private @Nullable TailEntry newest;
 
   /** The slots of the partitions that may have messages which are not visible yet. */
+  @GuardedBy("lock")
   private final BitSet written = new BitSet();
 
   public Tail(Key key, TailBudget budget) {
@@ -112,7 +122,9 @@ public final class Tail {
 
   /** Returns a copy of its partitions. */
   public List<TailPartition> partitions() {
-    return partitions(usedSlots);
+    synchronized (lock) {
+      return partitions(usedSlots);
+    }
   }
 
   List<TailPartition> partitions(BitSet chosen) {
@@ -128,7 +140,8 @@ public final class Tail {
     return found;
   }
 
-  /** Returns the partitions with messages that are not visible yet. Requires the lock. */
+  /** Returns the partitions with messages that are not visible yet. */
+  @GuardedBy("lock")
   List<TailPartition> unconfirmed() {
     List<TailPartition> found = partitions(written);
     found.removeIf(source -> source.partition().visible() >= source.end);
@@ -137,7 +150,7 @@ public final class Tail {
     return found;
   }
 
-  /** Requires the lock. */
+  @GuardedBy("lock")
   void wrote(TailPartition source) {
     written.set(source.slot());
   }
@@ -149,7 +162,7 @@ public final class Tail {
 
   // ---- entries
 
-  /** Requires the lock. */
+  @GuardedBy("lock")
   void append(TailEntry entry) {
     entry.indexedBefore = indexed;
     indexed = entry.indexedBefore + entry.count;
@@ -164,7 +177,7 @@ public final class Tail {
     budget.countEntries(1);
   }
 
-  /** Requires the lock. */
+  @GuardedBy("lock")
   void unlink(TailEntry entry) {
     TailEntry before = entry.previous;
     TailEntry after = entry.next;
@@ -229,7 +242,7 @@ public final class Tail {
     }
   }
 
-  /** Requires the lock. */
+  @GuardedBy("lock")
   void forget(TailPosition position) {
     positions.remove(position);
     waiting.remove(position);

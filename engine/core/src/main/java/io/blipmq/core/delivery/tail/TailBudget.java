@@ -4,8 +4,6 @@ import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.MemoryBudget;
-import java.util.LinkedHashSet;
-import java.util.SequencedSet;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -23,6 +21,9 @@ public final class TailBudget {
 
   private static final int WINDOWS_DIVISOR = 16;
 
+  /** Even with ample memory, more cursors in turns would only delay the other clients. */
+  private static final int MAX_PACED_CURSORS = 1 << 15;
+
   /** Entries are charged in groups of this size. */
   private static final int ENTRIES_AT_ONCE = 64;
 
@@ -34,9 +35,8 @@ public final class TailBudget {
   private final AtomicLong ownBytes = new AtomicLong();
   private final AtomicLong windowBytes = new AtomicLong();
 
-  /** The timers of those that wait for a turn, in the order of their requests. */
   @GuardedBy("this")
-  private final SequencedSet<Timeout> queue = new LinkedHashSet<>();
+  private final TurnQueue queue;
 
   /** Guarded by the index lock. */
   private long entries;
@@ -45,6 +45,7 @@ public final class TailBudget {
   public TailBudget(EngineServices services, long cursorBytes) {
     this.services = services;
     this.cursorBytes = cursorBytes;
+    this.queue = new TurnQueue(services.budget().limitBytes() / TURNS_DIVISOR / cursorBytes);
   }
 
   /** Returns the state that so many partitions and pairs take. */
@@ -62,8 +63,8 @@ public final class TailBudget {
     cursors.addAndGet(change);
   }
 
-  /** Requires the index lock. */
   void countEntries(int change) {
+    assert Thread.holdsLock(services.arrivals().indexLock());
     long groups = (entries + change) / ENTRIES_AT_ONCE - entries / ENTRIES_AT_ONCE;
     entries += change;
     if (groups != 0) {
@@ -97,13 +98,29 @@ public final class TailBudget {
     return memory.state().usedBytes() < memory.state().limitBytes() - memory.limitBytes() / 8;
   }
 
+  /** Returns whether there is ample room for cursors whose turn ends before they have caught up. */
+  public boolean hasRoomToRest() {
+    MemoryBudget memory = services.budget();
+    return !isCrowded()
+        || (hasSpareState()
+            && memory.usedBytes() < memory.limitBytes() / 2
+            && services.pages().freeBytes() > services.pages().limitBytes() / 2);
+  }
+
+  /** Returns whether such cursors must be parked after all. */
+  public boolean needsRoomBack() {
+    return !hasSpareState() || services.budget().bytesUntilShort() < 0;
+  }
+
   /**
    * Reserves cursors for a turn, or else queues it and fires its timer when it is next. The last
    * turn can exceed the allowance.
+   *
+   * @param slow whether its consumer has held up its previous turn
    */
-  public synchronized boolean beginTurn(Timeout turn, long wanted) {
-    queue.add(turn);
-    if (!hasRoomForTurn() || !queue.getFirst().equals(turn)) {
+  public synchronized boolean beginTurn(Timeout turn, long wanted, boolean slow) {
+    queue.add(turn, wanted, slow);
+    if (!hasRoomForTurn() || !queue.next().equals(turn)) {
       return false;
     }
     lentCursors.addAndGet(wanted);
@@ -135,12 +152,19 @@ public final class TailBudget {
   @GuardedBy("this")
   private void callNext() {
     if (!queue.isEmpty() && hasRoomForTurn()) {
-      services.timers().schedule(queue.getFirst(), services.nanos());
+      services.timers().schedule(queue.next(), services.nanos());
     }
   }
 
   private boolean hasRoomForTurn() {
-    return lentCursors.get() * cursorBytes < services.budget().limitBytes() / TURNS_DIVISOR;
+    long lent = lentCursors.get();
+    return lent * cursorBytes < services.budget().limitBytes() / TURNS_DIVISOR
+        && (lent < MAX_PACED_CURSORS || isCrowded());
+  }
+
+  /** Returns whether a consumer waits for a turn that has not held up an earlier one. */
+  public synchronized boolean isTurnAwaitedByPrompt() {
+    return queue.hasPrompt();
   }
 
   public synchronized boolean isTurnAwaited() {

@@ -1,5 +1,6 @@
 package io.blipmq.core.delivery.tail;
 
+import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.DeliverySource;
@@ -43,11 +44,18 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
 
   private volatile long readTo;
 
-  // Written under the index lock.
-  private volatile @Nullable TailEntry first;
+  @GuardedBy("tail.lock")
   private @Nullable TailEntry last;
+
+  @GuardedBy("tail.lock")
   private @Nullable ParkedOffsets parked;
+
+  // Written under the index lock, and read without it.
+  private volatile @Nullable TailEntry first;
   private volatile long lastArrival;
+
+  /** Whether a memory-only message has arrived for parked pairs since the last wake-up. */
+  private volatile boolean unloggedForParked;
 
   /** The offset that the next publication gets. */
   volatile long end;
@@ -125,6 +133,10 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
 
   @Override
   protected void stored(Chunk chunk, long offset, int count, long arrival, boolean journaled) {
+    assert Thread.holdsLock(tail.lock);
+    if (!journaled && parked != null) {
+      unloggedForParked = true;
+    }
     int readers = tail.members() - excused;
     if (readers > 0) {
       var entry = new TailEntry(this, chunk, offset, count, arrival, journaled);
@@ -187,8 +199,9 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
     }
   }
 
-  /** Returns its first entry after an arrival number, or null. Requires the index lock. */
+  /** Returns its first entry after an arrival number, or null. */
   @Nullable TailEntry after(long arrival) {
+    assert Thread.holdsLock(tail.lock);
     TailEntry found = first;
     if (found == null || lastArrival <= arrival) {
       return null;
@@ -242,8 +255,9 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
     IN_FLIGHT.addAndGet(this, change);
   }
 
-  /** Counts the positions that are parked at an offset. Requires the index lock. */
+  /** Counts the positions that are parked at an offset. */
   void countParked(long offset, int change) {
+    assert Thread.holdsLock(tail.lock);
     long before = parked == null ? 0 : parked.bytes();
     ParkedOffsets all = parked == null ? new ParkedOffsets() : parked;
     all.count(offset, change);
@@ -371,6 +385,12 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
 
   @Override
   protected void wake() {
+    if (unloggedForParked) {
+      unloggedForParked = false;
+      if (!tail.budget.isCrowded()) {
+        tail.positions.forEach(position -> position.storedInMemoryOnly(this));
+      }
+    }
     tail.wakeAll();
   }
 

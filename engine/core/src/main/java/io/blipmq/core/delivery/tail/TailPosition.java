@@ -60,6 +60,9 @@ public abstract class TailPosition {
   /** Called to excuse it from a partition; returns false if it has no entry to read there. */
   protected abstract boolean giveWay(TailPartition source);
 
+  /** Called when a partition with parked pairs has got a message that the journal will not keep. */
+  protected void storedInMemoryOnly(TailPartition source) {}
+
   protected abstract void purged(TailPartition source);
 
   /** Called before a partition leaves the tail. The subscription must take a cursor for it. */
@@ -259,6 +262,13 @@ public abstract class TailPosition {
 
   public final List<TailPartition> parked() {
     return tail.partitions(excuses.slotsFrom(PARKED));
+  }
+
+  /** Returns the first few partitions in which it is parked. */
+  public final List<TailPartition> parked(int count) {
+    BitSet slots = excuses.slotsFrom(PARKED);
+    slots.stream().skip(count).findFirst().ifPresent(end -> slots.clear(end, slots.length()));
+    return tail.partitions(slots);
   }
 
   /** Leaves a partition to a cursor, which the partition must have registered. */

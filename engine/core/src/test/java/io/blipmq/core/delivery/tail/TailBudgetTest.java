@@ -57,7 +57,9 @@ final class TailBudgetTest {
   void entriesAreChargedAndReleasedInWholeGroups() {
     long before = memory.usedBytes();
     for (int step = 1; step <= 400; step++) {
-      budget.countEntries(step <= 200 ? 1 : -1);
+      synchronized (engine.services().arrivals().indexLock()) {
+        budget.countEntries(step <= 200 ? 1 : -1);
+      }
 
       long entries = Math.min(step, 400 - step);
       assertThat(memory.usedBytes() - before).isEqualTo((entries - entries % 64) * TailEntry.BYTES);
@@ -113,26 +115,26 @@ final class TailBudgetTest {
 
   @Test
   void turnsBeginUntilTheAllowanceIsUsedUp() {
-    assertThat(budget.beginTurn(new Turn(), ALLOWANCE - 1)).isTrue();
-    assertThat(budget.beginTurn(new Turn(), 1)).isTrue();
+    assertThat(budget.beginTurn(new Turn(), ALLOWANCE - 1, false)).isTrue();
+    assertThat(budget.beginTurn(new Turn(), 1, false)).isTrue();
     assertThat(budget.isTurnAwaited()).isFalse();
 
-    assertThat(budget.beginTurn(new Turn(), 1)).isFalse();
+    assertThat(budget.beginTurn(new Turn(), 1, false)).isFalse();
     assertThat(budget.isTurnAwaited()).isTrue();
   }
 
   @Test
   void waitingTurnsAreCalledOneByOneInTheirOrder() {
     List<Turn> turns = List.of(new Turn(), new Turn(), new Turn());
-    budget.beginTurn(new Turn(), ALLOWANCE + 1);
-    turns.forEach(turn -> budget.beginTurn(turn, 1));
+    budget.beginTurn(new Turn(), ALLOWANCE + 1, false);
+    turns.forEach(turn -> budget.beginTurn(turn, 1, false));
 
     budget.lend(-1);
     assertThat(nextCalled()).isEmpty();
     budget.lend(-10);
     assertThat(nextCalled()).containsExactly(turns.get(0));
-    assertThat(budget.beginTurn(turns.get(2), 1)).isFalse();
-    assertThat(budget.beginTurn(turns.get(0), 1)).isTrue();
+    assertThat(budget.beginTurn(turns.get(2), 1, false)).isFalse();
+    assertThat(budget.beginTurn(turns.get(0), 1, false)).isTrue();
     assertThat(nextCalled()).containsExactly(turns.get(1));
     budget.withdraw(turns.get(1));
     assertThat(nextCalled()).containsExactly(turns.get(2));
@@ -144,5 +146,23 @@ final class TailBudgetTest {
 
     assertThat(budget.mayGrow(51)).isTrue();
     assertThat(budget.mayGrow(50)).isFalse();
+  }
+
+  @Test
+  void smallRequestsOfPromptConsumersOvertakeTheOldestByOneAllowance() {
+    List<Turn> turns = List.of(new Turn(), new Turn(), new Turn(), new Turn());
+    long[] wanted = {1, ALLOWANCE, ALLOWANCE - 2, 2};
+    budget.lend(ALLOWANCE);
+    for (int i = 0; i < wanted.length; i++) {
+      budget.beginTurn(turns.get(i), wanted[i], i == 0);
+      assertThat(budget.isTurnAwaitedByPrompt()).isEqualTo(i > 0);
+    }
+    budget.lend(-ALLOWANCE);
+
+    for (int next : new int[] {3, 2, 0, 1}) {
+      assertThat(nextCalled()).containsExactly(turns.get(next));
+      assertThat(budget.beginTurn(turns.get(next), wanted[next], next == 0)).isTrue();
+      budget.lend(-wanted[next]);
+    }
   }
 }
