@@ -11,8 +11,8 @@ import java.util.List;
  *
  * <ul>
  *   <li>{@code add QUERY} adds a viewer. Only an event stream needs the query.
- *   <li>{@code connect}, {@code stall}, {@code cut} and {@code report} take a range of viewers, and
- *       return their states.
+ *   <li>{@code connect}, {@code stall}, {@code slow}, {@code cut} and {@code report} take a range
+ *       of viewers, and return their states.
  * </ul>
  */
 final class Viewers {
@@ -55,6 +55,7 @@ final class Viewers {
     switch (command) {
       case "connect" -> viewer.connect();
       case "stall" -> viewer.stall();
+      case "slow" -> viewer.slow = true;
       case "cut" -> viewer.cut();
       case "report" -> {}
       default -> throw new IllegalArgumentException("unknown command: " + command);

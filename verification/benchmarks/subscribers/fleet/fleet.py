@@ -8,6 +8,7 @@ Each kind of viewer gets a fresh broker, and goes through these steps:
    gives way. Positions alone would do that too, but only after the others had read about 100 GB.
 3. The stalled viewers reconnect at once.
 4. All viewers lose their connections, miss some positions, and reconnect at once.
+5. They do so again, but the broker restarts before they return.
 
 It fails if a prompt viewer misses a position, one with bookmarks misses any without a notice, or memory exceeds its
 limit and reserve. The part `joining` measures subscribing and unsubscribing beside another subscriber.
@@ -76,12 +77,13 @@ def packet(header: int, body: bytes) -> bytes:
 
 
 class Mqtt:
-    """A clean MQTT 3.1.1 session."""
+    """An MQTT 3.1.1 session, which is clean unless it has a name."""
 
-    def __init__(self, stack: ExitStack, port: int) -> None:
+    def __init__(self, stack: ExitStack, port: int, name: str = "", present: bool = False) -> None:
         self.socket = stack.enter_context(socket.create_connection((HOST, port), PATIENCE_SECONDS))
         self.answers = stack.enter_context(self.socket.makefile("rb"))
-        self.ask(packet(0x10, text("MQTT") + b"\x04\x02\x00\x00" + text("")), b"\x20\x02\x00\x00")
+        connect = text("MQTT") + bytes([4, 0 if name else 2, 0, 0]) + text(name)
+        self.ask(packet(0x10, connect), bytes([0x20, 2, present, 0]))
 
     def ask(self, request: bytes, expected: bytes) -> float:
         """Returns the seconds until the answer."""
@@ -91,8 +93,8 @@ class Mqtt:
         check(answer == expected, f"the broker answered {answer[:20]!r} to {request[:40]!r}")
         return time.perf_counter() - began
 
-    def join(self) -> float:
-        return self.ask(packet(0x82, b"\x00\x01" + text("fleet/#") + b"\x01"), b"\x90\x03\x00\x01\x01")
+    def join(self, pattern: str = "fleet/#") -> float:
+        return self.ask(packet(0x82, b"\x00\x01" + text(pattern) + b"\x01"), b"\x90\x03\x00\x01\x01")
 
     def leave(self) -> float:
         return self.ask(packet(0xA2, b"\x00\x01" + text("fleet/#")), b"\xb0\x02\x00\x01")
@@ -124,7 +126,7 @@ class Fleet:
     """A broker, its vehicles, and the viewers of one kind."""
 
     def __init__(self, stack: ExitStack, kind: str, classes: str, options: argparse.Namespace) -> None:
-        self.kind, self.vehicles = kind, options.vehicles
+        self.stack, self.kind, self.vehicles = stack, kind, options.vehicles
         self.qos = int(kind != "mqtt0") if options.qos is None else options.qos
         self.everyone = range(options.viewers)
         self.sent, self.joined_bytes, self.peak_bytes, self.sampled = 0, 0, 0, 0.0
@@ -187,6 +189,11 @@ class Fleet:
     def publish(self, count: int) -> None:
         self.publisher.publish(range(self.sent + 1, self.sent + count + 1), self.vehicles, self.qos)
         self.sent += count
+
+    def restart(self) -> None:
+        self.broker.stop(kill=False)
+        self.broker.start()
+        self.publisher = Mqtt(self.stack, self.broker.port)
 
     def catch_up(self, viewers: range) -> list[State]:
         return self.wait(viewers, lambda state: state.last == self.sent)
@@ -291,9 +298,15 @@ class Fleet:
             self.catch_up(stalled)
         print(f"  meanwhile, the others got 100 positions in {delay:.1f} s")
         self.judge_return(stalled, before)
+        self.mass_return(restart=False)
+        self.mass_return(restart=True)
+
+    def mass_return(self, restart: bool) -> None:
         before = self.tell("cut", self.everyone)
         self.publish(self.vehicles // 10)
-        with self.step(f"all reconnect after {self.vehicles // 10:,} positions"):
+        if restart:
+            self.restart()
+        with self.step(f"all reconnect after {self.vehicles // 10:,} positions{' and a restart' if restart else ''}"):
             self.connect(self.everyone)
             self.publish(1)
             self.catch_up(self.everyone)
@@ -319,6 +332,16 @@ def jdk_tool(name: str) -> str:
     return f"{os.environ['JAVA_HOME']}/bin/{name}"
 
 
+@contextmanager
+def compiled_viewers() -> Iterator[str]:
+    """Returns the folder of the viewers' classes, and allows enough open files for them."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with tempfile.TemporaryDirectory() as classes:
+        sources = Path(__file__).parent.glob("*.java")
+        subprocess.run([jdk_tool("javac"), "-proc:none", "-cp", LIBRARIES, "-d", classes, *sources], check=True)
+        yield classes
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", choices=[*KINDS, "joining"], nargs="+", default=[*KINDS, "joining"])
@@ -329,10 +352,7 @@ def main() -> None:
     parser.add_argument("--stall", type=int, default=2, help="positions of each vehicle in the stall; 0 ends before it")
     parser.add_argument("--topics", type=int, nargs="+", default=[1_000, 100_000], help="the sizes for `joining`")
     options = parser.parse_args()
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    with tempfile.TemporaryDirectory() as classes:
-        sources = Path(__file__).parent.glob("*.java")
-        subprocess.run([jdk_tool("javac"), "-proc:none", "-cp", LIBRARIES, "-d", classes, *sources], check=True)
+    with compiled_viewers() as classes:
         for kind in options.only:
             if kind == "joining":
                 for topics in options.topics:
