@@ -28,6 +28,12 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
   /** With more deferred handshakes than this, a loop is busy before its measured load shows it. */
   private static final int SMALL_BACKLOG = 16;
 
+  /**
+   * A loop returns to its sockets after this much time in tasks. Netty alone allows a second, which
+   * connections that yield by posting their next task would use up.
+   */
+  static final long TASKS_NANOS = 50_000_000;
+
   private final List<Loop> loops = new ArrayList<>();
   private final LoopBalance balance;
 
@@ -74,6 +80,11 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     private Loop next = this;
     private int leaving;
 
+    /** Whether this turn has asked for a task, and when it first did. */
+    private boolean inTasks;
+
+    private long tasksBeganNanos;
+
     private Loop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers) {
       super(
           group,
@@ -99,13 +110,20 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       if (now - sinceNanos >= group().balance.windowNanos()) {
         measure(now, now - sinceNanos);
       }
+      inTasks = false;
       return super.runIo();
     }
 
     @Override
     protected @Nullable Runnable pollTask() {
       heartbeat().working();
-      return super.pollTask();
+      if (!hasTasks()) {
+        return null;
+      }
+      long now = System.nanoTime();
+      tasksBeganNanos = inTasks ? tasksBeganNanos : now;
+      inTasks = true;
+      return now - tasksBeganNanos < TASKS_NANOS ? super.pollTask() : null;
     }
 
     @Override

@@ -173,9 +173,7 @@ final class TailTest {
 
     for (long arrival : arrivals) {
       assertThat(tail.after(arrival - 1).arrival).isEqualTo(arrival);
-      synchronized (tail.lock) {
-        assertThat(a.after(arrival - 1).arrival).isEqualTo(arrival);
-      }
+      assertThat(a.after(arrival - 1).arrival).isEqualTo(arrival);
     }
     assertThat(tail.after(arrivals[8])).isNull();
     assertThat(a.lastArrival()).isEqualTo(arrivals[8]);
