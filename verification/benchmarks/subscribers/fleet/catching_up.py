@@ -149,7 +149,10 @@ def measure_backend(stack: ExitStack, kind: str, devices: int, readings: int) ->
 
 
 def open_pages(stack: ExitStack, classes: str, pages: int, vehicles: int) -> Fleet:
-    return Fleet(stack, "events", classes, argparse.Namespace(viewers=pages, vehicles=vehicles, qos=1, heap="1g"))
+    fleet = Fleet(stack, "events", classes, argparse.Namespace(viewers=pages, vehicles=vehicles, qos=1, heap="1g"))
+    # Sampling the memory would add to the processor time.
+    fleet.sampled = float("inf")
+    return fleet
 
 
 def measure_pages(fleet: Fleet, history: int) -> None:

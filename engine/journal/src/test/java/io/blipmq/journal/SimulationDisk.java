@@ -105,6 +105,17 @@ public final class SimulationDisk implements Disk {
     faultPermille = permille;
   }
 
+  /** Runs an action during which every call fails. */
+  void failing(Runnable action) {
+    int permille = faultPermille;
+    faults(1_000);
+    try {
+      action.run();
+    } finally {
+      faults(permille);
+    }
+  }
+
   /** So many bytes can still be added. */
   void room(long bytes) {
     room = bytes;

@@ -519,6 +519,11 @@ final class Simulation implements SimulationWorld {
   }
 
   @Override
+  public void failNextRead() {
+    disk.failing(this::stepReading);
+  }
+
+  @Override
   public boolean stepReading() {
     // Requested pages take memory only until they are read.
     troubled |= broker.budget().bytesUntilShort() <= 0;

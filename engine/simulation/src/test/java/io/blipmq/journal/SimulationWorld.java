@@ -48,6 +48,9 @@ public interface SimulationWorld {
   /** Returns whether this broker has had no disk fault, and no shortage of space or memory. */
   boolean hasRoom();
 
+  /** Like {@link #stepReading}, but the disk fails. */
+  void failNextRead();
+
   /**
    * Ends the disk's faults and its lack of space, gives the broker a few seconds to notice, and
    * runs an action. Returns whether the broker had room throughout the action, and so owed

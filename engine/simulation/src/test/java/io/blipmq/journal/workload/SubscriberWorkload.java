@@ -326,7 +326,12 @@ public final class SubscriberWorkload implements SimulationWorkload {
     for (String name : topics) {
       topic(name).partitions().forEach(partition -> partition.memoryEviction().evictIdle());
     }
+    world.finishReads();
     connections.forEach(this::read);
+    if (random.nextInt(4) == 0) {
+      world.failNextRead();
+      world.passSeconds();
+    }
   }
 
   private void read(SubscriberConnection connection) {

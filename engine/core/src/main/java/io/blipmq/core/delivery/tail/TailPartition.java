@@ -132,6 +132,7 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
   }
 
   @Override
+  @GuardedBy("tail.lock")
   protected void stored(Chunk chunk, long offset, int count, long arrival, boolean journaled) {
     assert Thread.holdsLock(tail.lock);
     if (!journaled && parked != null) {
@@ -201,22 +202,23 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
 
   /** Returns its first entry after an arrival number, or null. */
   @Nullable TailEntry after(long arrival) {
-    assert Thread.holdsLock(tail.lock);
-    TailEntry found = first;
-    if (found == null || lastArrival <= arrival) {
-      return null;
-    }
-    if (arrival - found.arrival < lastArrival - arrival) {
-      while (found != null && found.arrival <= arrival) {
-        found = found.nextOfSource;
+    synchronized (tail.lock) {
+      TailEntry found = first;
+      if (found == null || lastArrival <= arrival) {
+        return null;
+      }
+      if (arrival - found.arrival < lastArrival - arrival) {
+        while (found != null && found.arrival <= arrival) {
+          found = found.nextOfSource;
+        }
+        return found;
+      }
+      found = null;
+      for (TailEntry one = last; one != null && one.arrival > arrival; one = one.previousOfSource) {
+        found = one;
       }
       return found;
     }
-    found = null;
-    for (TailEntry one = last; one != null && one.arrival > arrival; one = one.previousOfSource) {
-      found = one;
-    }
-    return found;
   }
 
   // ---- what the positions have read, and still need
@@ -257,12 +259,13 @@ public final class TailPartition extends IndexingReader implements DeliverySourc
 
   /** Counts the positions that are parked at an offset. */
   void countParked(long offset, int change) {
-    assert Thread.holdsLock(tail.lock);
-    long before = parked == null ? 0 : parked.bytes();
-    ParkedOffsets all = parked == null ? new ParkedOffsets() : parked;
-    all.count(offset, change);
-    parked = all.isEmpty() ? null : all;
-    tail.budget.services.budget().take((all.isEmpty() ? 0 : all.bytes()) - before);
+    synchronized (tail.lock) {
+      long before = parked == null ? 0 : parked.bytes();
+      ParkedOffsets all = parked == null ? new ParkedOffsets() : parked;
+      all.count(offset, change);
+      parked = all.isEmpty() ? null : all;
+      tail.budget.services.budget().take((all.isEmpty() ? 0 : all.bytes()) - before);
+    }
   }
 
   /** Returns its part of {@link Tail#unread}. */

@@ -173,9 +173,7 @@ public abstract class TailPosition {
     if (left || isExcused(source)) {
       return null;
     }
-    synchronized (tail.lock) {
-      return source.after(through);
-    }
+    return source.after(through);
   }
 
   /** Returns the next offset that it reads in a partition for which it has no cursor. */
@@ -325,9 +323,7 @@ public abstract class TailPosition {
       tail.budget.countCursors(-1);
     } else if (excuse >= PARKED) {
       parked--;
-      synchronized (tail.lock) {
-        source.countParked(excuse - PARKED, -1);
-      }
+      source.countParked(excuse - PARKED, -1);
     }
   }
 
