@@ -12,6 +12,9 @@ import { MAX_PREFETCH, MAX_UNSETTLED, MAX_WAIT_MILLIS, mayPass, POLL_MILLIS, PRE
 
 export const MAX_TIMER_MILLIS = 2 ** 31 - 1;
 
+/** How many messages are watched for a missing `ack`. Some of them return to other consumers. */
+const MAX_WATCHED = 32;
+
 /** The events that wait for a consumer. */
 export abstract class Feed {
   events: StreamEvent[] = [];
@@ -147,6 +150,8 @@ export class GroupFeed extends Feed {
   #count = 0;
   #arrived = 0;
   #overdue: NodeJS.Timeout | undefined;
+  /** The attempts of the first messages, until the program settles one. */
+  #watched: Map<string, number> | undefined = new Map();
 
   constructor(source: Source, from: string | undefined, onError: (error: unknown) => void) {
     super();
@@ -171,7 +176,23 @@ export class GroupFeed extends Feed {
 
   deliver<Data>(fields: Fields, toHandler: boolean): Delivery<Data> {
     if (!toHandler) this.#leases.stopExtending(fields.receipt ?? '');
+    if (!toHandler && fields.receipt) this.#checkForMissingAck(fields);
     return new Delivery(fields, this.#settle);
+  }
+
+  /** Only the repeat of its own message counts, because another consumer may have failed. */
+  #checkForMissingAck({ topic, partition, offset, attempt = 1 }: Fields): void {
+    if (!this.#watched) return;
+    const place = `${partition} ${offset} ${topic}`;
+    if (attempt > (this.#watched.get(place) ?? Infinity)) {
+      this.#watched = undefined;
+      warn(
+        `a consumer of ${this.#source.pattern} in the group ${this.#source.group} has never settled a message, so its messages` +
+          ' repeat after the ack deadline; call ack() for each, or pass a handler, which acknowledges for you',
+      );
+    } else if (this.#watched.size < MAX_WATCHED) {
+      this.#watched.set(place, attempt);
+    }
   }
 
   override async close(): Promise<void> {
@@ -226,6 +247,8 @@ export class GroupFeed extends Feed {
   async #pause(error: Error): Promise<void> {
     if (!this.failure) this.#onError(error);
     this.failure = error;
+    // A restart of the broker also repeats messages.
+    this.#watched?.clear();
     this.#isPausing = true;
     await this.until(() => this.end, TICK_MILLIS);
     this.#isPausing = false;
@@ -249,6 +272,7 @@ export class GroupFeed extends Feed {
     const { receipt, topic, key } = fields;
     if (!receipt) return;
     fields.receipt = undefined;
+    this.#watched = undefined;
     const cause = failure?.cause;
     if (!failure) this.#leases.ack(receipt, undefined, '');
     else if (cause instanceof RetryLater) this.#leases.postpone(receipt, cause.delay);

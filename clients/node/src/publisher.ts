@@ -3,18 +3,23 @@
 // A lane is a queue with one request under way. By default, each topic has its own lane and route.
 // With `publicationOrder`, all topics share the main lane, whose route never waits
 // for room. A topic moves to a lane of its own if it is full, or if the server refuses that route, and
-// returns once that lane is empty. All of a topic's waiting messages are in one lane, which keeps their order.
+// returns once that lane is empty or the route is due for another try.
+// All of a topic's waiting messages are in one lane, which keeps their order.
 // Requests and replies also start a lane of their own, so that they do not time out behind other topics.
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, isTemporary, MAX_BATCH_CHARACTERS, MAX_BATCH_LINES, member, path, pauseMillis, wasTurnedAway } from './client.js';
 import { ProxyRefused, Refused, Unavailable, WrongAnswer } from './errors.js';
+import { warn } from './options.js';
 import { matches } from './patterns.js';
 import { GENERATED_ID_PREFIX, type Line } from './payload.js';
 
 /** How long to do without the route for many topics after it has been refused. */
 const REFUSED_ROUTE_MILLIS = 60_000;
+const REFUSED_ROUTE_WARNING =
+  'publicationOrder holds only within each topic while POST /api/v1/messages is refused, which is tried again each minute;' +
+  ' allow it in the proxy, or upgrade the broker';
 
 export interface Timing {
   /** For how many milliseconds the message is repeated, from its first attempt on. */
@@ -33,6 +38,7 @@ interface Entry {
   patience: number;
   began: number;
   failures: number;
+  wasSent: boolean;
   /** The first attempts of the subscriptions that it must not overtake. */
   after: Promise<unknown> | undefined;
   isDone: boolean;
@@ -51,6 +57,10 @@ class Lane {
   failures = 0;
   /** Whether it uses only its topic's own route. */
   isFallback = false;
+  /** Whether the route for many topics has just failed, so that a topic's own route must show if the broker is there. */
+  isProbing = false;
+  /** When the broker last took one of its messages. An unsent message's time runs only from then. */
+  movedAt = performance.now();
   /** Undefined for the main lane. */
   readonly topic: string | undefined;
 
@@ -58,17 +68,30 @@ class Lane {
     this.topic = topic;
   }
 
-  /** Takes the next batch. A topic's lines in it have one QoS, so that they are repeated together or not at all. */
+  /**
+   * Takes the next batch. A topic's lines in it have one QoS, so that they are repeated together or not at all.
+   * New messages do not join a repeated batch, which would start their time.
+   */
   take(): Entry[] {
+    const window = this.isProbing && !this.isFallback ? 1 : this.window;
     const kinds = new Map<string, boolean>();
     let size = 0;
-    const end = this.queue.findIndex(({ topic, text, atMostOnce, after }, index) => {
-      const differs = kinds.get(topic) === !atMostOnce;
+    const end = this.queue.findIndex(({ topic, text, atMostOnce, wasSent, after }, index) => {
+      const differs = kinds.get(topic) === !atMostOnce || wasSent !== this.queue[0]?.wasSent;
       kinds.set(topic, atMostOnce);
       size += text.length + topic.length;
-      return index > 0 && (index === this.window || differs || after !== undefined || size > MAX_BATCH_CHARACTERS);
+      return index > 0 && (index === window || differs || after !== undefined || size > MAX_BATCH_CHARACTERS);
     });
-    return this.queue.splice(0, end < 0 ? this.queue.length : end).filter(({ isDone }) => !isDone);
+    const batch = this.queue.splice(0, end < 0 ? this.queue.length : end).filter(({ isDone }) => !isDone);
+    for (const entry of batch) {
+      this.#renew(entry);
+      entry.wasSent = true;
+    }
+    return batch;
+  }
+
+  #renew(entry: Entry): void {
+    if (!entry.wasSent) entry.began = Math.max(entry.began, this.movedAt);
   }
 
   /** Counts a failed attempt for each topic's next batch, and fails the messages that have no time for another. */
@@ -78,6 +101,7 @@ class Lane {
       const count = counts.get(entry.topic) ?? 0;
       if (count === MAX_BATCH_LINES) continue;
       counts.set(entry.topic, count + 1);
+      this.#renew(entry);
       if (entry.failures === 0) entry.began = Math.max(entry.began, began);
       if (++entry.failures > freeAttempts && next > entry.began + entry.patience) entry.finish(error);
     }
@@ -122,7 +146,7 @@ export class Publisher {
         else resolve();
       };
       const [began, atMostOnce] = [performance.now(), line.qos === 0];
-      const entry: Entry = { topic, text, atMostOnce, patience, began, failures: 0, after: undefined, isDone: false, finish };
+      const entry: Entry = { topic, text, atMostOnce, patience, began, failures: 0, wasSent: false, after: undefined, isDone: false, finish };
       entry.after = this.#holdOf(topic)?.then(() => (entry.after = undefined));
       const isFirst = this.#count(topic, 1) === 1;
       const goesAlone = this.#refusedUntil === Infinity || (mayOvertake && isFirst);
@@ -162,7 +186,8 @@ export class Publisher {
   async #drain(lane: Lane): Promise<void> {
     while (lane.queue.length > 0) {
       if (lane.queue[0]?.after) await lane.queue[0].after;
-      if (performance.now() < this.#refusedUntil) this.#fallBack(lane);
+      if (performance.now() < this.#refusedUntil) this.#fallBack(lane, false);
+      else if (lane.isFallback && !lane.isProbing) this.#rejoin(lane);
       const batch = lane.take();
       if (batch.length === 0) continue;
       const began = performance.now();
@@ -181,7 +206,8 @@ export class Publisher {
   /** Sends a batch once, and puts back what must be sent again. Returns a failure that calls for a pause. */
   async #send(lane: Lane, batch: Entry[]): Promise<Error | undefined> {
     // A full topic's first message waits in the broker. It goes alone, so that no other can pass it there.
-    const own = lane.isFallback || batch.length === 1 ? lane.topic : undefined;
+    const isAlone = lane.topic !== undefined && batch.length === 1;
+    const own = lane.isFallback || lane.isProbing || isAlone ? batch[0]?.topic : undefined;
     let errors: (Error | undefined)[];
     try {
       errors = await this.#request(own, batch);
@@ -190,9 +216,12 @@ export class Publisher {
       return this.#failed(lane, batch, error as Error, own === undefined);
     }
     this.#hasRouteWorked ||= own === undefined;
-    if (lane.isFallback && lane.failures === 0 && performance.now() >= this.#refusedUntil) {
+    if (lane.isProbing && lane.failures === 0) {
       this.#refusedUntil = performance.now() + REFUSED_ROUTE_MILLIS;
+      warn(REFUSED_ROUTE_WARNING);
     }
+    lane.isProbing = false;
+    if (errors.includes(undefined)) lane.movedAt = performance.now();
     const full = new Set<string>();
     let failure: Error | undefined;
     for (const [index, entry] of batch.entries()) {
@@ -234,10 +263,13 @@ export class Publisher {
       // One line may be at fault, and must fail only its own caller.
       lane.window = batch.length >> 1;
     } else if (isForMany && this.#mayLackRoute(error)) {
-      this.#fallBack(lane);
+      // The broker may only be down. One message finds that out, while the others keep their order.
+      if (error instanceof Unavailable && this.#refusedUntil === 0) lane.isProbing = true;
+      else this.#fallBack(lane, true);
     } else if (isTemporary(error)) {
       return error;
     } else {
+      lane.isProbing = false;
       for (const entry of batch) entry.finish(error);
     }
     return undefined;
@@ -249,10 +281,15 @@ export class Publisher {
     return error instanceof WrongAnswer || (error instanceof Refused && error.code !== 429 && error.code !== 413);
   }
 
-  #fallBack(lane: Lane): void {
+  #fallBack(lane: Lane, isProbing: boolean): void {
     if (lane.isFallback) return;
-    for (const { topic } of lane.queue) this.#lane(topic).isFallback = true;
+    for (const { topic } of lane.queue) Object.assign(this.#lane(topic), { isFallback: true, isProbing });
     this.#divert(lane);
+  }
+
+  #rejoin(lane: Lane): void {
+    const main = this.#lane(undefined);
+    main.queue = main.queue.concat(lane.queue.splice(0));
   }
 
   /** Moves the messages of topics that have a lane of their own to that lane. */

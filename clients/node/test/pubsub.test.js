@@ -61,6 +61,13 @@ function gate() {
 
 const burst = (broker, topic) => Promise.all(range(60).map((n) => broker.publish(`${topic}/${n % 6}`, n, { qos: n % 2 })));
 
+/** Code for a program whose clock moves only with its requests. */
+const fiveSecondsPerRequest = `
+  import { subscribe } from 'node:diagnostics_channel';
+  let requests = 0;
+  subscribe('http.client.request.start', () => requests++);
+  performance.now = () => 5000 * requests;`;
+
 const orderedTest = (title, body) => brokerTest(title, body, { publicationOrder: true });
 
 /** Runs a test with a topic of its own. */
@@ -229,6 +236,24 @@ describe('connect', { concurrency: 4 }, () => {
     assert.deepEqual(await take(await broker.subscribe(topic, 'g'), 2), ['a', 'a']);
   });
 
+  brokerTest('only a consumer that never settles is warned of its repeats', async ({ store, group, run }) => {
+    await group({ ack_deadline_ms: 300, max_retries: 100 });
+    await store(['a']);
+    const program = run(`
+      let warnings = 0;
+      process.on('warning', ({ message }) => (warnings += message.includes('call ack()')));
+      const counts = [];
+      for (const steps of [['nack', '', ''], [''], ['', '', '']]) {
+        const orders = await broker.subscribe(topic, 'g');
+        for (const step of steps) (await orders.receive())[step]?.();
+        await orders.close();
+        await new Promise(setImmediate);
+        counts.push(warnings);
+      }
+      console.log('counts ' + counts);`);
+    assert.equal((await program.expect(/counts (.*)/))[1], '0,0,1');
+  });
+
   brokerTest('an error of a handler keeps the order of a key', async ({ broker, topic, store, group, lag }) => {
     const [done, failures] = [[], new Set([30])];
     await group();
@@ -378,6 +403,47 @@ describe('connect', { concurrency: 4 }, () => {
     const far = connect(proxy.address, { apiKey, timeout: 0, publicationOrder: true });
     const results = await Promise.allSettled(range(50).map((n) => far.publish(topic, n)));
     assert.deepEqual([results.map(({ reason }) => reason?.code), proxy.passed.length], [[undefined, ...Array(49).fill(429)], 3]);
+  });
+
+  brokerTest('a burst outlasts the timeout only while its topic takes messages', async ({ run, httpProxy }) => {
+    for (const [moves, expected] of [[true, '0 failed in 18'], [false, '6 failed in 6']]) {
+      let requests = 0;
+      const proxy = await httpProxy(() => !(moves && ++requests % 3 === 0) && 429);
+      const program = run(`${fiveSecondsPerRequest}
+        const far = connect('${proxy.address}');
+        const results = await Promise.allSettled([...'abcdef'].map((letter) => far.publish(topic, letter.repeat(600_000))));
+        console.log(results.filter(({ reason }) => reason).length + ' failed in ' + requests);`);
+      assert.equal((await program.expect(/.* failed in .*/))[0], expected);
+    }
+  });
+
+  brokerTest('later messages do not join a batch that is repeated', async ({ topic, open, httpProxy }) => {
+    let later;
+    const proxy = await httpProxy(() => !later && (later = far.publish(topic, 'later')) && 429);
+    const far = open(proxy.address);
+    await far.publish(topic, 'first');
+    await later;
+    assert.equal(proxy.passed.length, 2);
+  });
+
+  orderedTest('the order outlasts a proxy whose broker is not up yet', async ({ broker, topic, open, httpProxy }) => {
+    const [news, statuses] = [await broker.subscribe(`${topic}/#`), [502, 502, 502]];
+    const far = open((await httpProxy(() => statuses.shift())).address);
+    await Promise.all(range(60).map((n) => far.publish(`${topic}/${n % 6}`, n)));
+    assert.deepEqual(await take(news, 60), range(60));
+  });
+
+  brokerTest('a busy topic tries a refused route again each minute, with one warning', async ({ run, httpProxy }) => {
+    const [shared, statuses] = [[], [404, 503]];
+    const proxy = await httpProxy(({ url }) => shared.push(Number(url === '/api/v1/messages')) && shared.at(-1) && statuses.shift());
+    // Each change of the QoS takes another request.
+    const program = run(`${fiveSecondsPerRequest}
+      const far = connect('${proxy.address}', { publicationOrder: true }), warned = [];
+      process.on('warning', ({ message }) => warned.push(message.split(' ')[0]));
+      await Promise.all(Array.from({ length: 29 }, (_, n) => far.publish(topic, n, { qos: n % 2 })));
+      console.log('warned of ' + warned);`);
+    const [, warned] = await program.expect(/warned of (.*)/);
+    assert.deepEqual([shared.join(''), warned], [`1${'0'.repeat(13)}`.repeat(2) + '111', 'publicationOrder']);
   });
 
   brokerTest('a publish waits for the first attempt of a matching subscription', async ({ topic, open, httpProxy }) => {

@@ -9,6 +9,7 @@ from unittest import mock
 
 import blipmq
 from blipmq import Refused, Unavailable
+from blipmq._background import warn_once
 from blipmq._client import path
 from http_proxy import HttpProxy
 from support import PATIENCE, BrokerTest
@@ -92,6 +93,44 @@ class OrderTest(BrokerTest):
         errors = self.run_async(publish, proxy, timeout=0)
         self.assertEqual([each and each.code for each in errors], [None] + [429] * 49)
         self.assertEqual(len(proxy.passed), 3)
+
+    def run_slowly(self, body, rule, **options):
+        """Moves the publisher's clock five seconds with each request. Returns the result and the requests."""
+        lines = []
+        proxy = HttpProxy(self, lambda line, body: lines.append(line) or rule(lines))
+        with mock.patch("blipmq._lanes.time", monotonic=lambda: 5 * len(lines)):
+            return self.run_async(body, proxy, **options), lines
+
+    def test_a_burst_outlasts_the_timeout_only_while_its_topic_takes_messages(self):
+        def publish(blip):
+            calls = (blip.publish(self.name, letter * 600_000) for letter in "abcdef")
+            return asyncio.gather(*calls, return_exceptions=True)
+
+        for order in False, True:
+            errors, _ = self.run_slowly(publish, lambda lines: len(lines) % 3 and 429, publication_order=order)
+            self.assertEqual(errors, [None] * 6)
+        errors, lines = self.run_slowly(publish, lambda lines: 429, publication_order=False)
+        self.assertEqual(([each.code for each in errors], len(lines)), ([429] * 6, 6))
+
+    def test_the_order_outlasts_a_proxy_whose_broker_is_not_up_yet(self):
+        def publish(blip):
+            return asyncio.gather(*(blip.publish(f"{self.name}/{n % 6}", n) for n in range(60)))
+
+        news = self.subscribe()
+        self.run_slowly(publish, lambda lines: len(lines) <= 3 and 502)
+        self.assertEqual(self.take(news, 60), list(range(60)))
+
+    def test_a_busy_topic_tries_a_refused_route_again_each_minute_with_one_warning(self):
+        def publish(blip):
+            # Each change of the QoS takes another request.
+            return asyncio.gather(*(blip.publish(self.name, n, qos=n % 2) for n in range(29)))
+
+        statuses = iter([404, 503])
+        warn_once.cache_clear()
+        with self.assertLogs("blipmq", "WARNING") as logs:
+            _, lines = self.run_slowly(publish, lambda lines: MANY in lines[-1] and next(statuses, 0))
+            self.assertEqual([index for index, line in enumerate(lines) if MANY in line], [0, 14, 28, 29, 30])
+        self.assertEqual(str(logs.output).count("publication_order"), 1)
 
     def test_a_publish_waits_only_for_a_matching_subscription(self):
         may_subscribe = threading.Event()

@@ -223,6 +223,17 @@ class PubSubTest(BrokerTest):
         self.store("a")
         self.assertEqual(self.texts(self.blip.subscribe(self.name, "g"), 2), ["a", "a"])
 
+    def test_only_a_consumer_that_never_settles_is_warned_of_its_repeats(self):
+        self.configure(self.name, ack_deadline_ms=300, retry_backoff_ms=1, max_retries=100, max_lost_workers=100)
+        self.store("a")
+        settling, forgetful = (self.blip.subscribe(self.name, "workers") for _ in range(2))
+        with self.assertNoLogs("blipmq", "WARNING"):
+            settling.receive(PATIENCE).nack()
+            self.assertEqual([each.receive(PATIENCE).text for each in (settling, settling, forgetful)], ["a"] * 3)
+        with self.assertLogs("blipmq", "WARNING") as logs:
+            self.assertEqual([forgetful.receive(PATIENCE).text for _ in range(2)], ["a"] * 2)
+        self.assertEqual(str(logs.output).count("call ack()"), 1)
+
     def test_a_handlers_error_keeps_the_order_of_a_key(self):
         done, failures = queue.Queue(), [30]
 

@@ -22,6 +22,9 @@ from ._payload import Json
 from ._transport import is_temporary
 from ._worker import MAX_PREFETCH, MAX_UNSETTLED, MAX_WAIT_SECONDS, POLL_SECONDS, PREFETCH_SECONDS
 
+# How many messages are watched for a missing `ack`. Some of them return to other consumers.
+MAX_WATCHED = 32
+
 
 class Feed:
     """The events that wait for a consumer. `lock` guards all state, and no method but `flush` blocks."""
@@ -185,6 +188,8 @@ class GroupFeed(Feed):
         self._is_pausing = False
         # The size of the last batch, and when it arrived.
         self._count, self._arrived = 0, 0.0
+        # The attempts of the first messages, until the program settles one.
+        self._watched: dict[tuple[object, ...], int] | None = {}
 
     @property
     def failure(self) -> Exception | None:
@@ -240,6 +245,9 @@ class GroupFeed(Feed):
                 if not self._failure:
                     log.warning("waiting for the broker: %s", answer)
                 self._failure, self._is_pausing = answer, True
+                if self._watched:
+                    # A restart of the broker also repeats messages.
+                    self._watched.clear()
                 reactor.get().later(TICK_SECONDS, self._resume)
             else:
                 self.fail(answer)
@@ -267,12 +275,28 @@ class GroupFeed(Feed):
     def deliver(self, fields: Json, *, to_handler: bool) -> Delivery:
         if not to_handler:
             self._leases.stop_extending(fields.get("receipt", ""))
+            self._check_for_missing_ack(fields)
         return Delivery(fields, self._settle)
+
+    def _check_for_missing_ack(self, fields: Json) -> None:
+        """Only the repeat of its own message counts, because another consumer may have failed."""
+        if self._watched is None or "receipt" not in fields:
+            return
+        place, attempt = tuple(map(fields.get, ("topic", "partition", "offset"))), fields.get("attempt", 1)
+        if attempt > self._watched.get(place, attempt):
+            self._watched = None
+            warn_once(
+                f"a consumer of {self._pattern} in the group {self._group} has never settled a message, so its messages"
+                " repeat after the ack deadline; call ack() for each, or pass a handler, which acknowledges for you"
+            )
+        elif len(self._watched) < MAX_WATCHED:
+            self._watched[place] = attempt
 
     def _settle(self, fields: Json, verdict: Verdict) -> None:
         with self.lock:
             if not (receipt := fields.pop("receipt", None)):
                 return
+            self._watched = None
             if verdict is None:
                 self._leases.ack(receipt)
             elif isinstance(verdict, RetryLater):

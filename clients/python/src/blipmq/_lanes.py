@@ -3,7 +3,8 @@
 A lane is a queue with one request under way. By default, each topic has its own lane and route.
 With `publication_order`, all topics share the main lane, whose route never waits
 for room. A topic moves to a lane of its own if it is full, or if the server refuses that route, and
-returns once that lane is empty. All of a topic's waiting messages are in one lane, which keeps their order.
+returns once that lane is empty or the route is due for another try.
+All of a topic's waiting messages are in one lane, which keeps their order.
 A reply also starts a lane of its own, so that its request does not time out behind other topics.
 """
 
@@ -18,6 +19,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from ._background import warn_once
 from ._client import MAX_BATCH_LINES, line_text, transport_of
 from ._errors import Refused, Unavailable, WrongAnswer
 from ._patterns import matches
@@ -28,6 +30,10 @@ from ._transport import is_temporary, pause_seconds
 MAX_BATCH_BYTES = 1 << 20
 # How long to do without the route for many topics after it has been refused.
 REFUSED_ROUTE_SECONDS = 60.0
+REFUSED_ROUTE_WARNING = (
+    "publication_order holds only within each topic while POST /api/v1/messages is refused,"
+    " which is tried again each minute; allow it in the proxy, or upgrade the broker"
+)
 
 
 @dataclass(slots=True)
@@ -42,6 +48,7 @@ class _Entry:
     began: float
     confirmed: asyncio.Future[None]
     failures: int = 0
+    was_sent: bool = False
 
     def finish(self, error: Exception | None) -> None:
         if self.confirmed.done():
@@ -75,23 +82,39 @@ class _Lane:
         self.failures = 0
         #: Whether it uses only its topic's own route.
         self.is_fallback = False
+        #: Whether the route for many topics has just failed, so that a topic's own must show if the broker is there.
+        self.is_probing = False
+        #: When the broker last took one of its messages. An unsent message's time runs only from then.
+        self.moved_at = time.monotonic()
         #: The end of its last request, which goes on even if its callers are cancelled.
         self.attempted: asyncio.Future[None] | None = None
 
     def take(self, count: int, holds: set[_Hold]) -> list[_Entry]:
-        """Takes the next batch. A topic's lines in it have one QoS, so that all or none of them are repeated."""
+        """Takes the next batch. A topic's lines in it have one QoS, so that all or none of them are repeated.
+
+        New messages do not join a repeated batch, which would start their time.
+        """
+        window = 1 if self.is_probing and not self.is_fallback else self.window
         batch: list[_Entry] = []
         kinds: dict[str, bool] = {}
         size = 0
-        for _ in range(min(count, self.window, len(self.queue))):
+        for _ in range(min(count, window, len(self.queue))):
             if not (entry := self.queue[0]).confirmed.done():
                 size += len(entry.text) + len(entry.topic)
                 differs = kinds.setdefault(entry.topic, entry.at_most_once) != entry.at_most_once
-                if differs or (batch and size > MAX_BATCH_BYTES) or (holds and any(h.applies_to(entry) for h in holds)):
+                is_complete = batch and (size > MAX_BATCH_BYTES or entry.was_sent != batch[0].was_sent)
+                if differs or is_complete or (holds and any(h.applies_to(entry) for h in holds)):
                     break
                 batch.append(entry)
             self.queue.popleft()
+        for entry in batch:
+            self._renew(entry)
+            entry.was_sent = True
         return batch
+
+    def _renew(self, entry: _Entry) -> None:
+        if not entry.was_sent:
+            entry.began = max(entry.began, self.moved_at)
 
     def put_back(self, batch: list[_Entry]) -> None:
         self.queue.extendleft(entry for entry in reversed(batch) if not entry.confirmed.done())
@@ -104,6 +127,7 @@ class _Lane:
         for entry in entries:
             counts[entry.topic] += 1
             if counts[entry.topic] <= MAX_BATCH_LINES:
+                self._renew(entry)
                 if not entry.failures:
                     entry.began = max(entry.began, began)
                 entry.failures += 1
@@ -180,7 +204,10 @@ class _Lanes:
                 # A task that subscribes, and was created before these messages, gets to start.
                 await asyncio.sleep(0)
                 if time.monotonic() < self._route.refused_until:
-                    self._fall_back(lane)
+                    self._fall_back(lane, is_probing=False)
+                elif lane.is_fallback and not lane.is_probing:
+                    self._lane(None).queue.extend(lane.queue)
+                    return
                 if batch := lane.take(count, self.holds):
                     await self._attempt(lane, batch)
                 elif lane.queue and (holds := [hold for hold in self.holds if hold.applies_to(lane.queue[0])]):
@@ -209,7 +236,8 @@ class _Lanes:
     async def _send(self, lane: _Lane, batch: list[_Entry]) -> Exception | None:
         """Sends a batch once, and puts back what must be sent again. Returns a failure that calls for a pause."""
         # A full topic's first message waits in the broker. It goes alone, so that no other can pass it there.
-        own = lane.topic if lane.is_fallback or len(batch) == 1 else None
+        is_alone = lane.topic is not None and len(batch) == 1
+        own = batch[0].topic if lane.is_fallback or lane.is_probing or is_alone else None
         try:
             errors = await self._request(own, batch)
         except Exception as error:  # noqa: BLE001 - the callers raise it
@@ -217,8 +245,12 @@ class _Lanes:
             return self._failed(lane, batch, error, is_for_many=own is None)
         if own is None:
             self._route.has_worked = True
-        elif lane.is_fallback and not lane.failures and time.monotonic() >= self._route.refused_until:
+        elif lane.is_probing and not lane.failures:
             self._route.refused_until = time.monotonic() + REFUSED_ROUTE_SECONDS
+            warn_once(REFUSED_ROUTE_WARNING)
+        lane.is_probing = False
+        if None in errors:
+            lane.moved_at = time.monotonic()
         full, failure = set(), None
         for entry, refusal in zip(batch, errors, strict=True):
             if refusal is None or not is_temporary(refusal):
@@ -255,18 +287,24 @@ class _Lanes:
             # One line may be at fault, and must fail only its own caller.
             lane.window = len(batch) // 2
         elif is_for_many and self._route.may_be_missing(error):
-            self._fall_back(lane)
+            if isinstance(error, Unavailable) and not self._route.refused_until:
+                # The broker may only be down. One message finds that out, while the others keep their order.
+                lane.is_probing = True
+            else:
+                self._fall_back(lane, is_probing=True)
         elif is_temporary(error):
             return error
         else:
+            lane.is_probing = False
             for entry in batch:
                 entry.finish(error)
         return None
 
-    def _fall_back(self, lane: _Lane) -> None:
+    def _fall_back(self, lane: _Lane, *, is_probing: bool) -> None:
         if not lane.is_fallback:
             for entry in lane.queue:
-                self._lane(entry.topic).is_fallback = True
+                own = self._lane(entry.topic)
+                own.is_fallback, own.is_probing = True, is_probing
             self._divert(lane)
 
     def _divert(self, lane: _Lane) -> None:
