@@ -322,7 +322,10 @@ run() {
   # What the broker tells people to type.
   called=$0
   [ "${called##*/}" != blipmqd ] || [ ! -x "${called%d}" ] || called=${called%d}
-  [ "$called" != "$(command -v blipmq || true)" ] || called=blipmq
+  case $called in
+    */node_modules/.bin/*) ;; # on the path only while npx or an npm script runs
+    "$(command -v blipmq || true)") called=blipmq ;;
+  esac
 
   aot=$(cache $role)
   # "cluster demo" starts brokers itself.

@@ -98,6 +98,17 @@ final class LauncherSystemTest {
     assertThat(builds()).isTrue();
   }
 
+  @ParameterizedTest
+  @CsvSource({"tools, false", "node_modules/.bin, true"})
+  void hintsKeepAPathThatOnlyNpmSearches(String bin, boolean keepsPath) throws Exception {
+    built(false);
+    Path link = Files.createDirectories(folder.resolve(bin)).resolve("blipmq");
+    Files.createSymbolicLink(link, folder.resolve("blipmq"));
+
+    assertThat(run("sh", "-c", "PATH=$0:$PATH; blipmq stats", folder.resolve(bin).toString()))
+        .contains("-Dblipmq.command=" + (keepsPath ? link : "blipmq") + " ");
+  }
+
   @Test
   void aCommandRunsAnOlderBuildAndTellsAPersonSo() throws Exception {
     built(true);
