@@ -17,8 +17,9 @@ final class ArgumentCheck {
 
   static void run(ParseResult parsed, Blipmq blipmq) {
     for (ParseResult level = parsed; level != null; level = level.subcommand()) {
-      if (blipmq.talkative() || !PUBLISHING.contains(level.commandSpec().name())) {
-        level.matchedOptionsSet().forEach(option -> checkUnit(option, blipmq));
+      boolean publishes = PUBLISHING.contains(level.commandSpec().name());
+      if (blipmq.talkative() || !publishes) {
+        level.matchedOptionsSet().forEach(option -> checkUnit(option, publishes, blipmq));
       }
     }
     String address = blipmq.address();
@@ -29,13 +30,14 @@ final class ArgumentCheck {
     }
   }
 
-  private static void checkUnit(OptionSpec option, Blipmq blipmq) {
+  private static void checkUnit(OptionSpec option, boolean publishes, Blipmq blipmq) {
     if (Arrays.stream(option.converters()).noneMatch(Converters.Millis.class::isInstance)) {
       return;
     }
     String typed = option.originalStringValues().getLast();
     long millis = option.<Duration>getValue().toMillis();
-    if (millis > 0 && typed.matches("[^\\p{L}:]+")) {
+    boolean isUsualTtl = publishes && option.longestName().equals("--ttl") && millis >= 1_000;
+    if (millis > 0 && !isUsualTtl && typed.matches("[^\\p{L}:]+")) {
       blipmq.hint(
           "%s %s is read as milliseconds; write the unit, as in %dms, 30s, 12h or 7d"
               .formatted(option.longestName(), typed, millis));

@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.Permissions;
+import io.blipmq.gateway.connection.auth.Principal;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,6 +69,28 @@ final class MistakesIT {
 
     assertThat(warnings(sub + "own") + warnings(sub + "own")).isEmpty();
     assertThat(warnings(sub + "billing")).contains("whole group", "took effect", "blipmq seek");
+  }
+
+  @Test
+  void aReaderIsWarnedOfItsFilterWithoutADeniedRequest() {
+    var reader = new Principal("reader", Permissions.of(List.of(), List.of("t"), false));
+    try (var limited = new ServedBroker(Authenticator.OPEN.withoutKey(reader))) {
+      limited.direct().subscribe("t", "billing").close();
+      Run run = limited.run();
+
+      assertThat(run.exit("sub t --filter key=='a' --wait 1ms --group billing".split(" ")))
+          .isZero();
+      assertThat(limited.deniedRequests()).isZero();
+      assertThat(run.errText()).contains("had no filter", "took effect");
+    }
+  }
+
+  @Test
+  void aMessagesTtlOfASecondOrMoreNeedsNoUnit() {
+    assertThat(warnings("pub t m --ttl 1000 -v")).doesNotContain("milliseconds");
+    assertThat(warnings("pub t m --ttl 999 -v")).contains("--ttl 999 is");
+    assertThat(warnings("pub t m --delay 5000 -v")).contains("--delay 5000 is");
+    assertThat(warnings("topics create u --ttl 3600")).contains("--ttl 3600 is");
   }
 
   @ParameterizedTest

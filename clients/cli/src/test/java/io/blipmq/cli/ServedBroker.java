@@ -18,8 +18,23 @@ import java.util.Optional;
 public final class ServedBroker implements AutoCloseable {
   private final Broker broker =
       Broker.open(BrokerConfig.defaults(64 << 20), Optional.empty(), Environment.system());
-  private Gateway gateway = listen(0);
-  private final int port = gateway.port();
+  private final Authenticator authenticator;
+  private Gateway gateway;
+  private final int port;
+
+  public ServedBroker() {
+    this(Authenticator.OPEN);
+  }
+
+  ServedBroker(Authenticator authenticator) {
+    this.authenticator = authenticator;
+    gateway = listen(0);
+    port = gateway.port();
+  }
+
+  long deniedRequests() {
+    return gateway.stats().notPermitted();
+  }
 
   /** Cuts all connections, and refuses new ones. The broker keeps its messages. */
   void stopListening() {
@@ -33,7 +48,7 @@ public final class ServedBroker implements AutoCloseable {
   private Gateway listen(int wanted) {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), wanted);
     try {
-      return Gateway.start(GatewayConfig.on(address), broker, Authenticator.OPEN);
+      return Gateway.start(GatewayConfig.on(address), broker, authenticator);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

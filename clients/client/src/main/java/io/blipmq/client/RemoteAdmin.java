@@ -59,6 +59,12 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
     return resolvesNonces() && super.patch(topic, patch);
   }
 
+  /** Asks only recent brokers, as {@link #patch} does. */
+  @Override
+  public Optional<String> filterConflict(String pattern, String group) {
+    return resolvesNonces() ? super.filterConflict(pattern, group) : Optional.empty();
+  }
+
   @Override
   public void delete(String name) {
     clientSession.ask(new ClientFrame.TopicDelete(TopicName.check(name)));

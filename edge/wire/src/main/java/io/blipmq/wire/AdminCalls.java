@@ -45,6 +45,7 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.BackupSource;
+import io.blipmq.api.internal.FilterConflicts;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.TopicPatch;
 import java.nio.file.Path;
@@ -58,12 +59,14 @@ import java.util.function.Supplier;
  * it on the broker. The subclass implements the operations of {@link Topics} that have their own
  * frames. Thread-safe.
  */
-public abstract class AdminCalls implements Admin, RetainedSource<Message>, TopicPatch.Target {
+public abstract class AdminCalls
+    implements Admin, RetainedSource<Message>, TopicPatch.Target, FilterConflicts {
   private static final String TOPIC = "topic";
   private static final String PATTERN = "pattern";
   private static final String GROUP = "group";
   private static final String BACKUP = "backup";
   private static final String FILE = "file";
+  private static final String FILTER_CONFLICT = "filter_conflict";
 
   protected AdminCalls() {}
 
@@ -76,8 +79,8 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
    * @throws BlipException.InvalidRequest if the operation or an argument is unknown
    */
   // style: the table of all operations
-  public static <A extends Admin & RetainedSource<Message> & TopicPatch.Target> List<Tags> serve(
-      A admin, Supplier<BackupSource> backups, String operation, Tags in) {
+  public static <A extends Admin & RetainedSource<Message> & TopicPatch.Target & FilterConflicts>
+      List<Tags> serve(A admin, Supplier<BackupSource> backups, String operation, Tags in) {
     in.knowing();
     return switch (operation) {
       case "topic.settings" -> List.of(Tags.of(admin.topicSettings(topic(in)).toMap()));
@@ -87,8 +90,7 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
       case "topic.preview_purge" -> rows(admin.previewPurge(topic(in), in.numbers("up_to")));
       case "topic.browse" -> rows(admin.browse(topic(in), browseOptions(in)));
       case "retained.list" -> page(retainedPage(admin, in), AdminTags::row);
-      case "group.settings" ->
-          List.of(Tags.of(admin.groupSettings(pattern(in), group(in)).toMap()));
+      case "group.settings" -> List.of(settingsRow(admin, in));
       case "group.alter" ->
           none(() -> admin.alterGroup(pattern(in), group(in), GroupSettings.of(in.texts())));
       case "group.jobs" ->
@@ -250,6 +252,21 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
   @Override
   public GroupSettings groupSettings(String pattern, String group) {
     return GroupSettings.of(call("group.settings", ofGroup(pattern, group)).getFirst().texts());
+  }
+
+  /** Uses a tag, which an older broker skips, because it would refuse a new operation. */
+  @Override
+  public Optional<String> filterConflict(String pattern, String group) {
+    Tags question = ofGroup(pattern, group).with(FILTER_CONFLICT, "");
+    return call("group.settings", question).getFirst().text(FILTER_CONFLICT);
+  }
+
+  private static <A extends Admin & FilterConflicts> Tags settingsRow(A admin, Tags in) {
+    Tags row = Tags.of(admin.groupSettings(pattern(in), group(in)).toMap());
+    return in.bytes(FILTER_CONFLICT)
+        .flatMap(asked -> admin.filterConflict(pattern(in), group(in)))
+        .map(conflict -> row.with(FILTER_CONFLICT, conflict))
+        .orElse(row);
   }
 
   @Override

@@ -164,7 +164,7 @@ final class ConsoleIncidentSystemTest {
     // The columns are in, out, lag, delayed and messages.
     assertThat(row("jobs")).matches("jobs Redis list \\S+ \\S+ 3 0 3 .*");
     assertThat(window.shows("$dlq/")).isFalse();
-    window.fill("Any part of a name", "$").see("$dlq/mail/mailer");
+    window.fill("Part of a name", "$").see("$dlq/mail/mailer");
     window.go("topics/jobs?tab=figures").see("Redis list length\n3");
   }
 
@@ -172,7 +172,7 @@ final class ConsoleIncidentSystemTest {
   void findsATopicByAnyPartOfItsName() throws Exception {
     ConsoleWindow window = console(1280).go("topics").see("Redis list");
 
-    window.fill("Any part of a name", "ders/47").seeNoMore("Redis list").see("shop/orders/47");
+    window.fill("Part of a name", "ders/47").seeNoMore("Redis list").see("shop/orders/47");
     assertThat(browser.run("document.querySelectorAll('td a').length")).isEqualTo("1");
     window.press("Go to").fill("Topic, group or screen", "ders/31").see("shop/orders/31");
   }

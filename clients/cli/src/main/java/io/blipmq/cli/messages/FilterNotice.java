@@ -2,7 +2,7 @@ package io.blipmq.cli.messages;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.internal.BrokerFeatures;
+import io.blipmq.api.internal.FilterConflicts;
 import java.util.Optional;
 
 /** Tells a consumer that has joined a group that the group had another filter. Stateless. */
@@ -12,16 +12,14 @@ final class FilterNotice {
   /** Returns nothing if the filters agree, or if the broker does not say. */
   static Optional<String> of(BlipMQ broker, String pattern, String group) {
     try {
-      // The oldest brokers end the connection at this question.
-      if (!(broker.topics() instanceof BrokerFeatures features) || !features.resolvesNonces()) {
+      if (!(broker.topics() instanceof FilterConflicts conflicts)) {
         return Optional.empty();
       }
-      return broker.admin().explain(pattern, group).findings().stream()
-          .filter(finding -> finding.code().equals("group-filter-conflict"))
-          .findFirst()
-          .map(finding ->
+      return conflicts
+          .filterConflict(pattern, group)
+          .map(conflict ->
               "--filter applies to the whole group, which settles the messages that do not match. "
-                  + finding.why()
+                  + conflict
                   + " To only look, use --from earliest without --group; `blipmq seek` brings"
                   + " skipped messages back.");
     } catch (BlipException unanswered) {

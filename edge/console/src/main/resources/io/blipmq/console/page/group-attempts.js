@@ -32,11 +32,10 @@ export class GroupAttempts {
   #lettersAt = 0;
   #loading = false;
 
-  /** @param {typeof import('./app.js').app} app @param {string} path @param {string} letterTopic */
-  constructor(app, path, letterTopic) {
+  /** @param {typeof import('./app.js').app} app @param {string} path */
+  constructor(app, path) {
     this.app = app;
     this.path = `${path}/attempts`;
-    this.letterPath = api.path('topics', letterTopic, 'messages');
     this.charts = {
       Attempts: new Chart(app, [{ title: 'Successes', color: '--ok', text: rate }, { title: 'Failures', color: '--error', text: rate }]),
       'Wait time': new Chart(app, [{ title: 'Mean', color: '--second', text: duration }]),
@@ -44,12 +43,12 @@ export class GroupAttempts {
     };
   }
 
-  /** @param {number} letters how many dead letters are pending */
-  async tick(letters) {
+  /** @param {number} letters how many dead letters are pending @param {string} letterTopic */
+  async tick(letters, letterTopic) {
     if (!this.#loading) {
       this.#loading = true;
       // A failed request leaves a gap. The frame shows when the broker is offline.
-      await Promise.allSettled([this.#sample(), this.#readLetters(letters)]);
+      await Promise.allSettled([this.#sample(), this.#readLetters(letters, letterTopic)]);
       this.#loading = false;
       this.app.draw();
     }
@@ -69,13 +68,13 @@ export class GroupAttempts {
     }
   }
 
-  /** Messages with few retries are soon dead, and then only their dead letters have the error. @param {number} pending */
-  async #readLetters(pending) {
+  /** Messages with few retries are soon dead, and then only their dead letters have the error. @param {number} pending @param {string} topic */
+  async #readLetters(pending, topic) {
     if (!pending) {
       [this.#letters, this.#letterCount] = [[], 0];
     } else if (pending !== this.#letterCount && performance.now() >= this.#lettersAt) {
       [this.#letterCount, this.#lettersAt] = [pending, performance.now() + WINDOW_MILLIS];
-      const { messages } = await api.get(this.letterPath, { before: '', max: Math.min(pending, LETTERS_READ) });
+      const { messages } = await api.get(api.path('topics', topic, 'messages'), { before: '', max: Math.min(pending, LETTERS_READ) });
       /** @type {Map<string, number>} */
       const counts = new Map();
       for (const { headers } of messages) {

@@ -51,7 +51,6 @@ export class GroupJobs {
     this.words = words;
     this.path = `${path}/jobs`;
     this.group = group;
-    this.#load();
   }
 
   async #load(automatic = false) {

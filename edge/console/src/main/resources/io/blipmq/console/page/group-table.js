@@ -3,6 +3,7 @@ import { html } from './lit-html.js';
 import * as api from './api.js';
 import { compact, duration, number } from './format.js';
 import { table, tagged } from './table.js';
+import { isPattern } from './topic-search.js';
 
 /** A worker over HTTP is a consumer only while it waits or works, so a short absence is normal. Explain waits as long. */
 const ABSENT_MILLIS = 60_000;
@@ -20,14 +21,16 @@ const state = group =>
 
 /** The number of dead letters that are neither resent nor discarded, as a link to them. @param {string} topic @param {any} group */
 export const deadLetters = (topic, group) => group.pending_dead_letters > 0
-  ? html`<a href=${`#${api.path('dead-letters', topic, group.group)}`}>${compact(group.pending_dead_letters)}</a>` : compact(group.pending_dead_letters);
+  ? html`<a href=${isPattern(topic) ? '#/dead-letters' : `#${api.path('dead-letters', topic, group.group)}`}>${compact(group.pending_dead_letters)}</a>` : compact(group.pending_dead_letters);
 
-/** Of one that reads a pattern, the topic tells which of its figures are meant. @param {any} group */
-const address = group => `#${api.path('groups', group.pattern, group.group)}${
-  group.topic && group.topic !== group.pattern ? `?topic=${encodeURIComponent(group.topic)}` : ''}`;
+/** @param {any} group */
+export const address = group => `#${api.path('groups', group.pattern, group.group)}`;
+
+/** The page of a topic, or the list of a pattern's topics. @param {string} topic */
+export const topicAddress = topic => (isPattern(topic) ? `#/topics?search=${encodeURIComponent(topic)}` : `#${api.path('topics', topic)}`);
 
 /** @type {import('./table.js').Column<any>} */
-export const topicColumn = { title: 'Topic', by: group => group.topic, cell: group => html`<a class="quiet" href=${`#${api.path('topics', group.topic)}`}>${group.topic}</a>` };
+export const topicColumn = { title: 'Topic', by: group => group.topic, cell: group => html`<a class="quiet" href=${topicAddress(group.topic)}>${group.topic}</a>` };
 
 /** @type {import('./table.js').Column<any>[]} */
 export const groupColumns = [

@@ -40,7 +40,7 @@ export function jump(app) {
     }
     const [topics, groups] = await Promise.all([
       suggestTopics(text, 8).catch(() => []),
-      api.get('/groups', { prefix: text, limit: 8 }).catch(() => ({ groups: [] })),
+      api.get('/groups', { totals: true, prefix: text, limit: 8 }).catch(() => ({ groups: [] })),
     ]);
     if (mine === turn) {
       found = found.concat(

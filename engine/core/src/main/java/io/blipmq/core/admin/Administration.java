@@ -27,6 +27,7 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.BridgeHost;
+import io.blipmq.api.internal.FilterConflicts;
 import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.TopicPatch;
@@ -61,6 +62,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +74,12 @@ import org.jspecify.annotations.Nullable;
  * class. Immutable; for threads that may wait, unless it is {@linkplain #deferring deferring}.
  */
 public final class Administration
-    implements Admin, RetainedSource<Message>, MessageAges, BridgeHost<Message>, TopicPatch.Target {
+    implements Admin,
+        RetainedSource<Message>,
+        MessageAges,
+        BridgeHost<Message>,
+        TopicPatch.Target,
+        FilterConflicts {
   /** The most entries on one page of a list. */
   private static final int MAX_PAGE = 2_000;
 
@@ -373,6 +380,18 @@ public final class Administration
   }
 
   @Override
+  public Optional<String> filterConflict(String pattern, String group) {
+    if (!caller.mayWatch()) {
+      caller.checkSubscribe(pattern);
+    }
+    LogThread.checkMayWait();
+    return shared.explainer().group(pattern, group).findings().stream()
+        .filter(finding -> finding.code().equals("group-filter-conflict"))
+        .findFirst()
+        .map(finding -> finding.why());
+  }
+
+  @Override
   public JobPage jobs(String topicOrPattern, String group, JobQuery query) {
     if (!caller.mayWatch()) {
       caller.checkSubscribe(topicOrPattern);
@@ -400,6 +419,19 @@ public final class Administration
         .subscriptions()
         .named(topicOrPattern, group)
         .map(found -> new GroupStatus(found.settingsInForce(), found.progress()));
+  }
+
+  /** Lazily returns the totals of the groups whose pattern and name are wanted. */
+  public Stream<GroupTotals> groupTotals(BiPredicate<String, String> wanted) {
+    caller.checkWatch();
+    return GroupTotals.all(registry, wanted);
+  }
+
+  /** Summarizes the first wanted topics with a prefix that come after a name. */
+  public List<TopicSummary> searchTopics(
+      String prefix, Predicate<String> wanted, String after, int most) {
+    caller.checkWatch();
+    return new TopicListing(registry).search(prefix, wanted, after, most);
   }
 
   /** Needs only the permission to subscribe, because a consumer can change the same settings. */

@@ -8,8 +8,9 @@ import { compact, count, duration, exact, number, time } from '../format.js';
 import { head } from '../frame.js';
 import { GroupAttempts } from '../group-attempts.js';
 import { GroupJobs } from '../group-jobs.js';
-import { deadLetters } from '../group-table.js';
+import { address, deadLetters, topicAddress } from '../group-table.js';
 import { capitalized, isForJobs, wordsOf } from '../group-words.js';
+import { isPattern } from '../topic-search.js';
 
 const EXPLAIN_MILLIS = 5_000;
 
@@ -32,12 +33,11 @@ const shown = (group, member) => (group[member] === undefined ? '' : member.ends
 
 /** @param {import('../app.js').app} app @param {string} pattern @param {string} name */
 export default function group(app, pattern, name) {
-  const topic = app.query.get('topic') ?? pattern;
   const path = api.path('topics', pattern, 'groups', name);
   const words = () => wordsOf(now);
   const backlog = new Chart(app, [{ title: 'Lag', color: '--accent', text: compact }]);
   const jobs = new GroupJobs(app, path, name, words);
-  const attempts = new GroupAttempts(app, path, `$dlq/${topic}/${name}`);
+  const attempts = new GroupAttempts(app, path);
   const heading = `${pattern} · ${name}`;
   /** @type {any} */
   let now;
@@ -45,11 +45,42 @@ export default function group(app, pattern, name) {
   let heard = false;
   let missing = false;
   let deleting = false;
+  let closed = false;
   /** @type {Promise<unknown>} */
   let polls = Promise.resolve();
   let explained = 0;
   /** @type {any} */
   let reasons;
+  let totalsDue = 0;
+
+  const totals = async () => (await api.get('/groups', { totals: true, pattern, group: name })).groups[0];
+
+  /** Totals cost the broker work for each topic, so a slow answer delays the next request. */
+  async function pollTotals() {
+    const began = performance.now();
+    if (began >= totalsDue) {
+      totalsDue = Infinity;
+      // The frame shows when the broker is offline.
+      await totals().then(found => !closed && show(found, true), () => {});
+      totalsDue = began + 5 * (performance.now() - began);
+      app.draw();
+    }
+  }
+
+  /** @param {any} found @param {boolean} isCertain whether a group that was not found does not exist */
+  function show(found, isCertain) {
+    heard = true;
+    now = found;
+    missing = !now && isCertain;
+    backlog.add([now?.lag ?? null]);
+    if (now && !deleting) {
+      const letterTopic = `$dlq/${now.most_dead_letters_from ?? pattern}/${name}`;
+      polls = Promise.all([polls, jobs.tick(), attempts.tick(now.pending_dead_letters, letterTopic)]).then(() => {});
+    }
+    if (now && !deleting && reasons && performance.now() - explained > EXPLAIN_MILLIS) {
+      explain();
+    }
+  }
 
   async function explain() {
     explained = performance.now();
@@ -70,8 +101,9 @@ export default function group(app, pattern, name) {
       title: `Delete the group ${name}`,
       name,
       button: 'Delete',
-      preview: async () => now,
+      preview: async () => (await totals()) ?? Promise.reject(new Error('The group no longer exists.')),
       describe: group => html`<p>The group’s position will be lost, and its backlog of <b>${count(group.lag, 'message')}</b> will not be delivered.
+        ${isPattern(pattern) ? html`It reads <b>${count(group.topics, 'topic')}</b> of <code>${pattern}</code>.` : ''}
         ${group.consumers > 0 ? html`It has ${count(group.consumers, 'consumer')} right now.` : ''}</p>`,
       act: async () => {
         // A poll that arrived after the deletion would be refused.
@@ -87,34 +119,47 @@ export default function group(app, pattern, name) {
     });
   }
 
-  explain();
+  function begin() {
+    jobs.turn();
+    explain();
+  }
+
+  // Otherwise the first figures must show that the group is this topic's own.
+  if (isPattern(pattern) || app.live.pace === 0) {
+    begin();
+  }
 
   return {
     title: heading,
     changed: () => jobs.turn(),
-    watch: () => ({ topic, limit: 1_000 }),
+    watch: () => (isPattern(pattern) ? { limit: 1 } : { topic: pattern, limit: 1_000 }),
     /** @param {any} figures */
     live({ topic: figures, subscriptions }) {
+      if (isPattern(pattern)) {
+        return pollTotals();
+      }
       heard = true;
       if (subscriptions) {
-        now = subscriptions.find((/** @type {any} */ each) => each.group === name && each.pattern === pattern);
-        missing = !now && subscriptions.length === figures.subscriptions;
-        backlog.add([now?.lag ?? null]);
-        if (now && !deleting) {
-          polls = Promise.all([polls, jobs.tick(), attempts.tick(now.pending_dead_letters)]).then(() => {});
+        const named = subscriptions.filter((/** @type {any} */ each) => each.group === name && each.pattern);
+        const found = named.find((/** @type {any} */ each) => each.pattern === pattern);
+        // A link may name only one topic of a group on a pattern.
+        if (!found && !now && !missing && named.length === 1) {
+          return location.replace(address(named[0]));
         }
-        if (now && reasons && performance.now() - explained > EXPLAIN_MILLIS) {
-          explain();
-        }
+        show(found, subscriptions.length === figures.subscriptions);
+      }
+      if (!explained) {
+        begin();
       }
     },
     close() {
+      closed = true;
       backlog.close();
       attempts.close();
     },
     view: () => html`
       ${head(app, heading, {
-        crumb: html`<a href="#/groups">Groups</a> of <a href=${`#${api.path('topics', topic)}`}>${topic}</a>`,
+        crumb: html`<a href="#/groups">Groups</a> of <a href=${topicAddress(pattern)}>${pattern}</a>`,
         actions: now && app.may.change ? html`
           ${now.paused
             ? html`<button class="primary" @click=${() => change('resume', `${name} was resumed.`)}>Resume</button>`
@@ -131,7 +176,7 @@ export default function group(app, pattern, name) {
             ['In flight', compact(now.in_flight)],
             ['Oldest unsettled', now.oldest_unsettled_ms > 0 ? duration(now.oldest_unsettled_ms) : '–'],
             isForJobs(now) ? ['Workers', number(jobs.summary?.workers.length)] : ['Consumers', number(now.consumers)],
-            ['Dead letters', deadLetters(topic, now)],
+            ['Dead letters', deadLetters(pattern, now)],
           ].map(([title, value]) => html`<div class="card figure"><dt>${title}</dt><dd>${value}</dd></div>`)}
         </dl>` : ''}
       ${findings(app, merged((reasons?.findings ?? []).filter((/** @type {{ code: string }} */ each) => !SHOWN_ELSEWHERE.includes(each.code))), explain)}

@@ -14,7 +14,7 @@ export default function groups(app) {
     key: group => `${group.topic} ${group.group}`,
     columns: [groupColumns[0], topicColumn, ...groupColumns.slice(1)],
     order: 'Lag',
-    parameters: () => ({ prefix: app.query.get('prefix') }),
+    parameters: () => ({ totals: true, prefix: app.query.get('prefix') }),
   });
   return {
     title: 'Groups',

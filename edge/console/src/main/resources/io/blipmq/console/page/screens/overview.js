@@ -32,7 +32,7 @@ export default function overview(app) {
     looked = performance.now();
     const [explained, groups] = await Promise.all([
       api.get('/explain').then(answer => ({ ...answer, findings: merged(answer.findings) })).catch(() => report),
-      api.get('/groups', { sort: 'lag', limit: 5 }).catch(() => ({ groups: behind })),
+      api.get('/groups', { totals: true, sort: 'lag', limit: 5 }).catch(() => ({ groups: behind })),
     ]);
     report = explained;
     behind = groups.groups.filter((/** @type {any} */ group) => group.lag > 0);

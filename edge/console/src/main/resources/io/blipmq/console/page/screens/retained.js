@@ -7,6 +7,7 @@ import { ago, bytes, count } from '../format.js';
 import { head } from '../frame.js';
 import { Listing } from '../listing.js';
 import { summary } from '../payload.js';
+import { isPattern } from '../topic-search.js';
 
 /** @param {import('../app.js').app} app */
 export default function retained(app) {
@@ -16,7 +17,8 @@ export default function retained(app) {
     member: 'retained',
     thing: 'message',
     key: row => row.topic,
-    parameters: () => ({ filter: filter() }),
+    // A search leaves out the topics with $, as # does.
+    parameters: () => (filter()?.startsWith('$') ? { filter: filter() } : { search: filter() }),
     columns: [
       { title: 'Topic', by: row => row.topic, cell: row => html`<span class="with-value"><a href=${`#${api.path('topics', row.topic)}`}>${row.topic}</a>
         <span class="mono">${summary(row)}</span></span>` },
@@ -59,9 +61,9 @@ export default function retained(app) {
     changed: list.reload,
     live: () => list.tick(),
     view: () => html`
-      ${head(app, 'Retained', { actions: app.may.change && list.rows.length > 0 ? html`<button class="danger" @click=${clearAll}>Clear ${filter() ? 'all that match' : 'all'}</button>` : '' })}
-      <div class="filters" role="search">${field(app, 'filter', 'Pattern: home/+/temperature')}${list.total()}</div>
-      ${list.view(html`<strong>No retained messages</strong>A retained message is a topic’s current value, which new consumers can get first.
+      ${head(app, 'Retained', { actions: app.may.change && list.rows.length > 0 && isPattern(filter() ?? '#') ? html`<button class="danger" @click=${clearAll}>Clear ${filter() ? 'all that match' : 'all'}</button>` : '' })}
+      <div class="filters" role="search">${field(app, 'filter', 'Part of a name, or a pattern')}${list.total()}</div>
+      ${list.view(filter() ? html`<strong>No retained messages match “${filter()}”</strong>` : html`<strong>No retained messages</strong>A retained message is a topic’s current value, which new consumers can get first.
         <br><code>blipmq pub flags/dark on --retain</code>`)}`,
   };
 }

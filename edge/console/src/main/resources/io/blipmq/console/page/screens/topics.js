@@ -101,7 +101,7 @@ export default function topics(app) {
     view: () => html`
       ${head(app, 'Topics', { actions: app.may.change ? html`<button class="primary" @click=${() => createTopic(app)}>New topic</button>` : '' })}
       <div class="filters" role="search">
-        ${field(app, 'search', 'Any part of a name')}
+        ${field(app, 'search', 'Part of a name, or a pattern')}
         ${app.query.get('prefix') ? field(app, 'prefix', 'Name prefix') : ''}
         ${choice(app, 'view', 'Show as', [['list', 'List'], ['tree', 'Tree']])}
         ${list.total()}

@@ -10,12 +10,14 @@ import io.blipmq.gateway.http.Query;
 import io.blipmq.gateway.http.Response;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Lists the groups, with one entry for each topic that a group reads. The list is sorted by topic
- * and group, or by lag. It omits MQTT sessions and unnamed subscriptions. Stateless.
+ * Lists the groups, with one entry for each topic that a group reads, or one with its totals. The
+ * list is sorted by topic and group, or by lag. It omits MQTT sessions and unnamed subscriptions.
+ * Stateless.
  */
 final class GroupList {
   private static final Comparator<Entry> BY_NAME =
@@ -27,7 +29,14 @@ final class GroupList {
 
   private GroupList() {}
 
-  private record Entry(String topic, SubscriptionStats stats) {
+  /**
+   * An entry with totals has its pattern as {@code topic}, and all that it reads as {@code topics}.
+   */
+  private record Entry(String topic, SubscriptionStats stats, List<String> topics) {
+    boolean hasPrefix(String prefix) {
+      return topic.startsWith(prefix) || topics.stream().anyMatch(one -> one.startsWith(prefix));
+    }
+
     boolean isGroup() {
       return !stats.pattern().isEmpty() && !stats.name().startsWith("#");
     }
@@ -46,7 +55,12 @@ final class GroupList {
 
   static void answer(Exchange exchange) {
     Query query = exchange.request().query();
-    query.allow(List.of("prefix", "after", "limit", "sort"));
+    query.allow(List.of("prefix", "after", "limit", "sort", "totals", "pattern", "group"));
+    boolean totals = query.flag("totals");
+    BiPredicate<String, String> wanted =
+        (pattern, group) ->
+            query.text("pattern").orElse(pattern).equals(pattern)
+                && query.text("group").orElse(group).equals(group);
     String prefix = query.text("prefix").orElse("");
     Page page = Page.of(query);
     boolean byLag = byLag(query);
@@ -54,8 +68,8 @@ final class GroupList {
     Administration admin = Api.admin(exchange);
     exchange.answerSlowly(() -> {
       List<Entry> found =
-          all(broker)
-              .filter(entry -> entry.topic().startsWith(prefix))
+          (totals ? totals(admin, wanted) : byTopic(broker, wanted))
+              .filter(entry -> entry.hasPrefix(prefix))
               .filter(entry -> entry.isBehind(page.after()))
               .sorted(byLag ? BY_LAG : BY_NAME)
               .limit(page.limit() + (byLag ? 0 : 1L))
@@ -67,6 +81,9 @@ final class GroupList {
             entry -> {
               json.beginObject().name("topic").value(entry.topic());
               groups.writeMembers(entry.stats());
+              if (totals) {
+                groups.writeTopics(entry.stats().name(), entry.topics());
+              }
               json.endObject();
             };
         if (byLag) {
@@ -92,10 +109,18 @@ final class GroupList {
     return sort.equals("lag");
   }
 
-  private static Stream<Entry> all(Broker broker) {
+  private static Stream<Entry> totals(Administration admin, BiPredicate<String, String> wanted) {
+    return admin
+        .groupTotals(wanted)
+        .map(one -> new Entry(one.stats().pattern(), one.stats(), one.topics()));
+  }
+
+  private static Stream<Entry> byTopic(Broker broker, BiPredicate<String, String> wanted) {
     return broker.awakeTopics().stream()
         .flatMap(topic ->
-            TopicJson.subscriptions(topic).stream().map(stats -> new Entry(topic.name(), stats)))
-        .filter(Entry::isGroup);
+            TopicJson.subscriptions(topic).stream()
+                .map(stats -> new Entry(topic.name(), stats, List.of())))
+        .filter(Entry::isGroup)
+        .filter(entry -> wanted.test(entry.stats().pattern(), entry.stats().name()));
   }
 }

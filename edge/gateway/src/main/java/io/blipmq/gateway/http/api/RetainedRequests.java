@@ -16,6 +16,8 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.StreamSupport;
 
 /** Lists and clears retained messages. Stateless. */
 final class RetainedRequests {
@@ -23,18 +25,25 @@ final class RetainedRequests {
 
   static void list(Exchange exchange) {
     Query query = exchange.request().query();
-    query.allow(List.of("filter", "after", "limit"));
+    query.allow(List.of("filter", "search", "after", "limit"));
     String filter = filter(query);
+    Predicate<String> wanted = TopicSearch.of(query);
     Page page = Page.of(query);
     Api.answer(
         exchange,
         admin ->
             Response.json(json -> {
+              var all = admin.clients().retained(filter, page.after()).spliterator();
+              Iterable<Map.Entry<String, Message>> found =
+                  () ->
+                      StreamSupport.stream(all, false)
+                          .filter(one -> wanted.test(one.getKey()))
+                          .iterator();
               json.beginObject();
               page.write(
                   json,
                   "retained",
-                  admin.clients().retained(filter, page.after()),
+                  found,
                   Map.Entry::getKey,
                   each -> write(json, each.getKey(), each.getValue(), exchange));
               json.endObject();

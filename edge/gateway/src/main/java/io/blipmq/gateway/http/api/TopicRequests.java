@@ -12,7 +12,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
-import io.blipmq.core.Broker;
+import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.TopicSummary;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
@@ -25,6 +25,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** The routes that create, change, delete and describe topics. Stateless. */
 final class TopicRequests {
@@ -45,14 +46,21 @@ final class TopicRequests {
 
   static void list(Exchange exchange) {
     Query query = exchange.request().query();
-    query.allow(List.of("contains", "prefix", "after", "limit"));
+    query.allow(List.of("contains", "search", "prefix", "after", "limit"));
     String prefix = query.text("prefix").orElse("");
     String text = query.text("contains").orElse("");
     Page page = Page.of(query);
-    Broker broker = exchange.services().broker();
+    Predicate<String> wanted = TopicSearch.of(query).and(name -> name.contains(text));
+    Administration admin = Api.admin(exchange);
     exchange.answerSlowly(() -> {
       List<TopicSummary> topics =
-          broker.summaries().page(prefix, text, page.after(), page.limit() + 1);
+          query.text("search").isEmpty()
+              ? exchange
+                  .services()
+                  .broker()
+                  .summaries()
+                  .page(prefix, text, page.after(), page.limit() + 1)
+              : admin.searchTopics(prefix, wanted, page.after(), page.limit() + 1);
       return Response.json(
           HttpResponseStatus.OK,
           Json.bytes(json -> {
