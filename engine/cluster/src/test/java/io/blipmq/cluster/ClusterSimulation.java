@@ -491,6 +491,12 @@ final class ClusterSimulation implements SimulationWorld {
     return leader.stepReading();
   }
 
+  /** The disks of these nodes can be damaged or lost, but fail no call, so the read succeeds. */
+  @Override
+  public void failNextRead() {
+    stepReading();
+  }
+
   @Override
   public boolean stepWriting() {
     boolean more = fibers.step();
