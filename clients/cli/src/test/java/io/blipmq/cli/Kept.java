@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Consumer;
@@ -23,6 +24,11 @@ public record Kept(BlipMQ broker) implements BlipMQ {
   @Override
   public Topics topics() {
     return broker.topics();
+  }
+
+  @Override
+  public Admin admin() {
+    return broker.admin();
   }
 
   @Override

@@ -82,6 +82,11 @@ final class MistakesIT {
           .isZero();
       assertThat(limited.deniedRequests()).isZero();
       assertThat(run.errText()).contains("had no filter", "took effect");
+
+      Run verbose = limited.run();
+      assertThat(verbose.exit("sub t -v --wait 1ms --group billing".split(" "))).isZero();
+      assertThat(verbose.errText()).contains("group billing, waiting");
+      assertThat(limited.deniedRequests()).isZero();
     }
   }
 

@@ -7,6 +7,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.BrokerFeatures;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.GroupOptions;
 import java.util.List;
@@ -39,7 +40,7 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
     }
     String name = options.group().get();
     try {
-      if (!GroupOptions.exists(broker, pattern, name)) {
+      if (!hasSettings(broker, pattern, name) && !GroupOptions.exists(broker, pattern, name)) {
         return new StartNotice(pattern, options, "new group, ", true);
       }
     } catch (BlipException.TopicNotFound e) {
@@ -48,6 +49,20 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
       // This key may read but not list groups, so it is unknown whether the group is new.
     }
     return new StartNotice(pattern, options, "group " + name + ", ", false);
+  }
+
+  /** Unlike a list of groups, this request needs only the permission to subscribe. */
+  private static boolean hasSettings(BlipMQ broker, String pattern, String name) {
+    // The oldest brokers end the connection at this question.
+    if (!(broker.topics() instanceof BrokerFeatures features) || !features.resolvesNonces()) {
+      return false;
+    }
+    try {
+      broker.admin().groupSettings(pattern, name);
+      return true;
+    } catch (BlipException.SubscriptionNotFound missing) {
+      return false;
+    }
   }
 
   private String text(Consumer consumer) {
