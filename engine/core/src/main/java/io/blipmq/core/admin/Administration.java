@@ -62,7 +62,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -425,13 +424,6 @@ public final class Administration
   public Stream<GroupTotals> groupTotals(BiPredicate<String, String> wanted) {
     caller.checkWatch();
     return GroupTotals.all(registry, wanted);
-  }
-
-  /** Summarizes the first wanted topics with a prefix that come after a name. */
-  public List<TopicSummary> searchTopics(
-      String prefix, Predicate<String> wanted, String after, int most) {
-    caller.checkWatch();
-    return new TopicListing(registry).search(prefix, wanted, after, most);
   }
 
   /** Needs only the permission to subscribe, because a consumer can change the same settings. */

@@ -15,7 +15,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Lists topics with their statistics and subscriptions. Any thread. */
@@ -44,16 +43,6 @@ public record TopicListing(Registry registry) {
   /** Returns the first topics with a prefix that come after a name. */
   public List<TopicStats> page(String prefix, String after, int most) {
     return entries(prefix, after).limit(most).map(this::stats).toList();
-  }
-
-  /** Summarizes the first wanted topics with a prefix that come after a name. */
-  public List<TopicSummary> search(
-      String prefix, Predicate<String> wanted, String after, int most) {
-    return entries(prefix, after)
-        .filter(topic -> wanted.test(topic.name()))
-        .limit(most)
-        .map(topic -> new TopicSummary(stats(topic), 0))
-        .toList();
   }
 
   /** Returns the topics with a prefix that have the highest rates. */

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -113,10 +114,10 @@ public final class TopicSummaries {
                 Pair::topic, Collectors.mapping(Pair::member, Collectors.toList())));
   }
 
-  /** Returns the first topics with a prefix that contain a text and come after a name. */
-  public List<TopicSummary> page(String prefix, String text, String after, int most) {
+  /** Returns the first wanted topics with a prefix that come after a name. */
+  public List<TopicSummary> page(String prefix, Predicate<String> wanted, String after, int most) {
     return withAllLags(
-        listing.entries(prefix, after).filter(topic -> topic.name().contains(text)).limit(most));
+        listing.entries(prefix, after).filter(topic -> wanted.test(topic.name())).limit(most));
   }
 
   /** Returns the topics with a prefix that have the highest rates. */

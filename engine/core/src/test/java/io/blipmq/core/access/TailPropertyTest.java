@@ -174,7 +174,8 @@ final class TailPropertyTest {
         one.stats().subscriptions().forEach(row -> lags.add(Map.entry(one.name(), -row.lag())));
       }
       seen.add("longest " + lags.stream().sorted(Map.Entry.comparingByValue()).limit(3).toList());
-      for (TopicSummary one : engine.broker.summaries().page("", "", "", Integer.MAX_VALUE)) {
+      for (TopicSummary one :
+          engine.broker.summaries().page("", _ -> true, "", Integer.MAX_VALUE)) {
         seen.add(
             "%s has %d subscriptions with lag %d"
                 .formatted(

@@ -79,7 +79,7 @@ final class LiveFigures {
     List<TopicSummary> topics(Broker broker) {
       return busiest
           ? broker.summaries().busiest(prefix, page.limit())
-          : broker.summaries().page(prefix, "", page.after(), page.limit() + 1);
+          : broker.summaries().page(prefix, name -> true, page.after(), page.limit() + 1);
     }
   }
 

@@ -12,7 +12,7 @@ import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
-import io.blipmq.core.admin.Administration;
+import io.blipmq.core.Broker;
 import io.blipmq.core.admin.TopicSummary;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
@@ -51,16 +51,10 @@ final class TopicRequests {
     String text = query.text("contains").orElse("");
     Page page = Page.of(query);
     Predicate<String> wanted = TopicSearch.of(query).and(name -> name.contains(text));
-    Administration admin = Api.admin(exchange);
+    Broker broker = exchange.services().broker();
     exchange.answerSlowly(() -> {
       List<TopicSummary> topics =
-          query.text("search").isEmpty()
-              ? exchange
-                  .services()
-                  .broker()
-                  .summaries()
-                  .page(prefix, text, page.after(), page.limit() + 1)
-              : admin.searchTopics(prefix, wanted, page.after(), page.limit() + 1);
+          broker.summaries().page(prefix, wanted, page.after(), page.limit() + 1);
       return Response.json(
           HttpResponseStatus.OK,
           Json.bytes(json -> {
