@@ -32,19 +32,6 @@ port=$((20000 + $$ % 10000))
 cd "$work"
 # Most brokers start with a configuration file.
 printf '[log]\nlevel = "info"\n' >blipmq.toml
-
-# certify <name> <openssl's options for the key> ...
-certify() {
-  name=$1
-  shift
-  openssl req -x509 -nodes -subj /CN=localhost -keyout "$name.key" -out "$name.pem" -newkey "$@"
-}
-
-tls=false
-if certify rsa rsa:2048 && certify ec ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:named_curve; then
-  tls=true
-  printf '[tls]\ncertificates = ["rsa.pem", "ec.pem"]\nkeys = ["rsa.key", "ec.key"]\n' >>blipmq.toml
-fi
 # shellcheck disable=SC2086 # the flags are words
 env -i PATH="$PATH" HOME="$work" LC_ALL=C.UTF-8 BIND_ADDR=127.0.0.1 PORT=$port \
   METRICS_ADDR=127.0.0.1 METRICS_PORT=$((port + 1)) WAL_PATH="$work/wal" \
@@ -116,26 +103,6 @@ train_redis() {
   } | curl -q -sS --noproxy '*' --max-time 20 "telnet://127.0.0.1:$port"
 }
 
-# device <two digits> <signature algorithm>: a visit over TLS, with a persistent MQTT session and a will
-device() {
-  {
-    printf '\020\027\000\004MQTT\004\054\000\012\000\002%s\000\004s/%s\000\001-' "$1" "$1"
-    printf '\202\011\000\001\000\004c/%s\001' "$1"
-    printf '\063\011\000\004s/%s\000\002+' "$1"
-    printf '\340\000'
-  } | openssl s_client -quiet -CAfile rsa.pem -groups X25519:P-256 -sigalgs "$2:RSA+SHA256" \
-    -connect "127.0.0.1:$port" >/dev/null 2>&1
-}
-
-# Enough handshakes that Java optimizes their arithmetic early.
-train_devices() {
-  number=10
-  while [ $number -lt 50 ]; do
-    device $number RSA-PSS+SHA256 && device $number ECDSA+SHA256 || return
-    number=$((number + 1))
-  done
-}
-
 tries=0
 until once stats; do
   tries=$((tries + 1))
@@ -153,9 +120,6 @@ done
 if command -v curl >/dev/null; then
   train_jobs || true
   train_redis || true
-fi
-if $tls; then
-  train_devices || echo "train.sh: the cache is not trained for TLS" >&2
 fi
 # See io.blipmq.cli.Training for the commands.
 command_flags="$command_flags -Dblipmq.training=true"
