@@ -24,6 +24,9 @@ public final class TailBudget {
   /** Even with ample memory, more cursors in turns would only delay the other clients. */
   private static final int MAX_PACED_CURSORS = 1 << 15;
 
+  /** Small turns of this fraction of a turn, together, run beside it instead of waiting for it. */
+  private static final int SPARE_DIVISOR = 8;
+
   /** Entries are charged in groups of this size. */
   private static final int ENTRIES_AT_ONCE = 64;
 
@@ -37,6 +40,9 @@ public final class TailBudget {
 
   @GuardedBy("this")
   private final TurnQueue queue;
+
+  @GuardedBy("this")
+  private long spareCursors;
 
   /** Guarded by the index lock. */
   private long entries;
@@ -120,7 +126,11 @@ public final class TailBudget {
    */
   public synchronized boolean beginTurn(Timeout turn, long wanted, boolean slow) {
     queue.add(turn, wanted, slow);
-    if (!hasRoomForTurn() || !queue.next().equals(turn)) {
+    if (hasRoomForTurn() && queue.next().equals(turn)) {
+      spareCursors = wanted / SPARE_DIVISOR;
+    } else if (!slow && wanted <= spareCursors) {
+      spareCursors -= wanted;
+    } else {
       return false;
     }
     lentCursors.addAndGet(wanted);

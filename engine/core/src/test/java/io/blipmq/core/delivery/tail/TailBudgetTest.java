@@ -126,7 +126,7 @@ final class TailBudgetTest {
   @Test
   void waitingTurnsAreCalledOneByOneInTheirOrder() {
     List<Turn> turns = List.of(new Turn(), new Turn(), new Turn());
-    budget.beginTurn(new Turn(), ALLOWANCE + 1, false);
+    budget.lend(ALLOWANCE + 1);
     turns.forEach(turn -> budget.beginTurn(turn, 1, false));
 
     budget.lend(-1);
@@ -164,5 +164,14 @@ final class TailBudgetTest {
       assertThat(budget.beginTurn(turns.get(next), wanted[next], next == 0)).isTrue();
       budget.lend(-wanted[next]);
     }
+  }
+
+  @Test
+  void smallTurnsRunBesideALargeOneUpToAnEighthOfIt() {
+    budget.beginTurn(new Turn(), ALLOWANCE, false);
+
+    assertThat(budget.beginTurn(new Turn(), 1, true)).isFalse();
+    assertThat(budget.beginTurn(new Turn(), ALLOWANCE / 8, false)).isTrue();
+    assertThat(budget.beginTurn(new Turn(), 1, false)).isFalse();
   }
 }
