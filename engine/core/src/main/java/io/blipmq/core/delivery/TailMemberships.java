@@ -115,6 +115,7 @@ public final class TailMemberships {
     subscription.dispatcher.checkTails();
     if (members.isEmpty()) {
       turn.end();
+      window.end();
     }
     return left;
   }

@@ -5,7 +5,6 @@ import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.MemoryBudget;
-import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -30,6 +29,9 @@ final class TailWindow {
   /** The memory of a delivery without its message, if it is the only one of its partition. */
   private static final int DELIVERY_BYTES = 176;
 
+  /** The memory that a partition takes in addition once one of its deliveries comes back. */
+  private static final long CURSOR_BYTES = Subscription.CURSOR_BYTES + CursorParts.BYTES;
+
   /** A window may hold this many deliveries whatever the others hold, unless memory is full. */
   static final int MIN_SIZE = 32;
 
@@ -42,6 +44,9 @@ final class TailWindow {
 
   /** The deliveries by cursor id. */
   private final Map<Integer, Pair> pairs = new LinkedHashMap<>(0);
+
+  /** How many cursors the budget expects this window to need. */
+  private int expectedCursors;
 
   private int size;
   private long bytes;
@@ -91,7 +96,7 @@ final class TailWindow {
 
   /** Returns whether the next delivery at QoS 1 must wait. None does while memory is ample. */
   boolean isFull() {
-    return memory.pressure() != MemoryPressure.NONE
+    return !memberships.budget.canAffordWindows()
         && ((size >= MIN_SIZE && memberships.budget.areWindowsFull())
             || (size > 0 && memberships.budget.isExhausted())
             || !memory.isWithinShare(bytes))
@@ -105,7 +110,7 @@ final class TailWindow {
     if (pair == null) {
       pair = new Pair(member, source, consumer, new ArrayDeque<>(1));
       pairs.put(id, pair);
-      source.countInFlight(1);
+      countPair(source, 1);
     }
     lastDeliveryNanos = subscription.services().nanos();
     delivery.sinceNanos = lastDeliveryNanos;
@@ -115,6 +120,24 @@ final class TailWindow {
     memory.hold(delivery.message);
     subscription.admission.share.add(count(delivery, 1));
     consumer.inFlight.checkAt(lastDeliveryNanos + consumer.inFlight.deadlineNanos());
+  }
+
+  private void countPair(TailPartition source, int change) {
+    source.countInFlight(change);
+    // Rationing would not keep this window from filling to its minimum again.
+    expectCursors(Math.max(MIN_SIZE, pairs.size()));
+  }
+
+  /** Notes that the subscription has left its last tail. */
+  void end() {
+    expectCursors(0);
+  }
+
+  private void expectCursors(int cursors) {
+    if (cursors != expectedCursors) {
+      memberships.budget.countExpected((cursors - expectedCursors) * CURSOR_BYTES);
+      expectedCursors = cursors;
+    }
   }
 
   private void release(Unsettled delivery) {
@@ -177,7 +200,7 @@ final class TailWindow {
   private void accepted(int cursorId, Pair pair, int count) {
     if (pair.queue.isEmpty()) {
       pairs.remove(cursorId);
-      pair.source.countInFlight(-1);
+      countPair(pair.source, -1);
     }
     pair.member.cursors.counters.countAcknowledged(pair.source, count);
     subscription.answered();
@@ -209,7 +232,7 @@ final class TailWindow {
       entry.sinceNanos = delivery.sinceNanos;
       deadlines.checkAgain(entry, delivery.sinceNanos + deadlines.deadlineNanos());
     }
-    pair.source.countInFlight(-1);
+    countPair(pair.source, -1);
     return pair.queue.size();
   }
 
@@ -255,7 +278,7 @@ final class TailWindow {
         pairs.remove(one.getKey());
         pair.queue.forEach(this::release);
         countExpired(pair);
-        pair.source.countInFlight(-1);
+        countPair(pair.source, -1);
       }
     }
   }

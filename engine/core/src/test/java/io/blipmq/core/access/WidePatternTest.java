@@ -158,7 +158,9 @@ final class WidePatternTest {
     pages();
     List<Engine.Reader> sessions =
         Stream.generate(() -> engine.setReader("", "fleet/#")).limit(6).toList();
-    round(QoS.AT_LEAST_ONCE, 0);
+    for (int i = 0; i < VEHICLES; i++) {
+      engine.publish("fleet/" + i % 50, Message.of("moved")).confirmed();
+    }
 
     assertThat(sessions).map(session -> session.poll().size()).containsOnly(VEHICLES);
   }
@@ -384,6 +386,16 @@ final class WidePatternTest {
     assertThat(engine.broker.explainer().memory().findings())
         .filteredOn(one -> one.code().equals("memory-of-backlog"))
         .hasSize(1);
+  }
+
+  @Test
+  void aSearchBuildsNoStatisticsForViewersThatHaveCaughtUp() {
+    round(QoS.AT_MOST_ONCE, 0);
+    pages();
+
+    assertThat(engine.broker.summaries().page("", name -> name.endsWith("77"), "", 10))
+        .map(topic -> List.of(topic.subscriptions(), topic.stats().subscriptions().size()))
+        .containsExactly(List.of(VIEWERS, 0), List.of(VIEWERS, 0));
   }
 
   @Test

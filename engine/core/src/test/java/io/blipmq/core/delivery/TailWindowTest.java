@@ -90,6 +90,22 @@ final class TailWindowTest extends TailFixture {
   }
 
   @Test
+  void roomForTheSmallestWindowIsExpectedUntilTheConsumerCloses() {
+    open(true);
+    publishToAll();
+    session.ackAll(session.poll());
+    memory.take(memory.bytesUntilShort() - 32 * 1_300);
+    assertThat(tails.budget.canAffordWindows()).isTrue();
+    memory.take(1);
+    assertThat(tails.budget.canAffordWindows()).isFalse();
+
+    engine.broker.unsubscribe(session.consumer);
+    memory.take(memory.bytesUntilShort());
+
+    assertThat(tails.budget.canAffordWindows()).isTrue();
+  }
+
+  @Test
   void exhaustedMemoryLeavesAWindowOneDelivery() {
     open(true);
     publishToAll();

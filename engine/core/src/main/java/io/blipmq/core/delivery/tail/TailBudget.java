@@ -37,6 +37,7 @@ public final class TailBudget {
   private final AtomicLong lentCursors = new AtomicLong();
   private final AtomicLong ownBytes = new AtomicLong();
   private final AtomicLong windowBytes = new AtomicLong();
+  private final AtomicLong expectedBytes = new AtomicLong();
 
   @GuardedBy("this")
   private final TurnQueue queue;
@@ -187,6 +188,16 @@ public final class TailBudget {
    */
   public void countWindows(long bytes) {
     windowBytes.addAndGet(bytes);
+  }
+
+  /** Counts the memory of the cursors that unsettled deliveries will need if they come back. */
+  public void countExpected(long bytes) {
+    expectedBytes.addAndGet(bytes);
+  }
+
+  /** Returns whether memory would stay ample if all unsettled deliveries came back. */
+  public boolean canAffordWindows() {
+    return expectedBytes.get() <= services.budget().bytesUntilShort();
   }
 
   public boolean areWindowsFull() {
