@@ -34,6 +34,12 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
    */
   static final long TASKS_NANOS = 50_000_000;
 
+  /**
+   * Each byte that a turn has read adds this much, up to Netty's second. A burst then waits in its
+   * socket while it is delivered, instead of overflowing the subscribers' queues.
+   */
+  private static final long TASKS_NANOS_PER_BYTE = 4_000;
+
   private final List<Loop> loops = new ArrayList<>();
   private final LoopBalance balance;
 
@@ -84,6 +90,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     private boolean inTasks;
 
     private long tasksBeganNanos;
+    private long tasksLimitNanos = TASKS_NANOS;
 
     private Loop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers) {
       super(
@@ -94,6 +101,10 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
 
     private Heartbeat heartbeat() {
       return ((FairIoHandler) ioHandler()).heartbeat;
+    }
+
+    void countRead(int bytes) {
+      tasksLimitNanos += bytes * TASKS_NANOS_PER_BYTE;
     }
 
     private int backlog() {
@@ -111,6 +122,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
         measure(now, now - sinceNanos);
       }
       inTasks = false;
+      tasksLimitNanos = TASKS_NANOS;
       return super.runIo();
     }
 
@@ -123,7 +135,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       long now = System.nanoTime();
       tasksBeganNanos = inTasks ? tasksBeganNanos : now;
       inTasks = true;
-      return now - tasksBeganNanos < TASKS_NANOS ? super.pollTask() : null;
+      return now - tasksBeganNanos < tasksLimitNanos ? super.pollTask() : null;
     }
 
     @Override

@@ -91,6 +91,9 @@ final class ReadBuffers extends AdaptiveRecvByteBufAllocator {
     public void lastBytesRead(int bytes) {
       super.lastBytesRead(bytes);
       if (bytes > 0) {
+        if (channel.eventLoop() instanceof EventLoops.Loop loop) {
+          loop.countRead(bytes);
+        }
         lastBytes = bytes;
         incidentsBefore = connection.incidentCount();
       }

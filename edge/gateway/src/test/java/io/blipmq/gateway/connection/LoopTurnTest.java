@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.gateway.connection.balance.FewestLoops;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -17,19 +18,47 @@ final class LoopTurnTest {
     var loop = (EventLoops.Loop) loops.next();
     List<String> order = new CopyOnWriteArrayList<>();
     try {
-      loop.execute(() -> {
-        loop.execute(() -> order.add("next task"));
-        loop.executeAfterEventLoopIteration(() -> order.add("end of turn"));
-        long began = System.nanoTime();
-        while (System.nanoTime() - began <= EventLoops.TASKS_NANOS) {
-          Thread.onSpinWait();
-        }
-      });
+      loop.execute(() -> runLongTask(loop, order));
 
       await().until(() -> order.size() == 2);
       assertThat(order).containsExactly("end of turn", "next task");
     } finally {
       loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+  }
+
+  /** Otherwise a publisher's burst would outrun its deliveries, and overflow the queues. */
+  @Test
+  @SuppressWarnings("deprecation") // Netty deprecates the handle that its transports use
+  void inputEarnsTimeForItsDeliveriesInThatTurnOnly() {
+    var loops = new EventLoops(1, NioIoHandler.newFactory(), new FewestLoops(1));
+    var loop = (EventLoops.Loop) loops.next();
+    var channel = new NioSocketChannel();
+    List<String> order = new CopyOnWriteArrayList<>();
+    try {
+      loop.register(channel).syncUninterruptibly();
+      new BufferMemory(1 << 20, new GatewayStats()).install(channel);
+      loop.execute(() -> {
+        channel.unsafe().recvBufAllocHandle().lastBytesRead(16 << 20);
+        runLongTask(loop, order);
+      });
+      await().until(() -> order.size() == 2);
+      assertThat(order).containsExactly("next task", "end of turn");
+
+      loop.execute(() -> runLongTask(loop, order));
+      await().until(() -> order.size() == 4);
+      assertThat(order).endsWith("end of turn", "next task");
+    } finally {
+      loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+  }
+
+  private static void runLongTask(EventLoops.Loop loop, List<String> order) {
+    loop.execute(() -> order.add("next task"));
+    loop.executeAfterEventLoopIteration(() -> order.add("end of turn"));
+    long began = System.nanoTime();
+    while (System.nanoTime() - began <= EventLoops.TASKS_NANOS) {
+      Thread.onSpinWait();
     }
   }
 }
