@@ -118,7 +118,7 @@ public final class OutboundBuffer {
 
   /** Returns whether the buffer should be flushed before more is added. */
   public boolean isFull() {
-    return gatheredBytes() >= fullBytes;
+    return gatheredBytes() >= fullBytes || waitingBytes() > 0;
   }
 
   private int gatheredBytes() {

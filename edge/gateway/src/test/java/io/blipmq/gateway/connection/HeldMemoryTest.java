@@ -234,4 +234,15 @@ final class HeldMemoryTest {
     }
     assertThat(socket.received.toByteArray()).hasSize(all.length + 1).startsWith(all).endsWith(7);
   }
+
+  /** Otherwise one poll would put a slow reader's whole backlog before the answer to its ping. */
+  @Test
+  void aSharedPayloadFillsTheBufferUntilItIsWritten() {
+    Socket socket = new Socket(new BufferMemory(8 * MIB, stats));
+    socket.outbound.share(new byte[MIB], 0, MIB);
+    assertThat(socket.outbound.isFull()).isTrue();
+
+    socket.outbound.flush();
+    assertThat(socket.peerReads(MIB).outbound.isFull()).isFalse();
+  }
 }
