@@ -10,10 +10,13 @@ import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.Tags;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -59,6 +62,7 @@ final class ClientSession implements ConnectionListener {
   private final Dialer dialer;
   private final RelayFallback relayFallback;
   private final Backoff backoff;
+  private final Map<SocketAddress, Integer> handshakeTimeouts = new HashMap<>();
   private final Publisher publisher;
   private final ConsumerRegistry consumers = new ConsumerRegistry();
   private final Requests requests;
@@ -72,7 +76,6 @@ final class ClientSession implements ConnectionListener {
   private boolean up;
   private boolean everUp;
   private boolean closing;
-  private int handshakeTimeouts;
   private long upSinceNanos;
   private long downSinceNanos;
   private Runnable cancelHandshakeTimer = () -> {};
@@ -246,7 +249,7 @@ final class ClientSession implements ConnectionListener {
             dialer,
             dialer.hasOthers() ? config.withOtherHosts() : single);
     connection = fresh;
-    limitHandshake(fresh, maxNanos);
+    limitHandshake(fresh, channel.remoteAddress(), maxNanos);
     fresh.open();
     relayFallback.reached(dialer.host());
     if (relayFallback.isActive()) {
@@ -270,16 +273,17 @@ final class ClientSession implements ConnectionListener {
 
   /**
    * With several hosts, one that does not answer HELLO is left after three seconds, because it may
-   * be frozen. It may also be a busy leader, so each timeout makes the next attempt wait longer. A
-   * host that has answered gets more time in later rounds.
+   * be frozen. It may also be a busy leader, so each timeout makes the next attempt there wait
+   * longer. A host that has answered gets more time in later rounds.
    */
-  private void limitHandshake(Connection fresh, long maxNanos) {
-    long patienceNanos = Duration.ofSeconds(1 + (2L << Math.min(handshakeTimeouts, 8))).toNanos();
+  private void limitHandshake(Connection fresh, SocketAddress peer, long maxNanos) {
+    int timeouts = handshakeTimeouts.getOrDefault(peer, 0);
+    long patienceNanos = Duration.ofSeconds(1 + (2L << Math.min(timeouts, 8))).toNanos();
     long helloNanos = dialer.hasOthers() ? Math.min(maxNanos, patienceNanos) : maxNanos;
     long extraNanos = Math.min(maxNanos, 3 * dialer.attemptNanos(maxNanos)) - helloNanos;
     Runnable giveUp =
         () -> {
-          handshakeTimeouts++;
+          handshakeTimeouts.put(peer, timeouts + 1);
           fresh.close("timed out waiting for a response to HELLO");
         };
     cancelHandshakeTimer =
@@ -296,7 +300,7 @@ final class ClientSession implements ConnectionListener {
 
   private void restore(Connection fresh, ServerFrame.Welcome welcome) {
     cancelHandshakeTimer.run();
-    handshakeTimeouts = 0;
+    handshakeTimeouts.clear();
     fresh.startHeartbeat();
     up = true;
     everUp = true;

@@ -370,4 +370,24 @@ final class FailoverIT {
       connecting.join().close();
     }
   }
+
+  @Test
+  void leavesEachOfTwoFrozenHostsAfterThreeSeconds() {
+    var timing = new ManualTiming();
+    try (ScriptedPeer first = ScriptedPeer.open();
+        ScriptedPeer second = ScriptedPeer.open();
+        ScriptedPeer leader = ScriptedPeer.open()) {
+      var options =
+          ConnectOptions.to(first.address() + "," + second.address() + "," + leader.address())
+              .withApiKey("secret")
+              .withConnectTimeout(Duration.ofSeconds(8));
+      var connecting =
+          inBackground(
+              () -> RemoteBroker.connect(options, ClientConfig.defaults().withTiming(timing)));
+      staySilent(first.accept(), timing, 3);
+      staySilent(second.accept(), timing, 3);
+      admitSlowly(leader.accept(), timing, Duration.ZERO);
+      connecting.join().close();
+    }
+  }
 }
