@@ -87,6 +87,9 @@ final class FairIoHandler implements IoHandler {
   /** The sockets with a deferred step, oldest first. */
   private final SequencedSet<Socket> deferred = new LinkedHashSet<>();
 
+  /** Whether the task that runs them is queued, which can last for several turns. */
+  private boolean stepsQueued;
+
   private long deferredSteps;
   private long turn;
 
@@ -107,7 +110,8 @@ final class FairIoHandler implements IoHandler {
     if (backlog != deferred.size()) {
       backlog = deferred.size();
     }
-    if (!deferred.isEmpty()) {
+    if (!deferred.isEmpty() && !stepsQueued) {
+      stepsQueued = true;
       // A task keeps the poll from blocking, and counts as the loop's load.
       long beganNanos = clock.nanoTime();
       deferred.getFirst().executor.submit(() -> runDeferred(beganNanos));
@@ -127,6 +131,7 @@ final class FairIoHandler implements IoHandler {
 
   /** Runs deferred steps for a slice, which grows if other sockets have made the turn long. */
   private void runDeferred(long turnBeganNanos) {
+    stepsQueued = false;
     long beganNanos = clock.nanoTime();
     long sliceNanos =
         arrivalsYield() ? 0 : Math.max(SLICE_NANOS, (beganNanos - turnBeganNanos) / 4);

@@ -480,4 +480,22 @@ final class FairIoHandlerTest {
 
     assertThat(executor.nanosUntil(0)).isNegative();
   }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void deferredStepsGetOneSliceBehindALongQueueOfTasks(String transport) throws IOException {
+    listen(transport);
+    deferredCrowd();
+    for (int i = 0; i < 1_000; i++) {
+      loop.execute(() -> clock.advance(1, NANOSECONDS));
+    }
+    for (int i = 0; i < 10; i++) {
+      loop.runNow(1);
+    }
+    assertThat(steps).isZero();
+
+    turn();
+
+    assertThat(steps).isOne();
+  }
 }
