@@ -37,7 +37,7 @@ public final class SubscriberState {
   private final ConsumerState consumer;
   private final Subscription subscription;
   private final ArrivalClock clock;
-  private final boolean keepsMarks;
+  final boolean keepsMarks;
   private final boolean ordered;
   final boolean wantsRetained;
   private final Relay relay = new Relay();

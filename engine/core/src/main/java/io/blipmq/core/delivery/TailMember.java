@@ -74,8 +74,8 @@ final class TailMember extends TailPosition {
   }
 
   private void unpark(ConsumerState consumer) {
-    int count =
-        Math.min(parkedCount(), subscription.services().environment().limit(CURSORS_PER_POLL));
+    int step = subscription.services().environment().limit(CURSORS_PER_POLL);
+    int count = memberships.turn.isLocal() ? parkedCount() : Math.min(parkedCount(), step);
     if (memberships.turn.take(parkedCount(), count)) {
       parked(count).forEach(cursors::require);
       if (parkedCount() > 0) {

@@ -85,6 +85,19 @@ final class TailTurn extends Timeout {
     return !isFree(cursors) && budget.isCrowded();
   }
 
+  /**
+   * Returns whether the subscriber polls on its program's own thread; only those keep no marks. It
+   * must not yield, because a receive without a timeout would then report that nothing waits.
+   */
+  boolean isLocal() {
+    SubscriberState subscriber = subscription.subscriber;
+    return subscriber != null && !subscriber.keepsMarks;
+  }
+
+  private boolean isPaced(int cursors) {
+    return cursors > UNPACED_CURSORS && !isLocal();
+  }
+
   /** Asks for so many further cursors. If it returns false, the members are paused. */
   boolean take(int cursors) {
     return take(cursors, cursors);
@@ -93,7 +106,7 @@ final class TailTurn extends Timeout {
   /** Like {@link #take(int)}, for a caller that makes only some now, and then asks for the rest. */
   boolean take(int cursors, int now) {
     assert subscription.lock.isHeld();
-    if (!isNeeded(cursors) && cursors <= UNPACED_CURSORS) {
+    if (!isNeeded(cursors) && !isPaced(cursors)) {
       pending = state == State.QUEUED ? pending : 0;
       return true;
     }
@@ -211,7 +224,7 @@ final class TailTurn extends Timeout {
   protected void fire() {
     subscription.lock.run(() -> {
       timed = false;
-      if (state == State.QUEUED && pending <= UNPACED_CURSORS && !budget.isCrowded()) {
+      if (state == State.QUEUED && !isPaced(pending) && !budget.isCrowded()) {
         leave(State.RESTING);
       } else if (state == State.QUEUED) {
         begin();

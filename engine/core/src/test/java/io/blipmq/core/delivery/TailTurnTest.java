@@ -3,8 +3,12 @@ package io.blipmq.core.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine.Got;
+import io.blipmq.core.delivery.tail.TailPartition;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.runtime.Timeout;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -325,5 +329,23 @@ final class TailTurnTest extends TailFixture {
     }
 
     assertThat(cursors()).isEqualTo(loses ? 0 : TOPICS);
+  }
+
+  @Test
+  void anEmbeddedReceiveWithoutATimeoutFindsABacklogOverManyTopics() throws InterruptedException {
+    open(true, false);
+    session.close();
+    IntStream.range(0, 2_000).forEach(this::partition);
+    var options = SubscribeOptions.unnamed();
+    try (var consumer = new EmbeddedBroker(engine.broker).subscribe("f/#", options)) {
+      for (int topic = 0; topic < 2_000; topic++) {
+        publish(topic, 1);
+        for (var reader : partition(topic).indexingReaders()) {
+          assertThat(((TailPartition) reader).giveWay(Long.MAX_VALUE)).isTrue();
+        }
+      }
+
+      assertThat(consumer.receive(Duration.ZERO)).isPresent();
+    }
   }
 }
