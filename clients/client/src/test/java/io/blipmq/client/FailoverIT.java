@@ -147,7 +147,11 @@ final class FailoverIT {
                   ConnectOptions.to(a.address()), ClientConfig.defaults().withTiming(timing)));
       for (int round = 1; round <= 3; round++) {
         int soFar = 2 * round;
-        Awaitility.await().until(() -> asked.get() == soFar && timing.pending() == 1);
+        Awaitility.await()
+            .until(() ->
+                asked.get() == soFar
+                    && timing.hasTimerWithin(Duration.ofMillis(250))
+                    && timing.pending() == 1);
         timing.advance(Duration.ofMillis(250));
       }
       Awaitility.await()

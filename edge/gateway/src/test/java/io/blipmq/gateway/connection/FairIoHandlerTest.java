@@ -495,7 +495,6 @@ final class FairIoHandlerTest {
     assertThat(steps).isZero();
 
     turn();
-
     assertThat(steps).isOne();
   }
 }
