@@ -109,6 +109,11 @@ class Lane {
   }
 }
 
+function mayBeStored(error: Error): boolean {
+  if (error instanceof Unavailable) return !wasTurnedAway(error);
+  return error instanceof Refused && error.code >= 500 && error.code !== 501;
+}
+
 export class Publisher {
   readonly #client: Client;
   /** The lanes that have messages, by their topic. */
@@ -118,6 +123,8 @@ export class Publisher {
   /** The number of unfinished messages of each topic that has any. */
   readonly #counts = new Map<string, number>();
   #hasRouteWorked = false;
+  /** Whether the last refusal of the shared route left open if the broker had the messages, which fails those at QoS 0. */
+  #isRouteRisky = false;
   /** Until when each topic uses its own route. */
   #refusedUntil: number;
 
@@ -208,6 +215,11 @@ export class Publisher {
     // A full topic's first message waits in the broker. It goes alone, so that no other can pass it there.
     const isAlone = lane.topic !== undefined && batch.length === 1;
     const own = lane.isFallback || lane.isProbing || isAlone ? batch[0]?.topic : undefined;
+    const doubt = own === undefined && this.#isRouteRisky && (await this.#tryRoute());
+    if (doubt) {
+      lane.queue.unshift(...batch);
+      return this.#failed(lane, [], doubt, true);
+    }
     let errors: (Error | undefined)[];
     try {
       errors = await this.#request(own, batch);
@@ -216,6 +228,7 @@ export class Publisher {
       return this.#failed(lane, batch, error as Error, own === undefined);
     }
     this.#hasRouteWorked ||= own === undefined;
+    this.#isRouteRisky &&= own !== undefined;
     if (lane.isProbing && lane.failures === 0) {
       this.#refusedUntil = performance.now() + REFUSED_ROUTE_MILLIS;
       warn(REFUSED_ROUTE_WARNING);
@@ -237,6 +250,16 @@ export class Publisher {
     return failure;
   }
 
+  /** Sends no message on the route for many topics. Returns the failure if the route is still risky. */
+  async #tryRoute(): Promise<Error | undefined> {
+    try {
+      await this.#request(undefined, []);
+    } catch (error) {
+      if (error instanceof Error && mayBeStored(error) && this.#mayLackRoute(error)) return error;
+    }
+    return undefined;
+  }
+
   /** Returns each line's error. Without a topic, it uses the route for many topics. */
   async #request(own: string | undefined, batch: Entry[]): Promise<(Error | undefined)[]> {
     const lines = batch.map(({ topic, text }) => (own === undefined ? `{"topic":${JSON.stringify(topic)},${text.slice(1)}` : text));
@@ -256,13 +279,13 @@ export class Publisher {
   /** Handles the failure of a whole request, whose batch is back in its lane. */
   #failed(lane: Lane, batch: Entry[], error: Error, isForMany: boolean): Error | undefined {
     const code = error instanceof Refused ? error.code : 0;
-    const mayBeStored = error instanceof Unavailable ? !wasTurnedAway(error) : code >= 500 && code !== 501;
     // QoS 0 has no deduplication.
-    if (mayBeStored) for (const entry of batch) if (entry.atMostOnce) entry.finish(error);
+    if (mayBeStored(error)) for (const entry of batch) if (entry.atMostOnce) entry.finish(error);
     if (batch.length > 1 && (code === 413 || (code === 400 && !isForMany))) {
       // One line may be at fault, and must fail only its own caller.
       lane.window = batch.length >> 1;
     } else if (isForMany && this.#mayLackRoute(error)) {
+      this.#isRouteRisky = mayBeStored(error);
       // The broker may only be down. One message finds that out, while the others keep their order.
       if (error instanceof Unavailable && this.#refusedUntil === 0) lane.isProbing = true;
       else this.#fallBack(lane, true);

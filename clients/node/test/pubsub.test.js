@@ -446,6 +446,17 @@ describe('connect', { concurrency: 4 }, () => {
     assert.deepEqual([shared.join(''), warned], [`1${'0'.repeat(13)}`.repeat(2) + '111', 'publicationOrder']);
   });
 
+  brokerTest('another try of a route that answered 502 risks no message at QoS 0', async ({ broker, topic, run, httpProxy }) => {
+    const [news, shared, statuses] = [await broker.subscribe(topic), [], [502, 502, 502]];
+    const proxy = await httpProxy(({ url }) => shared.push(url === '/api/v1/messages') && shared.at(-1) && statuses.shift());
+    const program = run(`${fiveSecondsPerRequest}
+      const far = connect('${proxy.address}', { publicationOrder: true });
+      const results = await Promise.allSettled(Array.from({ length: 44 }, (_, n) => far.publish(topic, n, { qos: 1 - (n % 2) })));
+      console.log(results.filter(({ reason }) => reason).length + ' failed');`);
+    assert.deepEqual([(await program.expect(/\d+ failed/))[0], shared.at(-1)], ['0 failed', true]);
+    assert.deepEqual(await take(news, 44), range(44));
+  });
+
   brokerTest('a publish waits for the first attempt of a matching subscription', async ({ topic, open, httpProxy }) => {
     for (const group of [undefined, 'g']) {
       const maySubscribe = gate();

@@ -132,6 +132,15 @@ class OrderTest(BrokerTest):
             self.assertEqual([index for index, line in enumerate(lines) if MANY in line], [0, 14, 28, 29, 30])
         self.assertEqual(str(logs.output).count("publication_order"), 1)
 
+    def test_another_try_of_a_route_that_answered_502_risks_no_message_at_qos_0(self):
+        def publish(blip):
+            return asyncio.gather(*(blip.publish(f"{self.name}/a", n, qos=1 - n % 2) for n in range(44)))
+
+        news, statuses = self.subscribe(), iter([502] * 3)
+        _, lines = self.run_slowly(publish, lambda lines: MANY in lines[-1] and next(statuses, 0))
+        self.assertEqual(self.take(news, 44), list(range(44)))
+        self.assertIn(MANY, lines[-1])
+
     def test_a_publish_waits_only_for_a_matching_subscription(self):
         may_subscribe = threading.Event()
 

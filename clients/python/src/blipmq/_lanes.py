@@ -143,6 +143,8 @@ class _Route:
     has_worked: bool = False
     #: Infinite if the program has not asked for it.
     refused_until: float = 0.0
+    #: Whether its last refusal left open if the broker had the messages, which fails those at QoS 0.
+    is_risky: bool = False
 
     def may_be_missing(self, error: Exception) -> bool:
         if isinstance(error, Unavailable):
@@ -238,13 +240,16 @@ class _Lanes:
         # A full topic's first message waits in the broker. It goes alone, so that no other can pass it there.
         is_alone = lane.topic is not None and len(batch) == 1
         own = batch[0].topic if lane.is_fallback or lane.is_probing or is_alone else None
+        if own is None and self._route.is_risky and (doubt := await self._try_route()):
+            lane.put_back(batch)
+            return self._failed(lane, [], doubt, is_for_many=True)
         try:
             errors = await self._request(own, batch)
         except Exception as error:  # noqa: BLE001 - the callers raise it
             lane.put_back(batch)
             return self._failed(lane, batch, error, is_for_many=own is None)
         if own is None:
-            self._route.has_worked = True
+            self._route.has_worked, self._route.is_risky = True, False
         elif lane.is_probing and not lane.failures:
             self._route.refused_until = time.monotonic() + REFUSED_ROUTE_SECONDS
             warn_once(REFUSED_ROUTE_WARNING)
@@ -267,6 +272,15 @@ class _Lanes:
             self._divert(lane)
         return failure
 
+    async def _try_route(self) -> Exception | None:
+        """Sends no message on the route for many topics. Returns the failure if the route is still risky."""
+        try:
+            await self._request(None, [])
+        except Exception as error:  # noqa: BLE001 - the batch's own request meets any other
+            if may_be_stored(error) and self._route.may_be_missing(error):
+                return error
+        return None
+
     async def _request(self, own: str | None, batch: list[_Entry]) -> list[Exception | None]:
         texts = [for_many(entry.topic, entry.text) if own is None else entry.text for entry in batch]
         at_most_once, link = any(entry.at_most_once for entry in batch), self._transport.link
@@ -287,6 +301,7 @@ class _Lanes:
             # One line may be at fault, and must fail only its own caller.
             lane.window = len(batch) // 2
         elif is_for_many and self._route.may_be_missing(error):
+            self._route.is_risky = may_be_stored(error)
             if isinstance(error, Unavailable) and not self._route.refused_until:
                 # The broker may only be down. One message finds that out, while the others keep their order.
                 lane.is_probing = True
