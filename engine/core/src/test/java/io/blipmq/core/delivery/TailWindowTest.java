@@ -94,6 +94,8 @@ final class TailWindowTest extends TailFixture {
     open(true);
     publishToAll();
     session.ackAll(session.poll());
+    // The cursors of other windows fill the room between 3/4 and 13/16 of the limit.
+    tails.budget.countExpected(memory.limitBytes() / 16);
     memory.take(memory.bytesUntilShort() - 32 * 1_300);
     assertThat(tails.budget.canAffordWindows()).isTrue();
     memory.take(1);

@@ -195,9 +195,13 @@ public final class TailBudget {
     expectedBytes.addAndGet(bytes);
   }
 
-  /** Returns whether memory would stay ample if all unsettled deliveries came back. */
+  /**
+   * Returns whether memory is ample, and would stay within 13/16 of the limit if all unsettled
+   * deliveries came back. The rest is for subscribers that have yet to get their first.
+   */
   public boolean canAffordWindows() {
-    return expectedBytes.get() <= services.budget().bytesUntilShort();
+    long room = services.budget().bytesUntilShort();
+    return room >= 0 && expectedBytes.get() <= room + services.budget().limitBytes() / 16;
   }
 
   public boolean areWindowsFull() {
