@@ -320,7 +320,7 @@ public final class SubscriberState {
 
   /** Notes, before the first poll, that the caller withholds a bookmark that lags. */
   public void needCompleteBookmarks() {
-    unmarked = new UnmarkedDeliveries(subscription.dispatcher);
+    unmarked = new UnmarkedDeliveries(subscription);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.core.delivery.Bookmark.Mark;
+import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.ArrivalClock;
 
 /**
@@ -9,19 +10,23 @@ import io.blipmq.core.topic.ArrivalClock;
  *
  * <p>Under steady traffic there may always be such a delivery, so a client that takes only complete
  * bookmarks would never get one. Overtaking therefore pauses now and then, until the journal has
- * confirmed the overtaken messages.
+ * confirmed the overtaken messages. A timer ends the pause if the journal stalls. The next pause
+ * may then be twice as long, so that a disk that is always slow also gets its time.
  */
-final class UnmarkedDeliveries {
+final class UnmarkedDeliveries extends Timeout {
   /** How often the marks may move without catching up. They move only while the journal works. */
   private static final int MAX_MOVES = 256;
 
-  private final Dispatcher dispatcher;
+  private static final long FIRST_PAUSE_NANOS = 50_000_000;
+
+  private final Subscription subscription;
   private Mark last = Mark.START;
   private Mark covered = Mark.START;
   private int moves;
+  private long pauseNanos = FIRST_PAUSE_NANOS;
 
-  UnmarkedDeliveries(Dispatcher dispatcher) {
-    this.dispatcher = dispatcher;
+  UnmarkedDeliveries(Subscription subscription) {
+    this.subscription = subscription;
   }
 
   void add(Mark delivery) {
@@ -37,16 +42,29 @@ final class UnmarkedDeliveries {
     if (!anyAfter(now)) {
       endPause();
       moves = 0;
+      pauseNanos = FIRST_PAUSE_NANOS;
     } else if (now.isAfter(covered) && ++moves == MAX_MOVES) {
       overtakeThrough(last.number());
+      subscription.services().timers().schedule(this, subscription.services().nanos() + pauseNanos);
     }
     covered = now;
+  }
+
+  @Override
+  protected void fire() {
+    subscription.lock.run(() -> {
+      if (moves >= MAX_MOVES) {
+        pauseNanos *= 2;
+        endPause();
+      }
+    });
   }
 
   /** Lets messages overtake again, if that is paused. */
   void endPause() {
     if (moves >= MAX_MOVES) {
       moves = 0;
+      subscription.services().timers().cancel(this);
       overtakeThrough(ArrivalClock.NONE);
     }
   }
@@ -58,10 +76,10 @@ final class UnmarkedDeliveries {
   }
 
   private void overtakeThrough(long number) {
-    ArrivalMerge merge = dispatcher.merge();
+    ArrivalMerge merge = subscription.dispatcher.merge();
     if (merge != null) {
       merge.overtakesThrough = number;
-      dispatcher.checkTails();
+      subscription.dispatcher.checkTails();
     }
   }
 }

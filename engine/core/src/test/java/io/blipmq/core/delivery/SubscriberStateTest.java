@@ -234,6 +234,39 @@ final class SubscriberStateTest implements DeliverySink {
   @ValueSource(booleans = {false, true})
   void overtakingPausesIfItKeepsTheBookmarkFromCatchingUp(boolean stalls) {
     subscribeToMixedTopics();
+    overtakeUntilPaused();
+
+    if (stalls) {
+      state.advance();
+    } else {
+      engine.log.answer();
+      reader.signals = 0;
+      assertThat(state.poll(this, _ -> {}, 9, false)).isEqualTo(2);
+    }
+
+    assertThat(state.bookmarkLags()).isEqualTo(stalls);
+    assertThat(reader.signals).isOne();
+    assertThat(poll(9)).containsExactly("6");
+  }
+
+  @Test
+  void aPauseEndsSoonIfTheJournalStallsAndTheNextOneIsLonger() {
+    subscribeToMixedTopics();
+    for (int millis : new int[] {50, 100}) {
+      overtakeUntilPaused();
+      engine.time.advance(Duration.ofMillis(millis - 1));
+      engine.broker.runTimers();
+      assertThat(poll(9)).isEmpty();
+
+      engine.time.advance(Duration.ofMillis(2));
+      engine.broker.runTimers();
+      assertThat(reader.signals).isOne();
+      assertThat(poll(9)).containsExactly("6");
+      assertThat(state.bookmarkLags()).isTrue();
+    }
+  }
+
+  private void overtakeUntilPaused() {
     for (int i = 0; i < 256; i++) {
       engine.settle();
       engine.send("o/a", Message.of("1"));
@@ -247,18 +280,6 @@ final class SubscriberStateTest implements DeliverySink {
     engine.send("o/a", qos0("5"));
     engine.send("o/b", qos0("6"));
     assertThat(poll(9)).isEmpty();
-
-    if (stalls) {
-      state.advance();
-    } else {
-      engine.log.answer();
-      reader.signals = 0;
-      assertThat(state.poll(this, _ -> {}, 9, false)).isEqualTo(2);
-    }
-
-    assertThat(state.bookmarkLags()).isEqualTo(stalls);
-    assertThat(reader.signals).isOne();
-    assertThat(poll(9)).containsExactly("6");
   }
 
   private void subscribeToMixedTopics() {
