@@ -6,12 +6,18 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Message;
+import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
+import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.WhenFull;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a clean stop leaves in a real journal. */
 final class CleanStopTest {
@@ -22,17 +28,36 @@ final class CleanStopTest {
     Message brief = Message.builder("brief").qos(QoS.AT_MOST_ONCE).build();
     try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
       blip.publish("t", "stored");
-      blip.subscribe("t", SubscribeOptions.group("g")).close(); // X
     }
     for (int run = 1; run <= 3; run++) {
       try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(folder));
           Consumer all =
               blip.subscribe("t", SubscribeOptions.unnamed().from(StartPosition.earliest()))) {
-        System.out.println("DBG " + blip.admin().describe("t")); // X
         blip.publish("t", brief);
         assertThat(all.receive().text()).isEqualTo("stored");
         assertThat(all.receive().offset()).isEqualTo(run);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lostQos0MessagesDoNotFillAQueue(boolean byRetention) throws InterruptedException {
+    TopicOptions options =
+        byRetention
+            ? TopicOptions.defaults().withRetention(Retention.ofMessages(1), WhenFull.FAIL)
+            : TopicOptions.defaults().withCapacity(1).withOverflow(OverflowPolicy.FAIL);
+    Message brief = Message.builder("brief").qos(QoS.AT_MOST_ONCE).build();
+    try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
+      blip.topics().create("t", options);
+      blip.subscribe("t", SubscribeOptions.group("g")).close();
+      blip.publish("t", brief);
+      blip.publish("other", brief);
+    }
+    try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
+      blip.publish("t", "next");
+      assertThat(blip.subscribe("t", SubscribeOptions.group("g")).receive().text())
+          .isEqualTo("next");
     }
   }
 }

@@ -688,18 +688,24 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Returns whether the next run would use the offsets of QoS 0 messages again. A cluster's leader
-   * and a failing journal do not delay their stop for that.
+   * Returns whether a checkpoint should keep the next run from using the offsets of QoS 0 messages
+   * again. A cluster's leader and a failing journal do not delay their stop for that. In a
+   * partition that limits publishers, the recorded offsets would take the room of messages.
    */
-  private boolean wouldReuseOffsets() {
-    return services
-            .log()
-            .filter(log -> log.durability() != Durability.REPLICATED && log.health().healthy())
-            .isPresent()
-        && topics.all().stream()
+  private boolean shouldRecordOffsets() {
+    if (services
+        .log()
+        .filter(log -> log.durability() != Durability.REPLICATED && log.health().healthy())
+        .isEmpty()) {
+      return false;
+    }
+    var unlogged =
+        topics.all().stream()
             .filter(topic -> !topic.name().startsWith("$"))
             .flatMap(topic -> topic.partitions().stream())
-            .anyMatch(partition -> partition.recovery().endsWithUnloggedOffset());
+            .filter(partition -> partition.recovery().endsWithUnloggedOffset())
+            .toList();
+    return !unlogged.isEmpty() && unlogged.stream().noneMatch(one -> one.limitsPublishers());
   }
 
   /** Writes a checkpoint, so that the next startup has little to replay, and reuses no offset. */
@@ -707,7 +713,7 @@ public final class Broker implements AutoCloseable {
     boolean worthIt =
         jumps.takeCheckpointRequest()
             || logStats().sinceCheckpointBytes() >= WORTH_A_CHECKPOINT
-            || wouldReuseOffsets();
+            || shouldRecordOffsets();
     if (services.environment().manual() || !worthIt || !maintenance.mayWrite()) {
       return;
     }

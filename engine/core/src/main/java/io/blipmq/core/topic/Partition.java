@@ -874,6 +874,11 @@ public final class Partition {
     return services.journaled() ? backpressure.heldInMemoryFrom(visible, services) : visible;
   }
 
+  /** Returns whether the topic or a reader limits publishers, or ever did. */
+  public boolean limitsPublishers() {
+    return locked(backpressure::isLimited);
+  }
+
   /** See {@link Backpressure#awaitsQos0}. Requires the lock. */
   boolean awaitsQos0(Chunk chunk, long position) {
     return backpressure.awaitsQos0(chunk, position, services.nanos());
