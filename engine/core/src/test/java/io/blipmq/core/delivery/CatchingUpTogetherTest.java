@@ -33,7 +33,7 @@ final class CatchingUpTogetherTest extends BacklogFixture {
   }
 
   @ParameterizedTest(name = "{0} sessions")
-  @CsvSource({"8, 1.2", "30, 3"})
+  @CsvSource({"8, 0.25", "30, 0.35"})
   @Tag("slow")
   void mergesDoNotReadTheSameMessagesAgainAndAgain(int count, double maxReadsEach) {
     engine = Engine.on(small(), new MemoryLog());
@@ -58,7 +58,9 @@ final class CatchingUpTogetherTest extends BacklogFixture {
       engine.advance(STEP);
     }
     assertThat(next).containsOnly(messages);
-    assertThat((double) log().messagesRead() / count / messages).isBetween(0.5, maxReadsEach);
+    // The sessions share their reads, so each message is read at least once for all of them.
+    assertThat((double) log().messagesRead() / count / messages)
+        .isBetween(1.0 / count, maxReadsEach);
   }
 
   @ParameterizedTest(name = "{0} topics each")
