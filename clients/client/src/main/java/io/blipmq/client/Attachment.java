@@ -35,6 +35,7 @@ final class Attachment {
   private static final Logger LOG = Logger.of(Attachment.class);
   private static final long REPORT_NANOS = 10_000_000;
   private static final long HEARTBEAT_NANOS = 1_000_000_000;
+  private static final Duration RETRY = Duration.ofSeconds(1);
 
   private final String pattern;
   private final SubscribeOptions options;
@@ -78,6 +79,9 @@ final class Attachment {
 
   private boolean attached;
   private boolean ended;
+
+  /** How often in a row a full broker has refused to renew the subscription. */
+  private long refusals;
 
   Attachment(
       String pattern,
@@ -148,15 +152,38 @@ final class Attachment {
           @Override
           public void failed(BlipException reason) {
             if (!CarriedDeliveries.endsConnection(reason)) {
-              end(reason);
+              refused(to, reason);
             }
           }
         });
   }
 
+  /** A consumer that has begun outlasts a full broker for as long as it would an outage. */
+  private void refused(Connection to, BlipException reason) {
+    boolean passing = reason instanceof BlipException.QueueFull && ready.isDone() && !ended;
+    if (!passing || RETRY.multipliedBy(refusals).compareTo(session.reconnectLimit()) >= 0) {
+      end(reason);
+      return;
+    }
+    if (refusals++ == 0) {
+      LOG.warn(
+          "event=resubscribe_refused topic={} trying again each second: {}",
+          pattern,
+          reason.getMessage());
+    }
+    cancelTimer =
+        session.after(
+            RETRY.toNanos(),
+            () -> {
+              attach(to);
+              to.flush();
+            });
+  }
+
   private void attached(
       Connection to, ServerFrame.Subscribed answer, List<ClientFrame.Running> claimed) {
     number = answer.subscription();
+    refusals = 0;
     attached = true;
     if (ended) {
       to.ask(new ClientFrame.Unsubscribe(number), ReplyHandler.NOBODY);

@@ -171,6 +171,10 @@ final class ClientSession implements ConnectionListener {
     return config.request();
   }
 
+  Duration reconnectLimit() {
+    return options.reconnectLimit();
+  }
+
   /** Calls an operation by name, and waits for its rows. Any thread but the event loop. */
   List<Tags> call(String operation, Tags arguments) {
     List<Tags> rows = new ArrayList<>();

@@ -1,0 +1,115 @@
+package io.blipmq.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blipmq.api.BlipException;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.ServerFrame;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A consumer returns to a broker that has no memory for its subscription. */
+final class ResubscribeIT {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  private final ManualTiming timing = new ManualTiming();
+  private final ScriptedPeer broker = ScriptedPeer.open();
+  private BlipMQ client;
+  private PeerConnection peer;
+
+  @BeforeEach
+  void connect() {
+    var connected =
+        broker.connect(
+            broker.options().withReconnectLimit(Duration.ofSeconds(2)),
+            ClientConfig.defaults().withTiming(timing));
+    client = connected.client();
+    peer = connected.peer();
+  }
+
+  @AfterEach
+  void close() {
+    peer.close();
+    broker.close();
+    client.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void continuesOnceTheBrokerHasRoom(boolean group) throws InterruptedException {
+    Consumer consumer = returning(group ? SubscribeOptions.group("g") : SubscribeOptions.unnamed());
+    ClientFrame.Subscribe refused = refuse();
+    awaitRetry();
+
+    assertThat(peer.subscribed(2, "t")).usingRecursiveComparison().isEqualTo(refused);
+    peer.deliver(2, 0, "a");
+    assertThat(consumer.receive().text()).isEqualTo("a");
+  }
+
+  @Test
+  void endsAtTheReconnectLimit() {
+    Consumer consumer = returning(SubscribeOptions.unnamed());
+    refuse();
+    awaitRetry();
+    refuse();
+    awaitRetry();
+    refuse();
+
+    assertThatThrownBy(consumer::receive).isInstanceOf(BlipException.QueueFull.class);
+  }
+
+  @Test
+  void aClosedConsumerDoesNotTryAgain() {
+    Consumer consumer = returning(SubscribeOptions.unnamed());
+    refuse();
+    Awaitility.await().until(() -> timing.hasTimerIn(SECOND));
+
+    consumer.close();
+
+    Awaitility.await().until(() -> !timing.hasTimerIn(SECOND));
+  }
+
+  @Test
+  void aFirstSubscriptionFailsAtOnce() {
+    var refusing = CompletableFuture.runAsync(this::refuse, Thread::startVirtualThread);
+
+    assertThatThrownBy(() -> client.subscribe("t", SubscribeOptions.unnamed()))
+        .isInstanceOf(BlipException.QueueFull.class);
+    refusing.join();
+  }
+
+  private Consumer returning(SubscribeOptions options) {
+    var accepting =
+        CompletableFuture.runAsync(() -> peer.subscribed(1, "t"), Thread::startVirtualThread);
+    Consumer consumer = client.subscribe("t", options);
+    accepting.join();
+    peer.close();
+    Duration backoff = ClientConfig.defaults().firstBackoff();
+    Awaitility.await().until(() -> timing.hasTimerWithin(backoff));
+    timing.advance(backoff);
+    peer = broker.acceptAndWelcome();
+    return consumer;
+  }
+
+  private ClientFrame.Subscribe refuse() {
+    ClientFrame.Subscribe request = peer.expect(ClientFrame.Subscribe.class);
+    peer.answer(new ServerFrame.Nack(ErrorCode.QUEUE_FULL.number(), "no memory"));
+    return request;
+  }
+
+  private void awaitRetry() {
+    Awaitility.await().until(() -> timing.hasTimerIn(SECOND));
+    timing.advance(SECOND);
+  }
+}
