@@ -210,6 +210,10 @@ final class DeliveryAdmission {
     }
     Refusal found = subscription.suspects.isEmpty() ? Refusal.EMPTY : Refusal.SUSPECT;
     for (TailMember member : subscription.members()) {
+      if (member.memberships.turn.isWaiting()) {
+        // Its cursors wait too, because messages keep their order.
+        return Refusal.TURN;
+      }
       TailEntry next = member.peek();
       if (member.memberships.turn.isPaused()) {
         found = Refusal.MEMORY;

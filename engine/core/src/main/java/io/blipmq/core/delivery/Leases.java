@@ -244,7 +244,7 @@ public final class Leases {
         switch (subscription.admission.ofMessages()) {
           case null -> Stall.READY;
           case JOURNAL -> Stall.JOURNAL;
-          case MEMORY -> Stall.MEMORY;
+          case MEMORY, TURN -> Stall.MEMORY;
           case PAUSED,
               RUNNING_LIMIT,
               RATE_LIMIT,

@@ -12,6 +12,8 @@ public enum Refusal {
   RUNNING_LIMIT,
   /** The group's rate limit allows no delivery yet. */
   RATE_LIMIT,
+  /** The subscriber waits for its turn to catch up on many topics. */
+  TURN,
   /** The next message is being read from the journal, or will be once a consumer is attached. */
   JOURNAL,
   /** The group's unsettled messages fill its share of the memory limit. */

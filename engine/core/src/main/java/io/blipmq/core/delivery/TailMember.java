@@ -108,7 +108,7 @@ final class TailMember extends TailPosition {
       return Step.FILTERED;
     }
     if (settles && window.isFull()) {
-      memberships.turn.pause();
+      memberships.turn.pause(Refusal.MEMORY);
       return Step.STOP;
     }
     DeliverySource named = cursors.named(source);

@@ -4,6 +4,7 @@ import io.blipmq.core.delivery.tail.TailBudget;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.runtime.Timeout;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A subscription's permission to make many cursors. Turns ration memory while the tails are
@@ -65,7 +66,7 @@ final class TailTurn extends Timeout {
   private boolean slow;
 
   // These hold in any state, because a full window also pauses the members.
-  private boolean paused;
+  private @Nullable Refusal pausedFor;
   private boolean timed;
 
   TailTurn(Subscription subscription, TailMemberships memberships) {
@@ -121,7 +122,7 @@ final class TailTurn extends Timeout {
       state = cursors <= pending || budget.mayGrow(lent * weight) ? State.RUNNING : State.OUTGROWN;
     }
     if (state != State.RUNNING) {
-      pause();
+      pause(Refusal.TURN);
       return false;
     }
     lend(Math.max(0, cursors - pending));
@@ -190,19 +191,23 @@ final class TailTurn extends Timeout {
     budget.withdraw(this);
   }
 
-  /** Keeps the members from delivering for a moment, because they lack memory. */
-  void pause() {
-    paused = true;
+  /** Keeps the members from delivering for a moment, because they lack memory or a turn. */
+  void pause(Refusal reason) {
+    pausedFor = reason;
     schedule();
   }
 
   boolean isPaused() {
-    return paused;
+    return pausedFor != null;
+  }
+
+  boolean isWaiting() {
+    return pausedFor == Refusal.TURN;
   }
 
   /** Lets the members try again. */
   void resume() {
-    paused = false;
+    pausedFor = null;
     subscription.dispatcher.checkTails();
     SubscriberState subscriber = subscription.subscriber;
     if (subscriber != null) {
@@ -229,7 +234,7 @@ final class TailTurn extends Timeout {
       } else if (state == State.QUEUED) {
         begin();
       }
-      if (paused && state != State.QUEUED) {
+      if (isPaused() && state != State.QUEUED) {
         resume();
       }
       if (state != State.IDLE && state != State.QUEUED) {
@@ -284,7 +289,7 @@ final class TailTurn extends Timeout {
   }
 
   private void park() {
-    pause();
+    pause(Refusal.TURN);
     memberships.parkCursors();
     leave(State.IDLE);
   }

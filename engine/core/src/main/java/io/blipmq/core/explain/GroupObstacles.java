@@ -89,6 +89,13 @@ record GroupObstacles(Subscription subscription, Progress progress) {
                       subscription.ownSettings().rateLimit().orElse(0),
                       Units.text(subscription.ownSettings().ratePeriod())),
               "Raise rate_limit if jobs may start more often.");
+      case TURN ->
+          finding(
+              "group-waiting-for-turn",
+              Severity.INFO,
+              "is waiting for its turn to catch up",
+              "Subscribers that are behind in many topics catch up a few at a time.",
+              "");
       case MEMORY ->
           finding(
               "group-out-of-memory",

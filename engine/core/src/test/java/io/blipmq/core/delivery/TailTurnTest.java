@@ -7,6 +7,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.embedded.EmbeddedBroker;
+import io.blipmq.core.explain.Finding;
 import io.blipmq.core.runtime.Timeout;
 import java.time.Duration;
 import java.util.List;
@@ -146,6 +147,42 @@ final class TailTurnTest extends TailFixture {
 
     assertThat(session.poll()).as("the granted cursors remain its own").hasSize(TOPICS);
     assertReserved(3 * ALLOWANCE - 1 + TOPICS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, false", "false, false", "false, true"})
+  void waitingForATurnIsExplainedWithoutAWarning(boolean crowded, boolean hasReadyCursor) {
+    open(crowded);
+    IntStream.range(0, 300).forEach(topic -> publish(topic, 1));
+    IntStream.range(0, 300).forEach(this::park);
+    if (hasReadyCursor) {
+      subscription.lock.run(() -> member.cursors.require(source(0)));
+    }
+    tails.budget.lend(ALLOWANCE);
+    assertThat(session.poll()).isEmpty();
+    pass(120_000);
+
+    assertThat(explained()).contains("group-waiting-for-turn");
+    assertThat(engine.broker.explainer().broker().findings()).isEmpty();
+
+    tails.budget.lend(-ALLOWANCE);
+    pass(1);
+    assertThat(explained()).contains("group-moving");
+  }
+
+  @Test
+  void aFullWindowIsExplainedByMemory() {
+    open(true);
+    publishToAll();
+    tails.budget.countWindows(LIMIT);
+    memory.take(memory.shortFromBytes());
+    assertThat(session.poll()).hasSize(TailWindow.MIN_SIZE);
+
+    assertThat(explained()).contains("group-out-of-memory");
+  }
+
+  private List<String> explained() {
+    return engine.broker.explainer().topic("f/1").findings().stream().map(Finding::code).toList();
   }
 
   @Test
