@@ -87,13 +87,25 @@ public final class ChannelExecutor implements Executor {
 
   /**
    * Runs the expensive first step of a handshake when the event loop has time for it, or never if
-   * the connection closes first. Call it at most once, on the event loop.
+   * the connection closes first. Call it on the event loop, while no other step waits.
    */
   public void defer(Runnable step) {
     if (socket == null) {
       execute(step);
     } else {
       socket.defer(step);
+    }
+  }
+
+  /**
+   * Like {@link #defer}, but runs the step at once unless the connection has had to wait for its
+   * first answer, as those of a crowd do.
+   */
+  public void deferInCrowd(Runnable step) {
+    if (delayNanos() < FairIoHandler.SLICE_NANOS) {
+      step.run();
+    } else {
+      defer(step);
     }
   }
 

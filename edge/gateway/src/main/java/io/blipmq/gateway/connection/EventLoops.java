@@ -91,6 +91,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
 
     private long tasksBeganNanos;
     private long tasksLimitNanos = TASKS_NANOS;
+    private boolean tasksCutOff;
 
     private Loop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers) {
       super(
@@ -121,6 +122,8 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       if (now - sinceNanos >= group().balance.windowNanos()) {
         measure(now, now - sinceNanos);
       }
+      ((FairIoHandler) ioHandler()).afterLongTasks = tasksCutOff;
+      tasksCutOff = false;
       inTasks = false;
       tasksLimitNanos = TASKS_NANOS;
       return super.runIo();
@@ -135,7 +138,8 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       long now = System.nanoTime();
       tasksBeganNanos = inTasks ? tasksBeganNanos : now;
       inTasks = true;
-      return now - tasksBeganNanos < tasksLimitNanos ? super.pollTask() : null;
+      tasksCutOff = now - tasksBeganNanos >= tasksLimitNanos;
+      return tasksCutOff ? null : super.pollTask();
     }
 
     @Override

@@ -78,6 +78,9 @@ final class FairIoHandler implements IoHandler {
   /** The number of deferred steps at the start of the last turn. Any thread may read it. */
   volatile int backlog;
 
+  /** Whether tasks have used up their time in the last turn. New connections then get as much. */
+  boolean afterLongTasks;
+
   private final IoHandler transport;
   private final Ticker clock;
   private final Lane joining = new Lane();
@@ -219,8 +222,9 @@ final class FairIoHandler implements IoHandler {
       roundBeganNanos = behind ? roundBeganNanos : nowNanos;
       // Begun handshakes never get a smaller slice than arrivals.
       long ageNanos = this == joining ? Math.max(ageNanos(), arriving.ageNanos()) : ageNanos();
+      long sliceNanos = afterLongTasks && this != quiet ? EventLoops.TASKS_NANOS : SLICE_NANOS;
       unfinished =
-          spentNanos >= SLICE_NANOS + ageNanos / GROWTH_DIVISOR
+          spentNanos >= sliceNanos + ageNanos / GROWTH_DIVISOR
               || (this == arriving && arrivalsYield());
       return !unfinished;
     }

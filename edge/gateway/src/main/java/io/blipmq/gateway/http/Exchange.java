@@ -139,6 +139,20 @@ public final class Exchange {
     return connection.executor().schedule(what, millis, TimeUnit.MILLISECONDS);
   }
 
+  /**
+   * Continues with expensive work on the event loop, unless the peer has gone. In a crowd of new
+   * connections, those with cheap requests go first.
+   */
+  public void deferInCrowd(Endpoint rest) {
+    connection
+        .executor()
+        .deferInCrowd(() -> {
+          if (!over) {
+            HttpConnection.handle(rest, this);
+          }
+        });
+  }
+
   /** Posts a notification to the event loop, unless it is already queued. Any thread. */
   public void post(Mailbox.Letter letter) {
     connection.mailbox().postOnce(letter);

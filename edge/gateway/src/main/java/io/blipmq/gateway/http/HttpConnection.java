@@ -222,7 +222,7 @@ final class HttpConnection extends Connection {
                 admitted.request(request, body.take()),
                 services().access(admitted.principal()));
         exchange = current;
-        handle(admitted.route(), current);
+        handle(admitted.route().endpoint(), current);
       }
     }
   }
@@ -238,9 +238,9 @@ final class HttpConnection extends Connection {
     return bare;
   }
 
-  private static void handle(Routes.Route route, Exchange exchange) {
+  static void handle(Endpoint endpoint, Exchange exchange) {
     try {
-      route.endpoint().handle(exchange);
+      endpoint.handle(exchange);
     } catch (BlipException e) {
       exchange.refuse(e);
     } catch (RuntimeException e) {

@@ -3,6 +3,7 @@ package io.blipmq.core.delivery;
 import io.blipmq.core.delivery.tail.TailBudget;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.runtime.Timeout;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,9 @@ final class TailTurn extends Timeout {
 
   /** With its reader and its page, a cursor in the journal takes this many times the memory. */
   private static final int JOURNAL_WEIGHT = 6;
+
+  /** The weight is judged by a sample of this many partitions, because each takes a lock. */
+  private static final int MAX_WEIGHED = 256;
 
   private enum State {
     IDLE,
@@ -134,9 +138,12 @@ final class TailTurn extends Timeout {
     long parked = 0;
     long inJournal = 0;
     for (TailMember member : memberships.members) {
-      for (TailPartition source : member.parked()) {
-        parked++;
-        inJournal += member.position(source) < source.partition().firstInMemory() ? 1 : 0;
+      List<TailPartition> sources = member.parked();
+      int step = Math.ceilDiv(sources.size(), MAX_WEIGHED);
+      for (int i = 0; i < sources.size(); i += step) {
+        TailPartition source = sources.get(i);
+        parked += step;
+        inJournal += member.position(source) < source.partition().firstInMemory() ? step : 0;
       }
     }
     return subscription.services().journaled() && 2 * inJournal > parked ? JOURNAL_WEIGHT : 1;

@@ -56,6 +56,9 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   private Ids ids = Ids.NONE;
   private boolean sending;
 
+  /** Whether the last part came from the journal. That is expensive, so the stream then yields. */
+  private boolean catchingUp;
+
   /** Returned to the consumer before it has less than a poll's worth left. */
   private int usedCredit;
 
@@ -73,11 +76,17 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   }
 
   static void begin(Exchange exchange, EventRequest request, EventCache cache, Duration heartbeat) {
-    exchange.services().refuseIfGoingDown();
-    new EventStream(exchange, request, cache, heartbeat.toMillis()).run();
+    var stream = new EventStream(exchange, request, cache, heartbeat.toMillis());
+    if (request.bookmark().isPresent()) {
+      // A resume visits each topic.
+      exchange.deferInCrowd(ignored -> stream.run());
+    } else {
+      stream.run();
+    }
   }
 
   private void run() {
+    exchange.services().refuseIfGoingDown();
     subscriber =
         Api.broker(exchange)
             .follow(
@@ -204,7 +213,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     try {
       int parts = 0;
       while (!exchange.over() && exchange.writable() && sendPart()) {
-        if (++parts == MAX_PARTS) {
+        if (++parts == MAX_PARTS || catchingUp) {
           exchange.post(this);
           return;
         }
@@ -222,6 +231,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
 
   /** Sends the available events; false if the engine signals when there are more. */
   private boolean sendPart() {
+    catchingUp = false;
     int taken = subscriber().poll(this, POLL_MESSAGES);
     boolean more = taken == POLL_MESSAGES || part.size() >= PART_BYTES;
     usedCredit += taken;
@@ -242,6 +252,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     if (part.size() >= PART_BYTES) {
       return false;
     }
+    catchingUp |= !cursor.readsFromMemory();
     if (ids == Ids.OFFSETS && cursor.brokerTopic().partitions().size() > 1) {
       ids = otherIds();
       if (ids == Ids.NONE) {
