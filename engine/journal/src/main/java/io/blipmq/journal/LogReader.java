@@ -133,7 +133,11 @@ final class LogReader {
     long end = Math.min(IndexDescriptor.blockEnd(position), reading.size());
     long next = from;
     long at = position;
-    while (at < end && !read.page().isFull() && !beyond && next < to) {
+    while (at < end && !read.page().isFull() && !beyond && next < request.to()) {
+      // Records that were read anyway are checked too, so that their damage is reported early.
+      if (next >= to && !reading.holdsRecord(at)) {
+        break;
+      }
       int bytes = reading.record(at, 1, Long.MAX_VALUE);
       if (bytes == 0) {
         Optional<SegmentAudit.Hole> hole = indexes.holeAt(segmentId, at);

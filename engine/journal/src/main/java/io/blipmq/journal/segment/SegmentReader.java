@@ -67,6 +67,14 @@ public final class SegmentReader {
     return view.limit(start + length).position(start);
   }
 
+  /** Returns whether {@link #record} can check a position without reading from the file. */
+  public boolean holdsRecord(long position) {
+    long payloadBytes = base + window.limit() - position - RecordDescriptor.HEADER_BYTES;
+    return position >= base
+        && payloadBytes >= 0
+        && window.getInt((int) (position - base) + RecordDescriptor.LENGTH_OFFSET) <= payloadBytes;
+  }
+
   private void refill(long position, int length) throws IOException {
     long skipped = position - base - window.limit();
     boolean onward =
