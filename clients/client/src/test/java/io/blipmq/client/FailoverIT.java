@@ -370,7 +370,8 @@ final class FailoverIT {
         passBackoff(refuse(leader.accept(), "no node leads"), timing);
       }
       staySilent(frozen.accept(), timing, 3);
-      admitSlowly(leader.accept(), timing, Duration.ofSeconds(4));
+      // The leader answers within its own three seconds, and gets more time for the key.
+      admitSlowly(leader.accept(), timing, Duration.ofSeconds(2));
       connecting.join().close();
     }
   }
