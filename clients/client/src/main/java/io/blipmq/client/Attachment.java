@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Gap;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.spi.Logger;
@@ -76,6 +77,9 @@ final class Attachment {
 
   /** Whether new deliveries wait in the inbox until the current read from the socket ends. */
   private boolean heldForRead;
+
+  /** Whether a revocation since the last delivery has left a hole among the prefetched ones. */
+  private boolean holeInInbox;
 
   private boolean attached;
   private boolean ended;
@@ -214,6 +218,11 @@ final class Attachment {
       CursorState gone = unacked.cursorGone(cursor.cursor());
       if (resumption != null && gone != null) {
         resumption.gone(gone);
+        if (holeInInbox) {
+          // The broker's own notice follows the prefetched messages, which are later than the loss.
+          inbox.bufferGapFirst(Gap.possible("topic " + gone.topic() + " was deleted"));
+          inbox.signal();
+        }
       }
     } else {
       unacked.cursor(new CursorState(cursor.cursor(), cursor.topic(), cursor.partition()));
@@ -234,6 +243,7 @@ final class Attachment {
     if (creditLeft < 0) {
       return false;
     }
+    holeInInbox = false;
     unacked.delivered(cursorState, deliveries);
     for (Delivery one : deliveries) {
       bytes.arrived(one.size());
@@ -246,11 +256,9 @@ final class Attachment {
       prefetch.arrived(deliveries.size(), session.nanoTime());
       inbox.brokerCredit(creditLeft);
     }
-    if (!heldForRead && concurrency > 0 && options.isForJobs()) {
+    if (concurrency > 0 && options.isForJobs()) {
       // After a pause of this process, the same read can bring a job and its revocation.
-      heldForRead = true;
-      inbox.hold();
-      consumers.afterRead(this::readComplete);
+      holdForRead();
     }
     if (resumption == null) {
       inbox.add(deliveries);
@@ -275,6 +283,14 @@ final class Attachment {
       renewSpentCredit();
     }
     return true;
+  }
+
+  private void holdForRead() {
+    if (!heldForRead) {
+      heldForRead = true;
+      inbox.hold();
+      consumers.afterRead(this::readComplete);
+    }
   }
 
   private void readComplete() {
@@ -423,7 +439,11 @@ final class Attachment {
       }
       ranges.add(new Inbox.RevokedRange(cursorState, range.from(), range.to()));
     }
-    inbox.revoked(ranges);
+    if (resumption != null) {
+      // The next frame may say that the topic was deleted.
+      holdForRead();
+    }
+    holeInInbox |= inbox.revoked(ranges);
     ranges.forEach(range -> unacked.revoked(range.cursor(), range.from(), range.to()));
     flush();
     return true;

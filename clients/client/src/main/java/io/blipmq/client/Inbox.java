@@ -482,8 +482,10 @@ final class Inbox extends ReceiveQueue {
   /**
    * Discards revoked deliveries from the buffer. This is atomic, or a receiver could take a message
    * whose predecessor with the same key has already been revoked.
+   *
+   * @return whether a delivery remains that came after a discarded one
    */
-  void revoked(List<RevokedRange> ranges) {
+  boolean revoked(List<RevokedRange> ranges) {
     Map<Partition, TreeMap<Long, Long>> ends = new HashMap<>();
     for (RevokedRange range : ranges) {
       ends.computeIfAbsent(
@@ -493,13 +495,21 @@ final class Inbox extends ReceiveQueue {
     }
     lock.lock();
     try {
-      buffer.removeIf(delivery -> {
-        TreeMap<Long, Long> some = ends.get(new Partition(delivery.topic(), delivery.partition()));
-        Map.Entry<Long, Long> range = some == null ? null : some.floorEntry(delivery.offset());
-        return range != null
-            && delivery.offset() <= range.getValue()
-            && delivery.message().qos() == QoS.AT_LEAST_ONCE;
-      });
+      Predicate<Delivery> isRevoked =
+          delivery -> {
+            TreeMap<Long, Long> some =
+                ends.get(new Partition(delivery.topic(), delivery.partition()));
+            Map.Entry<Long, Long> range = some == null ? null : some.floorEntry(delivery.offset());
+            return range != null
+                && delivery.offset() <= range.getValue()
+                && delivery.message().qos() == QoS.AT_LEAST_ONCE;
+          };
+      boolean leavesHole =
+          buffer.stream()
+              .dropWhile(isRevoked.negate())
+              .anyMatch(later -> !isGap(later) && !isRevoked.test(later));
+      buffer.removeIf(isRevoked);
+      return leavesHole;
     } finally {
       lock.unlock();
     }

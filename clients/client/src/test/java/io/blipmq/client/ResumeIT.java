@@ -119,6 +119,38 @@ final class ResumeIT {
     } while (!seen.getLast().equals(last));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "delete, t/gone t/kept, gap t/kept gap end",
+    "delete, t/kept t/gone, t/kept gap end",
+    "purge, t/gone t/kept, t/gone t/kept end"
+  })
+  void isToldOfRemovedPrefetchBeforeAnyLaterMessage(String action, String topics, String expected)
+      throws InterruptedException {
+    Consumer consumer = client.subscribe("t/#", told);
+    for (String topic : topics.split(" ", -1)) {
+      publish(topic, topic);
+    }
+    awaitPrefetched(consumer, topics.substring(topics.indexOf(' ') + 1));
+
+    if (action.equals("delete")) {
+      direct.topics().delete("t/gone");
+    } else {
+      direct.admin().purge("t/gone");
+    }
+    publish("t/kept", "end");
+    awaitPrefetched(consumer, "end");
+
+    finishThrough(consumer, "end");
+    assertThat(String.join(" ", seen)).isEqualTo(expected);
+  }
+
+  private static void awaitPrefetched(Consumer consumer, String text) {
+    await()
+        .atMost(LONG)
+        .until(() -> ((RemoteConsumer) consumer).buffers(one -> one.text().equals(text)));
+  }
+
   private void consume(String way, Consumer consumer) throws InterruptedException {
     switch (way) {
       case "iterator" -> consumer.forEach(delivery -> finish(consumer, delivery));

@@ -173,6 +173,19 @@ public abstract class ReceiveQueue {
     }
   }
 
+  /** Adds a gap before the buffered deliveries, unless one is there. Does not signal. */
+  public final void bufferGapFirst(Gap gap) {
+    lock.lock();
+    try {
+      if (!buffer.isEmpty() && (!isGap(buffer.peek()) || SYNCED.equals(gaps.peek()))) {
+        gaps.addFirst(gap);
+        buffer.addFirst(GAP);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Notes that the retained values are complete with the buffered deliveries. Does not signal. */
   public final void bufferSynced() {
     lock.lock();
