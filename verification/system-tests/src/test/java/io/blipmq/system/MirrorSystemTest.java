@@ -333,8 +333,8 @@ final class MirrorSystemTest {
       assertThat(daemon.status("GET", "/healthz")).isEqualTo(200);
       assertThat(daemon.status("GET", "/readyz")).isEqualTo(200);
       assertThat(daemon.call("GET", "/api/v1/explain").body())
-          .contains("bridge-message-dropped", "mqtt.max_queued_messages")
-          .doesNotContain("bridge-local-publish");
+          .contains("bridge-message-dropped", "wal.enabled")
+          .doesNotContain("bridge-local-publish", "mqtt.max_queued_messages");
 
       client.topic("a/1").publish("stays local");
       assertThat(daemon.call("GET", "/api/v1/explain").body())
