@@ -111,7 +111,7 @@ final class GroupList {
 
   private static Stream<Entry> totals(Administration admin, BiPredicate<String, String> wanted) {
     return admin
-        .groupTotals(wanted)
+        .groupTotals(wanted.and(TopicJson::isListed))
         .map(one -> new Entry(one.stats().pattern(), one.stats(), one.topics()));
   }
 

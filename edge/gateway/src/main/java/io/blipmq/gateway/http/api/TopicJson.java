@@ -96,11 +96,13 @@ final class TopicJson {
 
   /** A topic's subscriptions, without the one that the broker uses to resend dead letters. */
   static List<SubscriptionStats> subscriptions(TopicStats topic) {
-    return topic.name().startsWith(DeadLetters.PREFIX)
-        ? topic.subscriptions().stream()
-            .filter(each -> !each.name().equals(DeadLetters.RESENDING))
-            .toList()
-        : topic.subscriptions();
+    return topic.subscriptions().stream()
+        .filter(each -> isListed(topic.name(), each.name()))
+        .toList();
+  }
+
+  static boolean isListed(String topic, String group) {
+    return !topic.startsWith(DeadLetters.PREFIX) || !group.equals(DeadLetters.RESENDING);
   }
 
   /** Applies a request body to a topic's options; an empty body changes nothing. */
