@@ -104,6 +104,12 @@ final class ResumePoint {
     return repeating && partitions.values().stream().anyMatch(one -> one.next < one.repeatsBelow);
   }
 
+  /** Returns whether an unfinished delivery is also one of a lost connection. */
+  boolean isCarried(Delivery delivery) {
+    Partition partition = carried.isEmpty() ? null : find(delivery);
+    return partition != null && carried.contains(new Offset(partition, delivery.offset()));
+  }
+
   /** Stops waiting for repeats if all have arrived. Visits every partition. */
   void noteRepeats() {
     repeating = awaitsRepeats();

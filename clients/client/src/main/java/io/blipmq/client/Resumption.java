@@ -322,7 +322,19 @@ final class Resumption {
                 result.completeExceptionally(failure);
               }
             });
+    if (settlement instanceof Settlement.Retry retry) {
+      dropReturnedRepeats(retry.deliveries());
+    }
     return result;
+  }
+
+  /** Giving back a lost connection's delivery gives back its repeat, which may be in the inbox. */
+  private synchronized void dropReturnedRepeats(List<Delivery> deliveries) {
+    for (Delivery one : deliveries) {
+      if (point.isCarried(one) && unacked.inFlight(List.of(one)).isEmpty()) {
+        inbox.removeRetryOf(one);
+      }
+    }
   }
 
   private boolean isOfLostConnection(Throwable failure) {

@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -501,6 +502,37 @@ final class ResumeIT {
     });
     finishThrough(consumer, "last");
     assertThat(seen).containsExactly("certain", "last");
+  }
+
+  @Test
+  void aDeletedTopicWhoseMessagesHaveArrivedIsNoCertainGap() throws Exception {
+    Consumer consumer =
+        client.subscribe(
+            "t/#", told.withGapListener(gap -> seen.add(gap.isCertain() ? "certain" : "possible")));
+    direct.admin().create("t/gone", TopicOptions.defaults());
+    publish("t/kept", "unsettled");
+    publish("t/gone", "finished");
+    take(consumer);
+    consumer.ack(take(consumer));
+    consumer.positions();
+    direct.topics().delete("t/gone");
+    consumer.positions();
+    outage(() -> publish("t/kept", "next"));
+    finishThrough(consumer, "next");
+    assertThat(seen).containsExactly("unsettled", "finished", "possible", "unsettled", "next");
+  }
+
+  @Test
+  void aDeliveryThatIsGivenBackAfterACutWaitsForItsRetry() throws Exception {
+    Consumer consumer = client.subscribe("t", told);
+    publish("t", "held");
+    Delivery held = take(consumer);
+    outage(() -> {});
+    awaitPrefetched(consumer, "held");
+    consumer.settle(new Settlement.Retry(List.of(held), Optional.of(Duration.ofHours(1)))).join();
+    publish("t", "next");
+    finishThrough(consumer, "next");
+    assertThat(seen).containsExactly("held", "next");
   }
 
   @Test
