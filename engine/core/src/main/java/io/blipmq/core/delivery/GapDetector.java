@@ -32,6 +32,9 @@ final class GapDetector {
 
   private @Nullable Replay replay;
 
+  /** How far its bookmark covered memory-only messages; null unless it resumed at a number. */
+  private @Nullable ArrivalMark passed;
+
   /** Null unless a replay has resumed before its first numbered mark. */
   private @Nullable OldPlace old;
 
@@ -53,6 +56,12 @@ final class GapDetector {
     start = mark;
     replay = started;
     holes = null;
+    passed = null;
+  }
+
+  /** Notes that the subscriber has got the memory-only messages up to a mark, and perhaps more. */
+  void resumed(Mark mark) {
+    passed = old == null ? place(mark) : null;
   }
 
   /** Returns a place as a partition understands it. */
@@ -112,7 +121,14 @@ final class GapDetector {
     if (message != null) {
       if (cursor.whyUnwanted(from, message) == null
           && !expiredBeforeStart(cursor, backlog.arrival(from), message)) {
-        add(Gap.certain(reason));
+        boolean mayRepeat =
+            passed != null
+                && cursor.partition().droppable(message)
+                && cursor
+                    .partition()
+                    .arrivals()
+                    .mayBeUnmarked(backlog.arrival(from), passed.arrival());
+        add(mayRepeat ? Gap.possible(reason) : Gap.certain(reason));
       }
     } else if (!atHand || backlog.readsLog()) {
       Missed missed = missed(cursor, from, to);
@@ -167,9 +183,7 @@ final class GapDetector {
 
   /** Like {@link #skippedGone(Cursor, long, long)}, for a numbered place and no cursor. */
   void skippedGone(Partition partition, long from, long to) {
-    if (from < to) {
-      add(partition.arrivals().missed(from, to, place(start)), REMOVED);
-    }
+    add(missed(partition, from, to), REMOVED);
   }
 
   /** Judges a purge, before it moves the cursor. */
@@ -183,16 +197,23 @@ final class GapDetector {
       holes.remove(cursor);
     }
     if (cursor.lag() > 0 && !cursor.topic().equals(subscription.pattern())) {
-      boolean unread = cursor.position() < cursor.partition().visible();
+      long end = cursor.partition().visible();
+      boolean unread = cursor.position() < end && !mayHaveGot(cursor.partition(), end);
       add(unread ? Missed.CERTAIN : Missed.POSSIBLE, "topic " + cursor.topic() + " was deleted");
     }
   }
 
   private Missed missed(Cursor cursor, long from, long to) {
-    if (old != null) {
-      return old.missed(cursor, from, to);
-    }
-    return from >= to ? Missed.NONE : cursor.partition().arrivals().missed(from, to, place(start));
+    return old == null ? missed(cursor.partition(), from, to) : old.missed(cursor, from, to);
+  }
+
+  private Missed missed(Partition partition, long from, long to) {
+    Missed missed = from >= to ? Missed.NONE : partition.arrivals().missed(from, to, place(start));
+    return missed == Missed.CERTAIN && mayHaveGot(partition, to) ? Missed.POSSIBLE : missed;
+  }
+
+  private boolean mayHaveGot(Partition partition, long end) {
+    return passed != null && partition.arrivals().mayHaveGot(end, place(start), passed);
   }
 
   /** Adds a gap whose messages are unknown, so that a filter may have rejected all of them. */

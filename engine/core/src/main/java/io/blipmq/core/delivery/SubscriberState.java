@@ -166,6 +166,7 @@ public final class SubscriberState {
         replay = bookmark.replay();
         resumption = resumed;
         gaps.begin(finished, replay, old);
+        gaps.resumed(finished.max(passed));
         if (!resumed.placesPairs()) {
           subscription.expandTails();
         }
@@ -246,7 +247,7 @@ public final class SubscriberState {
       if (finished.number() == 0 && number <= lastOld(replay) && cursor instanceof Cursor own) {
         finishOld(own, offset);
       } else {
-        finish(Mark.after(number, cursor, offset));
+        finish(cursor, Mark.after(number, cursor, offset));
       }
       if (!sink.accept(cursor, offset, attempt, qos, message)) {
         finished = finishedBefore;
@@ -264,14 +265,18 @@ public final class SubscriberState {
       return !Cursor.wasRead(cursor, offset);
     }
 
-    private void finish(Mark mark) {
+    private void finish(DeliverySource cursor, Mark mark) {
       ArrivalMerge merge = subscription.dispatcher.merge();
       if (merge == null || !merge.isOvertaking()) {
         finished = finished.max(mark);
       } else if (merge.overtakesOnlyJournaled(mark.number())) {
         passed = passed.max(mark);
-      } else if (unmarked != null) {
-        unmarked.add(mark);
+      } else {
+        if (unmarked != null) {
+          unmarked.add(mark);
+        }
+        var partition = cursor.brokerTopic().partitions().get(cursor.partitionIndex());
+        partition.arrivals().deliveredUnmarked(mark.number(), finished.max(passed).number());
       }
     }
 

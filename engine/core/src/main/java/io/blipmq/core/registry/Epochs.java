@@ -216,7 +216,8 @@ public final class Epochs {
   private void add(BrokerTopic topic, boolean memoryOnly) {
     Function<PartitionArrivals, Removal> removals =
         memoryOnly ? PartitionArrivals::unloggedRemoval : PartitionArrivals::removal;
-    Removal latest = removals.apply(topic.partitions().getFirst().arrivals());
+    PartitionArrivals first = topic.partitions().getFirst().arrivals();
+    Removal latest = removals.apply(first);
     boolean whole = isWhole(topic);
     if (!whole) {
       for (Partition partition : topic.partitions()) {
@@ -225,7 +226,11 @@ public final class Epochs {
       }
       latest = new Removal(latest.arrival(), latest.offset(), clock.moment());
     }
-    add(topic.name(), latest, whole, memoryOnly);
+    whole &= !first.mayBeUnmarked(latest.arrival(), latest.arrival());
+    boolean overtakes = memoryOnly || first.lastMemoryOnly() == latest.arrival();
+    synchronized (this) {
+      removed.add(topic.name(), latest, whole, memoryOnly, overtakes);
+    }
   }
 
   private static boolean isWhole(BrokerTopic topic) {

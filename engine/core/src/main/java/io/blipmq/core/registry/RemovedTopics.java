@@ -47,13 +47,20 @@ final class RemovedTopics {
   /**
    * One topic's removal.
    *
-   * @param whole whether the topic has one partition, which every subscriber reads
+   * @param whole whether each subscriber with an earlier bookmark lacks the last message. That
+   *     requires one partition, which all of them read
    * @param memoryOnly whether the journal still has the topic's other messages
+   * @param overtakes whether the last message existed only in memory; not stored
    */
-  private record Entry(String topic, Removal removal, boolean whole, boolean memoryOnly) {
-    /** An offset says nothing about the other partitions. */
+  private record Entry(
+      String topic, Removal removal, boolean whole, boolean memoryOnly, boolean overtakes) {
     boolean isCoveredBy(ArrivalMark passed) {
-      return memoryOnly && passed.covers(removal.arrival(), whole ? removal.offset() : ANY_OFFSET);
+      return memoryOnly && endsBefore(passed);
+    }
+
+    /** An offset says nothing about the other partitions. */
+    boolean endsBefore(ArrivalMark passed) {
+      return overtakes && passed.covers(removal.arrival(), whole ? removal.offset() : ANY_OFFSET);
     }
 
     long bytes() {
@@ -69,10 +76,14 @@ final class RemovedTopics {
   }
 
   void add(String topic, Removal removal, boolean whole, boolean memoryOnly) {
+    add(topic, removal, whole, memoryOnly, memoryOnly);
+  }
+
+  void add(String topic, Removal removal, boolean whole, boolean memoryOnly, boolean overtakes) {
     if (removal.arrival() == 0) {
       return;
     }
-    var entry = new Entry(topic, removal, whole, memoryOnly);
+    var entry = new Entry(topic, removal, whole, memoryOnly, overtakes);
     entries.add(entry);
     budget.state().take(entry.bytes());
     while (entries.size() > maxEntries()) {
@@ -123,7 +134,7 @@ final class RemovedTopics {
           && TopicName.matches(pattern, entry.topic())) {
         // The name stays out of the reason, because the subscriber may not be allowed to see it.
         String reason = "a topic was removed, or its QoS 0 messages were dropped";
-        if (entry.whole() && !entry.removal().mayPrecede(subscriber)) {
+        if (entry.whole() && !entry.removal().mayPrecede(subscriber) && !entry.endsBefore(passed)) {
           return new Finding(Missed.CERTAIN, reason);
         }
         found = new Finding(Missed.POSSIBLE, reason);

@@ -53,6 +53,21 @@ public final class PartitionArrivals {
     long left;
 
     long leftMoment;
+
+    /** The highest number that a subscriber got without a bookmark that covers it. */
+    private long unmarked;
+
+    /** The greatest distance from such a bookmark to its message. */
+    private long lead;
+
+    synchronized void deliveredUnmarked(long number, long marked) {
+      unmarked = Math.max(unmarked, number);
+      lead = Math.max(lead, number - marked);
+    }
+
+    synchronized boolean mayBeUnmarked(long number, long marked) {
+      return number <= unmarked && number - marked <= lead;
+    }
   }
 
   /**
@@ -169,6 +184,37 @@ public final class PartitionArrivals {
       }
       return end <= floor ? missed : missed.or(missedKept(Math.max(from, floor), end, subscriber));
     });
+  }
+
+  /**
+   * Notes that a subscriber got a memory-only message, with a bookmark that reaches only the number
+   * {@code marked}. Does not take the partition's lock.
+   */
+  public void deliveredUnmarked(long number, long marked) {
+    Unlogged range = unlogged;
+    if (range != null) {
+      range.deliveredUnmarked(number, marked);
+    }
+  }
+
+  /**
+   * Returns whether a resumed subscriber may already have the last message before an offset.
+   *
+   * @param passed its bookmark covers the memory-only messages before this mark
+   */
+  public boolean mayHaveGot(long offset, ArrivalMark subscriber, ArrivalMark passed) {
+    return partition.locked(() -> {
+      long number = before(offset).least();
+      Unlogged range = unlogged;
+      return (range == null || offset <= range.from || offset > range.to)
+          ? subscriber.covers(number, offset - 1)
+          : passed.covers(number, offset - 1) || range.mayBeUnmarked(number, passed.arrival());
+    });
+  }
+
+  /** Returns whether {@link #deliveredUnmarked} may have been called with these numbers. */
+  public boolean mayBeUnmarked(long number, long marked) {
+    return partition.locked(() -> unlogged != null && unlogged.mayBeUnmarked(number, marked));
   }
 
   /** Examines a range after the first kept offset. */

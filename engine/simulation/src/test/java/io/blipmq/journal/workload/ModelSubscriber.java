@@ -260,6 +260,8 @@ final class ModelSubscriber {
     }
     // The broker cannot apply a filter to messages that it no longer has.
     mayDoubt |= !options.filter().isEmpty();
+    // The bookmark of a repeatable message is that of a subscriber that never got it.
+    mayDoubt |= repeatable.stream().anyMatch(expired::contains);
     world.check(
         gap == null || (mayDoubt && !gap.isCertain()) || cameBack || mayHaveMissedAny(),
         "%s has missed nothing, but is told: %s",
@@ -284,8 +286,6 @@ final class ModelSubscriber {
     Set<Integer> ids = new TreeSet<>(owed.keySet());
     ids.addAll(optional.keySet());
     long now = world.time().millis();
-    // The bookmark of a repeatable message is that of a subscriber that never got it.
-    return ids.stream().map(published::get).anyMatch(one -> one.mayBeMissed(now))
-        || repeatable.stream().anyMatch(expired::contains);
+    return ids.stream().map(published::get).anyMatch(one -> one.mayBeMissed(now));
   }
 }
