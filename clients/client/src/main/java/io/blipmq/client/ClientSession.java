@@ -13,10 +13,8 @@ import io.netty.channel.EventLoop;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -62,7 +60,7 @@ final class ClientSession implements ConnectionListener {
   private final Dialer dialer;
   private final RelayFallback relayFallback;
   private final Backoff backoff;
-  private final Map<SocketAddress, Integer> handshakeTimeouts = new HashMap<>();
+  private final HelloPatience patience = new HelloPatience();
   private final Publisher publisher;
   private final ConsumerRegistry consumers = new ConsumerRegistry();
   private final Requests requests;
@@ -275,19 +273,13 @@ final class ClientSession implements ConnectionListener {
         });
   }
 
-  /**
-   * With several hosts, one that does not answer HELLO is left after three seconds, because it may
-   * be frozen. It may also be a busy leader, so each timeout makes the next attempt there wait
-   * longer. A host that has answered gets more time in later rounds.
-   */
+  /** A host that has answered HELLO gets more time for the rest in later rounds. */
   private void limitHandshake(Connection fresh, SocketAddress peer, long maxNanos) {
-    int timeouts = handshakeTimeouts.getOrDefault(peer, 0);
-    long patienceNanos = Duration.ofSeconds(1 + (2L << Math.min(timeouts, 8))).toNanos();
-    long helloNanos = dialer.hasOthers() ? Math.min(maxNanos, patienceNanos) : maxNanos;
+    long helloNanos = dialer.hasOthers() ? Math.min(maxNanos, patience.nanos(peer)) : maxNanos;
     long extraNanos = Math.min(maxNanos, 3 * dialer.attemptNanos(maxNanos)) - helloNanos;
     Runnable giveUp =
         () -> {
-          handshakeTimeouts.put(peer, timeouts + 1);
+          patience.timedOut(peer);
           fresh.close("timed out waiting for a response to HELLO");
         };
     cancelHandshakeTimer =
@@ -304,7 +296,7 @@ final class ClientSession implements ConnectionListener {
 
   private void restore(Connection fresh, ServerFrame.Welcome welcome) {
     cancelHandshakeTimer.run();
-    handshakeTimeouts.clear();
+    patience.roundEnded(true);
     fresh.startHeartbeat();
     up = true;
     everUp = true;
@@ -340,9 +332,11 @@ final class ClientSession implements ConnectionListener {
     try {
       named = Address.parse(leader).getFirst();
     } catch (BlipException.InvalidRequest notAnAddress) {
+      patience.followerAnswered(false);
       follower.close("this node is not the leader: " + leader);
       return;
     }
+    patience.followerAnswered(true);
     if (relayFallback.beginsWith(named, timing.nanoTime())) {
       LOG.info("leader_unreachable address={} leader={} next=relay", address, named);
     } else {
@@ -403,6 +397,7 @@ final class ClientSession implements ConnectionListener {
 
   /** Backs off after all hosts have failed. */
   private void waitForNextRound() {
+    patience.roundEnded(false);
     long downNanos = timing.nanoTime() - downSinceNanos;
     long wait = Math.min(leftNanos() - MIN_ATTEMPT_NANOS, backoff.nextNanos(downNanos));
     timing.after(

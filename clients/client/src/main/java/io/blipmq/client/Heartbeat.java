@@ -65,10 +65,24 @@ final class Heartbeat {
         unansweredNanos < idleNanos,
         timing.nanoTime() + 2 * (unansweredNanos + graceNanos));
     received();
+    if (probesLeader()) {
+      cancel = timing.after(channel.eventLoop(), idleNanos + PROBE_DELAY_NANOS, this::probeEarly);
+    }
+  }
+
+  /** Treats the unfinished handshake as an unanswered PING. */
+  private void probeEarly() {
+    pinged = true;
+    probeLeader();
+  }
+
+  private boolean probesLeader() {
+    return dialer.wasRedirected() && !dialer.hasOthers();
   }
 
   /** Starts the timer after the handshake, because a broker refuses a PING before the login. */
   void start() {
+    stop();
     checkAfter(idleNanos);
   }
 
@@ -117,7 +131,7 @@ final class Heartbeat {
       checkingSoon = true;
       pinged = true;
       checkAfter(graceNanos);
-      if (dialer.wasRedirected() && !dialer.hasOthers()) {
+      if (probesLeader()) {
         var unused = timing.after(channel.eventLoop(), PROBE_DELAY_NANOS, this::probeLeader);
       }
       connection.ping();

@@ -377,6 +377,72 @@ final class FailoverIT {
   }
 
   @Test
+  void givesAFrozenHostNoMoreTimeWhileNoNodeLeads() {
+    var timing = new ManualTiming();
+    try (ScriptedPeer frozen = ScriptedPeer.open();
+        ScriptedPeer other = ScriptedPeer.open()) {
+      var connecting = connectWithKey(frozen, other, timing);
+      staySilent(frozen.accept(), timing, 3);
+      passBackoff(refuse(other.accept(), frozen.address()), timing);
+      for (int seconds : List.of(5, 3)) {
+        staySilent(frozen.accept(), timing, seconds);
+        passBackoff(refuse(other.accept(), "no node leads"), timing);
+      }
+      staySilent(frozen.accept(), timing, 3);
+      admitSlowly(other.accept(), timing, Duration.ZERO);
+      connecting.join().close();
+    }
+  }
+
+  @Test
+  void entersABusyLeaderThatAnIsolatedNodeDoesNotKnow() {
+    var timing = new ManualTiming();
+    try (ScriptedPeer leader = ScriptedPeer.open();
+        ScriptedPeer follower = ScriptedPeer.open();
+        ScriptedPeer isolated = ScriptedPeer.open()) {
+      var options =
+          ConnectOptions.to(leader.address() + "," + follower.address() + "," + isolated.address())
+              .withApiKey("secret");
+      var connecting =
+          inBackground(
+              () -> RemoteBroker.connect(options, ClientConfig.defaults().withTiming(timing)));
+      staySilent(leader.accept(), timing, 3);
+      refuse(follower.accept(), leader.address());
+      passBackoff(refuse(isolated.accept(), "no node leads"), timing);
+      PeerConnection busy = leader.accept();
+      busy.expect(ClientFrame.Hello.class);
+      timing.advance(Duration.ofSeconds(4));
+      busy.answer(new ServerFrame.Welcome(2, true, true, 1 << 10, 1 << 20, "busy"));
+      busy.expect(ClientFrame.Auth.class);
+      busy.answer(new ServerFrame.Ok(0));
+      connecting.join().close();
+    }
+  }
+
+  @Test
+  void leavesAReplacedLeaderThatNeverAnswersHelloWithinTheConnectTimeout() {
+    var timing = new ManualTiming();
+    try (ScriptedPeer balancer = ScriptedPeer.open();
+        ScriptedPeer frozen = ScriptedPeer.open();
+        ScriptedPeer successor = ScriptedPeer.open()) {
+      var config = ClientConfig.defaults().withTiming(timing);
+      var connecting =
+          inBackground(() -> RemoteBroker.connect(ConnectOptions.to(balancer.address()), config));
+      refuse(balancer.accept(), frozen.address());
+      PeerConnection hanging = frozen.accept();
+      hanging.expect(ClientFrame.Hello.class);
+      timing.advance(Duration.ofSeconds(7));
+      balancer.accept().expectEnd();
+      refuse(balancer.accept(), successor.address());
+      passBackoff(hanging, timing);
+
+      refuse(balancer.accept(), successor.address());
+      successor.acceptAndWelcome();
+      connecting.join().close();
+    }
+  }
+
+  @Test
   void leavesEachOfTwoFrozenHostsAfterThreeSeconds() {
     var timing = new ManualTiming();
     try (ScriptedPeer first = ScriptedPeer.open();
