@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.DatabindContext;
 import tools.jackson.databind.DefaultTyping;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JacksonSerializable;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.SerializationContext;
@@ -24,6 +25,7 @@ import tools.jackson.databind.exc.InvalidTypeIdException;
 import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.jsontype.PolymorphicTypeValidator;
+import tools.jackson.databind.jsontype.TypeDeserializer;
 import tools.jackson.databind.jsontype.TypeIdResolver;
 import tools.jackson.databind.jsontype.TypeSerializer;
 import tools.jackson.databind.jsontype.impl.DefaultTypeResolverBuilder;
@@ -43,7 +45,7 @@ final class SealedRecords extends DefaultTypeResolverBuilder {
 
   private final Predicate<Class<?>> named;
 
-  /** Writes names for the interfaces that the predicate accepts, and reads them for all. */
+  /** Names the interfaces that the predicate accepts. {@link OptionalNames} reads the others. */
   SealedRecords(Predicate<Class<?>> named) {
     // The overrides below replace the validator and the choice of types.
     super(
@@ -154,6 +156,16 @@ final class SealedRecords extends DefaultTypeResolverBuilder {
   public @Nullable TypeSerializer buildTypeSerializer(
       SerializationContext context, JavaType type, Collection<NamedType> subtypes) {
     return names(type.getRawClass()) ? super.buildTypeSerializer(context, type, subtypes) : null;
+  }
+
+  @Override
+  public @Nullable TypeDeserializer buildTypeDeserializer(
+      DeserializationContext context, JavaType type, Collection<NamedType> subtypes) {
+    return names(type.getRawClass()) ? super.buildTypeDeserializer(context, type, subtypes) : null;
+  }
+
+  TypeDeserializer readerOfNames(DeserializationContext context, JavaType sealed) {
+    return super.buildTypeDeserializer(context, sealed, List.of());
   }
 
   @Override

@@ -8,6 +8,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.cfg.MapperBuilder;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.dataformat.cbor.CBORMapper;
 
 /** The mappers behind the factory methods of {@link Codec}. Thread-safe. */
@@ -35,6 +36,10 @@ final class StandardMapping {
 
   /** Reads immutable classes, ignores unknown properties, and refuses bytes after the value. */
   private static ObjectMapper mapper(MapperBuilder<?, ?> builder, @Nullable SealedRecords types) {
+    if (types != null) {
+      builder.addModule(
+          new SimpleModule("optional-names").setDeserializerModifier(new OptionalNames(types)));
+    }
     return builder
         .setDefaultTyping(types)
         .addModule(new DroppedData(type -> types != null && types.names(type)))

@@ -16,6 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.json.JsonMapper;
 
 final class SealedRecordsTest {
@@ -223,6 +227,49 @@ final class SealedRecordsTest {
   sealed interface Entry {}
 
   record Logged(Command command) implements Entry {}
+
+  record Script(
+      @JsonDeserialize(using = CommandReader.class) Command first,
+      @JsonDeserialize(contentUsing = CommandReader.class) List<Command> rest)
+      implements Entry {}
+
+  static final class CommandReader extends ValueDeserializer<Command> {
+    @Override
+    public Command deserialize(JsonParser parser, DeserializationContext context) {
+      var node = context.readTree(parser);
+      return node.isString()
+          ? Signal.valueOf(node.asString())
+          : new Move(node.get("steps").asInt());
+    }
+  }
+
+  @Test
+  void aMemberWithoutANameKeepsItsOwnReader() {
+    String stored = "{'@type':'Script','first':{'steps':3},'rest':['STOP',{'steps':1}]}";
+    var script = new Script(new Move(3), List.of(Signal.STOP, new Move(1)));
+
+    assertThat(write(Codec.json(Entry.class), script)).isEqualTo(stored);
+    assertThat(read(Entry.class, stored)).isEqualTo(script);
+  }
+
+  sealed interface Unit {
+    static Unit valueOf(String name) {
+      return Metric.valueOf(name);
+    }
+  }
+
+  enum Metric implements Unit {
+    METER
+  }
+
+  record Measured(Unit unit) implements Entry {}
+
+  @Test
+  void anInterfaceOfEnumsReadsTextWithItsFactory() {
+    assertThat(read(Unit.class, "'METER'")).isEqualTo(Metric.METER);
+    assertThat(read(Entry.class, "{'@type':'Measured','unit':'METER'}"))
+        .isEqualTo(new Measured(Metric.METER));
+  }
 
   @Test
   void readsAMemberFromBeforeItsInterfaceHadAnEnum() {
