@@ -128,7 +128,7 @@ export class Broker {
     return (await this.#requester.request(topic, line, timeout, send)) as Delivery<Data>;
   }
 
-  /** Answers a request from any client. The reply has the request's time to live. */
+  /** Answers a request from any client. The reply does not expire, unless it is a job's kept result. */
   async reply(request: Delivery, data: unknown, options: Pick<PublishOptions, 'headers'> = {}): Promise<void> {
     refuseUnknown(options, ['headers']);
     const { [RESPONSE_TOPIC]: topic, [CORRELATION_DATA]: correlation } = request.headers;
