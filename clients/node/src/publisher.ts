@@ -222,7 +222,7 @@ export class Publisher {
     }
     let errors: (Error | undefined)[];
     try {
-      errors = await this.#request(own, batch);
+      errors = await this.#request(own, batch, lane.topic !== undefined);
     } catch (error) {
       lane.queue.unshift(...batch);
       return this.#failed(lane, batch, error as Error, own === undefined);
@@ -253,7 +253,7 @@ export class Publisher {
   /** Sends no message on the route for many topics. Returns the failure if the route is still risky. */
   async #tryRoute(): Promise<Error | undefined> {
     try {
-      await this.#request(undefined, []);
+      await this.#request(undefined, [], false);
     } catch (error) {
       if (error instanceof Error && mayBeStored(error) && this.#mayLackRoute(error)) return error;
     }
@@ -261,10 +261,12 @@ export class Publisher {
   }
 
   /** Returns each line's error. Without a topic, it uses the route for many topics. */
-  async #request(own: string | undefined, batch: Entry[]): Promise<(Error | undefined)[]> {
+  async #request(own: string | undefined, batch: Entry[], waitsForRoom: boolean): Promise<(Error | undefined)[]> {
     const lines = batch.map(({ topic, text }) => (own === undefined ? `{"topic":${JSON.stringify(topic)},${text.slice(1)}` : text));
     const target = own === undefined ? '/messages' : path(['topics', own, 'messages'], { ids: 'true' });
-    const sending = own === undefined ? { direct: true, headers: { 'content-type': 'application/x-ndjson' } } : {};
+    const headers = { 'content-type': 'application/x-ndjson' };
+    const toTopic = waitsForRoom ? {} : { headers: { ...headers, 'blipmq-deadline-ms': '0' } };
+    const sending = own === undefined ? { direct: true, headers } : toTopic;
     const answer = await this.#client.attempt<{ results: Run[] }>('POST', target, lines.join('\n'), sending);
     const errors: (Error | undefined)[] = [];
     for (const { count, problem } of member(answer, 'results')) {
@@ -289,6 +291,11 @@ export class Publisher {
       // The broker may only be down. One message finds that out, while the others keep their order.
       if (error instanceof Unavailable && this.#refusedUntil === 0) lane.isProbing = true;
       else this.#fallBack(lane, true);
+    } else if (code === 429 && lane.topic === undefined && lane.isProbing) {
+      // The probe's topic is full, and must not hold up the others.
+      lane.isProbing = false;
+      for (const { topic } of batch) this.#lane(topic).window = 1;
+      this.#divert(lane);
     } else if (isTemporary(error)) {
       return error;
     } else {

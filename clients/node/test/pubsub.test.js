@@ -433,6 +433,18 @@ describe('connect', { concurrency: 4 }, () => {
     assert.deepEqual(await take(news, 60), range(60));
   });
 
+  orderedTest('a full topic holds up no other after an error of the proxy', async ({ broker, client, topic, open, httpProxy }) => {
+    await client.request('PUT', `/topics/${topic}`, { when_full: 'block', retention: { messages: 1 } });
+    await broker.publish(topic, 'old');
+    const [news, statuses] = [await broker.subscribe(`${topic}/+`), [502]];
+    const far = open((await httpProxy(() => statuses.shift())).address);
+    const full = far.publish(topic, 'new');
+    await Promise.all(range(60).map((n) => far.publish(`${topic}/${n % 6}`, n)));
+    await broker.subscribe(topic, 'g', () => {});
+    await full;
+    assert.deepEqual(await take(news, 60), range(60));
+  });
+
   brokerTest('a busy topic tries a refused route again each minute, with one warning', async ({ run, httpProxy }) => {
     const [shared, statuses] = [[], [404, 503]];
     const proxy = await httpProxy(({ url }) => shared.push(Number(url === '/api/v1/messages')) && shared.at(-1) && statuses.shift());

@@ -120,6 +120,23 @@ class OrderTest(BrokerTest):
         self.run_slowly(publish, lambda lines: len(lines) <= 3 and 502)
         self.assertEqual(self.take(news, 60), list(range(60)))
 
+    def test_a_full_topic_holds_up_no_other_after_an_error_of_the_proxy(self):
+        topic, news = f"{self.name}/full/first", self.subscribe("+")
+        self.client.request("PUT", path("topics", topic), {"when_full": "block", "retention": {"messages": 1}})
+        with blipmq.connect(self.broker.address) as direct:
+            direct.publish(topic, "old")
+
+        async def publish(blip):
+            full = asyncio.ensure_future(blip.publish(topic, "new"))
+            await asyncio.gather(*(blip.publish(f"{self.name}/{n % 6}", n) for n in range(60)))
+            self.assertFalse(full.done())
+            await blip.subscribe(topic, asyncio.Queue().put, group="g")
+            await full
+
+        statuses = iter([502])
+        self.run_async(publish, HttpProxy(self, lambda line, body: next(statuses, 0)))
+        self.assertEqual(self.take(news, 60), list(range(60)))
+
     def test_a_busy_topic_tries_a_refused_route_again_each_minute_with_one_warning(self):
         def publish(blip):
             # Each change of the QoS takes another request.

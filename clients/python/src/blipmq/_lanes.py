@@ -244,7 +244,7 @@ class _Lanes:
             lane.put_back(batch)
             return self._failed(lane, [], doubt, is_for_many=True)
         try:
-            errors = await self._request(own, batch)
+            errors = await self._request(own, batch, waits=lane.topic is not None)
         except Exception as error:  # noqa: BLE001 - the callers raise it
             lane.put_back(batch)
             return self._failed(lane, batch, error, is_for_many=own is None)
@@ -275,17 +275,17 @@ class _Lanes:
     async def _try_route(self) -> Exception | None:
         """Sends no message on the route for many topics. Returns the failure if the route is still risky."""
         try:
-            await self._request(None, [])
+            await self._request(None, [], waits=False)
         except Exception as error:  # noqa: BLE001 - the batch's own request meets any other
             if may_be_stored(error) and self._route.may_be_missing(error):
                 return error
         return None
 
-    async def _request(self, own: str | None, batch: list[_Entry]) -> list[Exception | None]:
+    async def _request(self, own: str | None, batch: list[_Entry], *, waits: bool) -> list[Exception | None]:
         texts = [for_many(entry.topic, entry.text) if own is None else entry.text for entry in batch]
         at_most_once, link = any(entry.at_most_once for entry in batch), self._transport.link
         return await self._transport.in_thread(
-            lambda: self._publisher.attempt(own, texts, at_most_once),
+            lambda: self._publisher.attempt(own, texts, at_most_once, waits=waits),
             self._publisher.client.timeout,
             link.publishing if own is None else link.calling,
         )
@@ -307,6 +307,11 @@ class _Lanes:
                 lane.is_probing = True
             else:
                 self._fall_back(lane, is_probing=True)
+        elif code == 429 and lane.topic is None and lane.is_probing:
+            # The probe's topic is full, and must not hold up the others.
+            lane.is_probing = False
+            self._lane(batch[0].topic).window = 1
+            self._divert(lane)
         elif is_temporary(error):
             return error
         else:

@@ -100,13 +100,14 @@ class Publisher:
             raise failure
 
     def attempt(
-        self, topic: str | None, texts: list[bytes], at_most_once: bool, seconds: float = math.inf
+        self, topic: str | None, texts: list[bytes], at_most_once: bool, seconds: float = math.inf, waits: bool = True
     ) -> list[Exception | None]:
         """Sends lines once, and returns each one's error. Without a topic, it uses the route for many topics."""
         transport = transport_of(self.client)
         seconds = min(seconds, transport.answer_seconds)
         target = "/messages" if topic is None else path("topics", topic, "messages", ids="true")
-        request = Request("POST", target, b"\n".join(texts), batch_headers(None if topic is None else seconds / 2))
+        for_room = seconds / 2 if waits else 0
+        request = Request("POST", target, b"\n".join(texts), batch_headers(None if topic is None else for_room))
         sent = transport.send_request(request, seconds, at_most_once=at_most_once)
         try:
             answer = transport.read(sent)
