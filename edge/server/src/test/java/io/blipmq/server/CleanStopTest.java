@@ -14,6 +14,8 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +38,46 @@ final class CleanStopTest {
         blip.publish("t", brief);
         assertThat(all.receive().text()).isEqualTo("stored");
         assertThat(all.receive().offset()).isEqualTo(run);
+      }
+    }
+  }
+
+  @Test
+  void lostQos0MessagesChangeNoLagAndNoFigureOfStoredMessages() throws InterruptedException {
+    Message brief = Message.builder("brief").qos(QoS.AT_MOST_ONCE).build();
+    try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
+      blip.subscribe("queue", SubscribeOptions.group("g")).close();
+      blip.publish("plain", "stored");
+      for (String topic : List.of("queue", "mixed")) {
+        blip.publish(topic, "stored");
+        blip.publish(topic, brief);
+      }
+    }
+    try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
+      assertThat(blip.admin().describe("queue").subscriptions().getFirst().lag()).isOne();
+      for (String topic : List.of("plain", "queue", "mixed")) {
+        assertThat(blip.admin().describe(topic).published()).as(topic).isOne();
+        assertThat(blip.admin().describe(topic).bytes()).as(topic).isPositive();
+      }
+      assertThat(blip.subscribe("queue", SubscribeOptions.group("g")).receive(Duration.ZERO))
+          .isPresent();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTopicOfQos0MessagesIsEmptyAfterEachRestart(boolean hasRetention)
+      throws InterruptedException {
+    TopicOptions options = TopicOptions.defaults();
+    for (int run = 0; run < 3; run++) {
+      try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
+        if (run == 0) {
+          blip.topics()
+              .create("t", hasRetention ? options.withRetention(Retention.ofMessages(9)) : options);
+        }
+        assertThat(blip.admin().describe("t").depth()).isZero();
+        assertThat(blip.admin().describe("t").partitions().getFirst().nextOffset()).isEqualTo(run);
+        blip.publish("t", Message.builder("brief").qos(QoS.AT_MOST_ONCE).build());
       }
     }
   }

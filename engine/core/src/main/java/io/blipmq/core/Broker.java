@@ -663,6 +663,7 @@ public final class Broker implements AutoCloseable {
           .housekeeping(() -> subscriptions.all().forEach(one -> one.journal().stopped()));
       services.unwritten().writeAll();
       lastCheckpoint();
+      services.log().ifPresent(this::recordOffsets);
       timers.close();
       registry.epochs().stop();
       services.log().ifPresent(MessageLog::close);
@@ -688,32 +689,28 @@ public final class Broker implements AutoCloseable {
   }
 
   /**
-   * Returns whether a checkpoint should keep the next run from using the offsets of QoS 0 messages
-   * again. A cluster's leader and a failing journal do not delay their stop for that. In a
-   * partition that limits publishers, the recorded offsets would take the room of messages.
+   * Keeps the next run from using the offsets of QoS 0 messages again. A group records those that
+   * it has read, and would count the others as its backlog, so its topics are left out.
    */
-  private boolean shouldRecordOffsets() {
-    if (services
-        .log()
-        .filter(log -> log.durability() != Durability.REPLICATED && log.health().healthy())
-        .isEmpty()) {
-      return false;
+  private void recordOffsets(MessageLog log) {
+    if (log.durability() == Durability.REPLICATED
+        || !log.health().healthy()
+        || !maintenance.mayWrite()) {
+      return;
     }
-    var unlogged =
-        topics.all().stream()
-            .filter(topic -> !topic.name().startsWith("$"))
-            .flatMap(topic -> topic.partitions().stream())
-            .filter(partition -> partition.recovery().endsWithUnloggedOffset())
-            .toList();
-    return !unlogged.isEmpty() && unlogged.stream().noneMatch(one -> one.limitsPublishers());
+    for (BrokerTopic topic : topics.all()) {
+      if (!topic.name().startsWith("$")
+          && subscriptions.readingWithCursors(topic.name()).stream()
+              .noneMatch(Subscription::named)) {
+        topic.partitions().forEach(partition -> partition.recovery().recordEnd(log));
+      }
+    }
   }
 
-  /** Writes a checkpoint, so that the next startup has little to replay, and reuses no offset. */
+  /** Writes a checkpoint, so that the next startup has little to replay. */
   private void lastCheckpoint() {
     boolean worthIt =
-        jumps.takeCheckpointRequest()
-            || logStats().sinceCheckpointBytes() >= WORTH_A_CHECKPOINT
-            || shouldRecordOffsets();
+        jumps.takeCheckpointRequest() || logStats().sinceCheckpointBytes() >= WORTH_A_CHECKPOINT;
     if (services.environment().manual() || !worthIt || !maintenance.mayWrite()) {
       return;
     }

@@ -875,7 +875,7 @@ public final class Partition {
   }
 
   /** Returns whether the topic or a reader limits publishers, or ever did. */
-  public boolean limitsPublishers() {
+  boolean limitsPublishers() {
     return locked(backpressure::isLimited);
   }
 

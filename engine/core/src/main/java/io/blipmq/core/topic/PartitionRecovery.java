@@ -48,11 +48,29 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
     return checkpointed;
   }
 
-  /** Returns whether the last message is memory-only, and no checkpoint has recorded its offset. */
-  public boolean endsWithUnloggedOffset() {
-    return partition.locked(() ->
-        chain.next() > checkpointed
-            && partition.arrivals().unloggedRemoval().offset() == chain.next() - 1);
+  /**
+   * Appends the state at a clean stop, if the last message is memory-only and no checkpoint has its
+   * offset. Where publishers are limited, such offsets would take the room of messages.
+   */
+  public void recordEnd(MessageLog log) {
+    partition.runLocked(() -> {
+      long end = chain.next();
+      if (end > checkpointed
+          && partition.arrivals().unloggedRemoval().offset() == end - 1
+          && !partition.limitsPublishers()) {
+        log.append(isMemoryOnly() ? state(end) : state(), Durability.MEMORY, this);
+      }
+    });
+  }
+
+  /** Returns whether all kept messages are in memory, and the log has none of them. */
+  private boolean isMemoryOnly() {
+    for (Chunk chunk = history.head(); chunk != null; chunk = chunk.next) {
+      if (chunk.loggable) {
+        return false;
+      }
+    }
+    return history.firstKept() >= history.head().base;
   }
 
   /** Requires the lock. */
@@ -88,12 +106,16 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
   }
 
   private LogRecord.PartitionState state() {
+    return state(partition.eviction().firstForCheckpoint());
+  }
+
+  private LogRecord.PartitionState state(long firstKept) {
     checkpointed = chain.next();
     return new LogRecord.PartitionState(
         topic.id(),
         partition.index(),
         chain.next(),
-        partition.eviction().firstForCheckpoint(),
+        firstKept,
         chain.bytes(),
         history.allLandmarks(chain.next()),
         chain.earliestMillis(),
@@ -193,6 +215,18 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
       chain.times().restarted(true);
       restartUnrecorded = true;
       restored = true;
+    });
+  }
+
+  /** Replays a state that is no part of a checkpoint, so no logged message before it was missed. */
+  public void recoverBetweenCheckpoints(LogRecord.PartitionState state) {
+    partition.runLocked(() -> {
+      boolean empty = history.firstKept() >= chain.next();
+      restored |= recoveredEnd > 0;
+      recover(state);
+      if (empty) {
+        history.moveTo(state.firstKept());
+      }
     });
   }
 

@@ -62,6 +62,7 @@ public final class Recovery implements MessageLog.Reader {
   private long messages;
   private volatile boolean finished;
   private boolean endsWithEpochs;
+  private boolean inCheckpoint;
 
   /** The value of {@link #records} at the end of a cluster's last entry. */
   private long agreedRecords = -1;
@@ -136,9 +137,13 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.SubscriptionClosed closed ->
           subscriptions.byId(closed.subscription()).ifPresent(this::close);
       case LogRecord.CheckpointBegin begin -> begin(begin);
-      case LogRecord.CheckpointEnd ignored -> {}
+      case LogRecord.CheckpointEnd ignored -> inCheckpoint = false;
       case LogRecord.Applied entry -> agreedRecords = records + entry.count();
       case LogRecord.AttemptRows rows -> attempts(rows);
+      case LogRecord.PartitionState state when !inCheckpoint ->
+          topics
+              .partition(state.topic(), state.partition())
+              .ifPresent(partition -> partition.recovery().recoverBetweenCheckpoints(state));
       case LogRecord.PartitionState state ->
           topics
               .partition(state.topic(), state.partition())
@@ -305,6 +310,7 @@ public final class Recovery implements MessageLog.Reader {
 
   private void begin(LogRecord.CheckpointBegin begin) {
     lastCheckpoint = begin.number();
+    inCheckpoint = true;
     topics.expiry().checkpointBegun();
     numbering.topics().reach(begin.lastTopic());
     numbering.subscriptions().reach(begin.lastSubscription());
