@@ -58,6 +58,10 @@ final class Consumers {
         subscription.journal().attached(options);
       }
       consumers.add(consumer);
+      TailMemberships tails = subscription.tails;
+      if (tails != null) {
+        tails.window.reserve();
+      }
       subscription.stalls.asked();
       subscription.backlogs().attached();
       if (consumer.wantsOrder) {

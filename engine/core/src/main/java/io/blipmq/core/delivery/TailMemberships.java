@@ -90,6 +90,7 @@ public final class TailMemberships {
     member.join(withCursors);
     members.add(member);
     charge(MEMBER_BYTES);
+    window.reserve();
     subscription.dispatcher.add(member);
     member.parked().forEach(member.cursors::requireOrPark);
   }

@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Outcome;
@@ -126,6 +127,15 @@ final class TailWindow {
     source.countInFlight(change);
     // Rationing would not keep this window from filling to its minimum again.
     expectCursors(Math.max(MIN_SIZE, pairs.size()));
+  }
+
+  /** Reserves the minimum before the first delivery, or earlier windows would take its room. */
+  void reserve() {
+    if (expectedCursors == 0
+        && !memberships.members.isEmpty()
+        && subscription.consumers.all().stream().anyMatch(one -> one.qos == QoS.AT_LEAST_ONCE)) {
+      expectCursors(MIN_SIZE);
+    }
   }
 
   /** Notes that the subscription has left its last tail. */

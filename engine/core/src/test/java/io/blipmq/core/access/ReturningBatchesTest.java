@@ -31,7 +31,7 @@ final class ReturningBatchesTest {
     List<Engine.Reader> sessions =
         Stream.generate(() -> engine.setReader("", "fleet/#")).limit(60).toList();
     publishToAll(QoS.AT_LEAST_ONCE);
-    List<List<Engine.Got>> batches = sessions.stream().limit(20).map(Engine.Reader::poll).toList();
+    List<List<Engine.Got>> batches = sessions.stream().limit(45).map(Engine.Reader::poll).toList();
 
     if (nacks) {
       for (int i = 0; i < batches.size(); i++) {

@@ -197,7 +197,7 @@ public final class TailBudget {
 
   /**
    * Returns whether memory is ample, and would stay within 13/16 of the limit if all unsettled
-   * deliveries came back. The rest is for subscribers that have yet to get their first.
+   * deliveries came back. The rest is for subscribers that join later.
    */
   public boolean canAffordWindows() {
     long room = services.budget().bytesUntilShort();
