@@ -10,6 +10,7 @@ import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
 import io.blipmq.journal.workload.StreamWorkload;
 import io.blipmq.journal.workload.SubscriberWorkload;
+import io.blipmq.journal.workload.TrimWorkload;
 import io.blipmq.journal.workload.UnloggedWorkload;
 import io.blipmq.journal.workload.ValueCopyWorkload;
 import java.time.Duration;
@@ -63,6 +64,8 @@ public final class SimulationClients {
       add(new ValueCopyWorkload(world, random));
     } else if (extra == 1) {
       add(new UnloggedWorkload(world, random));
+    } else if (extra == 2) {
+      add(new TrimWorkload(world, random));
     }
   }
 

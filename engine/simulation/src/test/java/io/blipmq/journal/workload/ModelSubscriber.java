@@ -177,6 +177,11 @@ final class ModelSubscriber {
     uncovered.clear();
   }
 
+  /** Notes a bookmark that claims to cover every delivery of this connection. */
+  void covered() {
+    uncovered.clear();
+  }
+
   private void checkOrder(ModelMessage one) {
     Integer last = lastByPartition.put(one.topic + "/" + one.partition, one.id);
     int least = Math.max(lastInOrder, last == null ? -1 : last);

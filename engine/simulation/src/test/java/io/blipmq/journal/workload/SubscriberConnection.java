@@ -30,6 +30,7 @@ final class SubscriberConnection implements SubscriberSink {
   final ModelSubscriber model;
 
   private final SimulationWorld world;
+  private final boolean needsCompleteBookmarks;
   private final Queue<Runnable> wire = new ArrayDeque<>();
   private final List<Subscriber> neighbors = new ArrayList<>();
   private Optional<String> bookmark = Optional.empty();
@@ -38,7 +39,9 @@ final class SubscriberConnection implements SubscriberSink {
   private int room;
   private boolean hidesMessages;
 
-  SubscriberConnection(ModelSubscriber model, SimulationWorld world) {
+  SubscriberConnection(
+      ModelSubscriber model, SimulationWorld world, boolean needsCompleteBookmarks) {
+    this.needsCompleteBookmarks = needsCompleteBookmarks;
     this.model = model;
     this.world = world;
   }
@@ -59,6 +62,9 @@ final class SubscriberConnection implements SubscriberSink {
       }
       subscriber =
           world.access().follow(model.patterns, model.options, bookmark, () -> signaled = true);
+      if (needsCompleteBookmarks) {
+        subscriber.needCompleteBookmarks();
+      }
       subscriber.consumer().addCredit(Integer.MAX_VALUE, 0);
       signaled = true;
       model.reconnected();
@@ -93,7 +99,9 @@ final class SubscriberConnection implements SubscriberSink {
       room = most;
       hidesMessages = mayHideMessages();
       subscriber.poll(this, Integer.MAX_VALUE);
-      send(() -> {});
+      boolean complete =
+          needsCompleteBookmarks && subscriber.bookmark().isPresent() && !subscriber.bookmarkLags();
+      send(complete ? model::covered : () -> {});
     }
   }
 

@@ -11,6 +11,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.MemoryEviction;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
@@ -97,6 +98,8 @@ public final class SubscriberWorkload implements SimulationWorkload {
     actions.always(10, withAny(this::read));
     actions.always(4, withAny(SubscriberConnection::cut));
     actions.add(2, this::returnTogether);
+    actions.add(2, withAny(this::overtakeAndCut));
+    actions.add(1, withAny(this::leaveDuringEviction));
     actions.add(2, withAny(SubscriberConnection::heartbeat));
     actions.always(2, withAny(one -> catchUp(one, false)));
   }
@@ -259,7 +262,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
       connections.remove(leaving);
     }
     start();
-    var connection = new SubscriberConnection(newSubscriber(), world);
+    var connection = new SubscriberConnection(newSubscriber(), world, joined % 3 > 0);
     boolean replays = connection.model.options.start().isPresent();
     if (replays) {
       // Nothing else may change the history between the scan and the subscription.
@@ -328,10 +331,42 @@ public final class SubscriberWorkload implements SimulationWorkload {
     }
     world.finishReads();
     connections.forEach(this::read);
-    if (random.nextInt(4) == 0) {
-      world.failNextRead();
-      world.passSeconds();
+    switch (random.nextInt(6)) {
+      case 0, 1 -> {
+        world.failNextRead();
+        world.passSeconds();
+      }
+      case 2 -> purge(any(topics));
+      case 3 -> {
+        fill();
+        world.passSeconds();
+      }
+      default -> {}
     }
+  }
+
+  /** A QoS 0 message overtakes another, which waits behind an unconfirmed message. */
+  private void overtakeAndCut(SubscriberConnection connection) {
+    if (topics.containsAll(List.of(MIXED, FAST)) && catchUp(connection, false)) {
+      publish(MIXED, message -> message.qos(QoS.AT_LEAST_ONCE));
+      publish(MIXED, message -> message.qos(QoS.AT_MOST_ONCE));
+      publish(FAST, message -> {});
+      read(connection);
+      connection.cut();
+    }
+  }
+
+  /** The reclaimer has listed a subscriber's backlogs, and evicts them after it has left. */
+  private void leaveDuringEviction(SubscriberConnection connection) {
+    MemoryEviction eviction = any(topic(any(topics)).partitions()).memoryEviction();
+    List<MemoryEviction.Unread> gone = new ArrayList<>(eviction.usage().unread());
+    connection.cut();
+    eviction
+        .usage()
+        .unread()
+        .forEach(stays -> gone.removeIf(one -> one.reader().equals(stays.reader())));
+    eviction.evictIdle();
+    gone.forEach(eviction::evict);
   }
 
   private void read(SubscriberConnection connection) {
