@@ -1,5 +1,6 @@
 package io.blipmq.codecs;
 
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
@@ -10,7 +11,9 @@ import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.deser.SettableBeanProperty;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.bean.BeanDeserializerBase;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
@@ -32,7 +35,21 @@ final class KindCheck extends ValueDeserializerModifier {
       return usual;
     }
     Map<String, Class<?>> others = SealedRecords.otherKinds(bean.getBeanClass());
-    return others.isEmpty() ? usual : new Checked(usual, bean.getType(), others);
+    return others.isEmpty() || collectsKind(config, plain, bean.get())
+        ? usual
+        : new Checked(usual, bean.getType(), others);
+  }
+
+  private static boolean collectsKind(
+      DeserializationConfig config, BeanDeserializerBase plain, BeanDescription bean) {
+    boolean collects = bean.findAnySetterAccessor() != null;
+    for (var properties = plain.properties(); properties.hasNext(); ) {
+      SettableBeanProperty one = properties.next();
+      collects |=
+          one.getAnnotation(JsonAnySetter.class) != null
+              || one.findAliases(config).contains(PropertyName.construct(SealedRecords.MEMBER));
+    }
+    return collects;
   }
 
   private static final class Checked extends DelegatingDeserializer {

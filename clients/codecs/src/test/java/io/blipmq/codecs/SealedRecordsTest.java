@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -168,6 +170,10 @@ final class SealedRecordsTest {
 
   record Any(@JsonProperty("@type") String kind) implements Command {}
 
+  record Aliased(@JsonAlias("@type") String kind) implements Command {}
+
+  record Unknown(@JsonAnySetter Map<String, Object> members) implements Command {}
+
   enum Signal implements Command {
     STOP
   }
@@ -177,6 +183,15 @@ final class SealedRecordsTest {
     assertThatThrownBy(() -> reader.decode(bytes, 0, bytes.length))
         .isInstanceOf(MalformedPayloadException.class)
         .hasMessageContaining("read the interface");
+  }
+
+  @Test
+  void aRecordMayReadTheKindByAnAliasOrWithAllOtherMembers() {
+    byte[] back = Codec.json(Command.class).encode(new Back(2));
+
+    assertThat(Codec.json(Aliased.class).decode(back, 0, back.length).kind()).isEqualTo("Back");
+    assertThat(Codec.json(Unknown.class).decode(back, 0, back.length).members())
+        .isEqualTo(Map.of("@type", "Back", "steps", 2));
   }
 
   @Test
