@@ -41,7 +41,7 @@ final class CountedTlsHandler extends SslHandler {
   /** Whether the protocol has written while the current record was decoded. */
   private boolean answered;
 
-  /** The unsent output that TLS itself has caused since the handshake; an upper bound. */
+  /** The unsent output that TLS itself has caused since the handshake. */
   private long controlBytes;
 
   CountedTlsHandler(SSLEngine engine, BufferMemory memory, Channel channel, boolean defersHello) {
@@ -82,8 +82,10 @@ final class CountedTlsHandler extends SslHandler {
     answered = false;
     super.decode(ctx, in, out);
     decoded |= in.readableBytes() < before;
-    if (established && !answered) {
-      controlBytes = Math.min(controlBytes, unsent) + Math.max(0, unsentBytes(ctx) - unsent);
+    long added = unsentBytes(ctx) - unsent;
+    if (established && !answered && added > 0) {
+      controlBytes += added;
+      ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> controlBytes -= added);
     }
     if (controlBytes > MAX_CONTROL_BYTES) {
       in.skipBytes(in.readableBytes());

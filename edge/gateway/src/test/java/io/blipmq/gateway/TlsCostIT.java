@@ -9,6 +9,7 @@ import io.blipmq.testkit.tls.CertificateFiles;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The work and the memory that a TLS client can cause. */
 final class TlsCostIT {
@@ -100,10 +100,11 @@ final class TlsCostIT {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void closesAClientThatUpdatesKeysOnlyIfItNeverReads(boolean reads) throws Exception {
+  @CsvSource({"true, 0", "true, 100000", "false, 0"})
+  void closesAClientThatUpdatesKeysOnlyIfItNeverReads(boolean reads, int lagBytes)
+      throws Exception {
     var stats = new GatewayStats();
-    var server = new EmbeddedChannel();
+    var server = new SlowSocket();
     SSLEngine engine =
         Tls.open(tls, List.of("mqtt"), Duration.ZERO).context().newEngine(server.alloc());
     var memory = new BufferMemory(100_000, stats);
@@ -121,11 +122,13 @@ final class TlsCostIT {
       carry(server, client);
     }
     assertThat(peer.handshakeFuture().isSuccess()).isTrue();
+    server.lagBytes = lagBytes;
     if (!reads) {
       server.pipeline().addFirst(new FullSocket());
     }
 
     for (int i = 0; i < 2_000 && server.isOpen(); i++) {
+      server.writeAndFlush(Unpooled.wrappedBuffer(new byte[lagBytes / 100]));
       peer.engine().beginHandshake();
       client.writeOutbound(Unpooled.wrappedBuffer(new byte[1]));
       carry(client, server);
@@ -140,6 +143,20 @@ final class TlsCostIT {
   private static void carry(EmbeddedChannel from, EmbeddedChannel to) {
     while (to.isOpen() && from.readOutbound() instanceof ByteBuf bytes) {
       to.writeInbound(bytes);
+    }
+  }
+
+  /** A connection whose peer reads, but stays behind. */
+  private static final class SlowSocket extends EmbeddedChannel {
+    int lagBytes;
+
+    @Override
+    protected void doWrite(ChannelOutboundBuffer unsent) {
+      while (unsent.totalPendingWriteBytes() > lagBytes
+          && unsent.current() instanceof ByteBuf first) {
+        handleOutboundMessage(first.retain());
+        unsent.remove();
+      }
     }
   }
 
