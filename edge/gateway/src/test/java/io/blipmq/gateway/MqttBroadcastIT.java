@@ -137,6 +137,19 @@ final class MqttBroadcastIT {
   }
 
   @Test
+  void closingATlsConnectionCompletesTheMessageUnderWay() throws IOException {
+    subscribe(tlsSockets(), 4);
+    broadcast();
+
+    for (Socket device : devices) {
+      send(device, "e0", "");
+      expect(device, HEADER);
+      byte[] received = device.getInputStream().readAllBytes();
+      assertThat(Arrays.mismatch(received, firmware)).as("the first wrong byte").isEqualTo(-1);
+    }
+  }
+
+  @Test
   void aWebSocketStillGetsEachPacketInOneFrame() throws IOException {
     subscribe(SocketFactory.getDefault(), 3);
     broadcast();

@@ -42,6 +42,7 @@ public final class ClientConnection {
   private final long sinceNanos = System.nanoTime();
   private final AtomicLong receivedBytes = new AtomicLong();
   private final AtomicLong sentBytes = new AtomicLong();
+  private final AtomicLong waitingBytes = new AtomicLong();
   private final AtomicLong incidentCount = new AtomicLong();
   private volatile Peer peer = new Peer("", Principal.NOBODY, "");
   private volatile IntSupplier subscriptions = () -> 0;
@@ -204,6 +205,11 @@ public final class ClientConnection {
     sentBytes.setOpaque(sentBytes.getPlain() + bytes);
   }
 
+  /** Counts output that waits outside the channel; a negative size when it leaves. */
+  void countWaiting(int bytes) {
+    waitingBytes.setOpaque(waitingBytes.getPlain() + bytes);
+  }
+
   // ---- read by any thread
 
   /** Returns the connection's id, which increases with each connection; 0 before admission. */
@@ -261,7 +267,7 @@ public final class ClientConnection {
   /** Returns the size of the output that has not been sent yet. */
   public long bufferedBytes() {
     ChannelOutboundBuffer written = channel.unsafe().outboundBuffer();
-    return written == null ? 0 : written.totalPendingWriteBytes();
+    return written == null ? 0 : written.totalPendingWriteBytes() + waitingBytes.getOpaque();
   }
 
   public int subscriptions() {

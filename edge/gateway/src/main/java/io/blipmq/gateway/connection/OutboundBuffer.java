@@ -5,7 +5,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import java.nio.ByteBuffer;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -161,11 +160,10 @@ public final class OutboundBuffer {
     }
   }
 
-  /** Discards the output that the channel has not been given within this time. */
+  /** Limits the wait of {@link #flushThen}; see {@link SlicedOutput#giveUpAfter}. */
   void giveUpAfter(long millis) {
     if (sliced != null && waitingBytes() > 0) {
-      var ignored =
-          ChannelExecutor.of(channel).schedule(sliced::clear, millis, TimeUnit.MILLISECONDS);
+      sliced.giveUpAfter(millis);
     }
   }
 

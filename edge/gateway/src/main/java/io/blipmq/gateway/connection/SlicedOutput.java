@@ -3,10 +3,16 @@ package io.blipmq.gateway.connection;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Output that waits on the heap, and goes to the socket one slice at a time: payloads that
@@ -22,6 +28,7 @@ final class SlicedOutput {
   private static final int WRITABILITY = 2;
 
   private final Channel channel;
+  private final ClientConnection connection;
   private final BufferMemory memory;
   private final BufferMemory.Buffer unread;
   private final ArrayDeque<Part> parts = new ArrayDeque<>(2);
@@ -37,9 +44,14 @@ final class SlicedOutput {
 
   SlicedOutput(Channel channel, BufferMemory memory, BufferMemory.Buffer unread) {
     this.channel = channel;
+    this.connection = ClientConnection.of(channel);
     this.memory = memory;
     this.unread = unread;
     channel.closeFuture().addListener(closed -> clear());
+    ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class);
+    if (tls != null) {
+      channel.pipeline().addAfter(tls.name(), null, new TlsClose());
+    }
   }
 
   /** Returns the memory that it holds besides shared payloads; 0 only if nothing waits. */
@@ -60,13 +72,33 @@ final class SlicedOutput {
 
   private void add(Part part) {
     parts.add(part);
+    connection.countWaiting(part.bytes().remaining());
     ownBytes += part.ownBytes();
     setWritable(false);
   }
 
-  /** Sets the action that follows the last slice, unless the channel closes first. */
+  /** Adds an action that follows the last slice, unless the channel closes first. */
   void whenEmpty(Runnable action) {
-    whenEmpty = action;
+    Runnable earlier = whenEmpty;
+    whenEmpty =
+        () -> {
+          earlier.run();
+          action.run();
+        };
+  }
+
+  /** Closes the channel if output still waits after this time, plus that which TLS allows. */
+  void giveUpAfter(long millis) {
+    SslHandler tls = channel.pipeline().get(SslHandler.class);
+    long total = millis + (tls == null ? 0 : tls.getCloseNotifyFlushTimeoutMillis());
+    var ignored = ChannelExecutor.of(channel).schedule(this::giveUp, total, TimeUnit.MILLISECONDS);
+  }
+
+  /** Closes from the pipeline's head, so that no handler begins another wait. */
+  private void giveUp() {
+    if (!parts.isEmpty()) {
+      var ignored = unread.head().close();
+    }
   }
 
   /** Writes slices until the socket is full, and continues as it drains. */
@@ -106,11 +138,13 @@ final class SlicedOutput {
         removeFirst();
       }
     }
+    connection.countWaiting(-slice.readableBytes());
     return slice;
   }
 
   private void removeFirst() {
     Part part = parts.removeFirst();
+    connection.countWaiting(-part.bytes().remaining());
     ownBytes -= part.ownBytes();
     if (part.shared()) {
       memory.unshare(part.bytes().array());
@@ -118,7 +152,7 @@ final class SlicedOutput {
   }
 
   /** Discards any output that still waits, and ends the wait. */
-  void clear() {
+  private void clear() {
     while (!parts.isEmpty()) {
       removeFirst();
     }
@@ -134,6 +168,34 @@ final class SlicedOutput {
     ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
     if (unsent != null) {
       unsent.setUserDefinedWritability(WRITABILITY, writable);
+    }
+  }
+
+  /** TLS sends its output before it closes, so a close also waits for the slices. */
+  private final class TlsClose extends ChannelDuplexHandler {
+    private boolean closing;
+
+    @Override
+    public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
+      if (parts.isEmpty()) {
+        var ignored = ctx.close(promise);
+        return;
+      }
+      channel.closeFuture().addListener(closed -> promise.trySuccess());
+      if (!closing) {
+        closing = true;
+        whenEmpty(ctx::close);
+        giveUpAfter(0);
+      }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object read) {
+      if (closing) {
+        ReferenceCountUtil.release(read);
+      } else {
+        ctx.fireChannelRead(read);
+      }
     }
   }
 }

@@ -235,6 +235,17 @@ final class HeldMemoryTest {
     assertThat(socket.received.toByteArray()).hasSize(all.length + 1).startsWith(all).endsWith(7);
   }
 
+  @Test
+  void operatorsSeeTheUnsentPartOfASharedPayload() {
+    Socket socket = new Socket(new BufferMemory(8 * MIB, stats)).share(new byte[MIB]);
+    ClientConnection connection = ClientConnection.of(socket);
+    assertThat(connection.bufferedBytes() / KIB).isEqualTo(1024);
+    socket.peerReads(256 * KIB);
+    assertThat(connection.bufferedBytes() / KIB).isEqualTo(768);
+    socket.peerReads(768 * KIB);
+    assertThat(connection.bufferedBytes()).isZero();
+  }
+
   /** Otherwise one poll would put a slow reader's whole backlog before the answer to its ping. */
   @Test
   void aSharedPayloadFillsTheBufferUntilItIsWritten() {
