@@ -40,6 +40,12 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
    */
   private static final long TASKS_NANOS_PER_BYTE = 4_000;
 
+  /**
+   * Each task that a turn's input has caused adds this much, until those tasks have run. A few
+   * bytes can wake thousands of subscribers.
+   */
+  private static final long TASKS_NANOS_PER_TASK = 1_000_000;
+
   private final List<Loop> loops = new ArrayList<>();
   private final LoopBalance balance;
 
@@ -93,6 +99,11 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     private long tasksLimitNanos = TASKS_NANOS;
     private boolean tasksCutOff;
 
+    /** The tasks that this turn's input has caused, and the queue's length up to their last. */
+    private int causedTasks;
+
+    private int dueTasks;
+
     private Loop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers) {
       super(
           group,
@@ -126,7 +137,11 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       tasksCutOff = false;
       inTasks = false;
       tasksLimitNanos = TASKS_NANOS;
-      return super.runIo();
+      int earlierTasks = pendingTasks();
+      int events = super.runIo();
+      dueTasks = pendingTasks();
+      causedTasks = dueTasks - earlierTasks;
+      return events;
     }
 
     @Override
@@ -138,7 +153,8 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       long now = System.nanoTime();
       tasksBeganNanos = inTasks ? tasksBeganNanos : now;
       inTasks = true;
-      tasksCutOff = now - tasksBeganNanos >= tasksLimitNanos;
+      long extraNanos = dueTasks-- > 0 ? causedTasks * TASKS_NANOS_PER_TASK : 0;
+      tasksCutOff = now - tasksBeganNanos >= tasksLimitNanos + extraNanos;
       return tasksCutOff ? null : super.pollTask();
     }
 
