@@ -128,7 +128,7 @@ final class TlsCostIT {
     }
 
     for (int i = 0; i < 2_000 && server.isOpen(); i++) {
-      server.writeAndFlush(Unpooled.wrappedBuffer(new byte[lagBytes / 100]));
+      var ignored = server.writeAndFlush(Unpooled.wrappedBuffer(new byte[lagBytes / 100]));
       peer.engine().beginHandshake();
       client.writeOutbound(Unpooled.wrappedBuffer(new byte[1]));
       carry(client, server);

@@ -99,10 +99,13 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     private long tasksLimitNanos = TASKS_NANOS;
     private boolean tasksCutOff;
 
-    /** The tasks that this turn's input has caused, and the queue's length up to their last. */
+    /** The tasks that input has caused. Those that a turn could not run count again. */
     private int causedTasks;
 
+    /** The queue's length after this turn's input, and the number of tasks run since. */
     private int dueTasks;
+
+    private int doneTasks;
 
     private Loop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers) {
       super(
@@ -140,7 +143,8 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       int earlierTasks = pendingTasks();
       int events = super.runIo();
       dueTasks = pendingTasks();
-      causedTasks = dueTasks - earlierTasks;
+      causedTasks = Math.max(0, causedTasks - doneTasks) + dueTasks - earlierTasks;
+      doneTasks = 0;
       return events;
     }
 
@@ -153,8 +157,9 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       long now = System.nanoTime();
       tasksBeganNanos = inTasks ? tasksBeganNanos : now;
       inTasks = true;
-      long extraNanos = dueTasks-- > 0 ? causedTasks * TASKS_NANOS_PER_TASK : 0;
+      long extraNanos = doneTasks < dueTasks ? causedTasks * TASKS_NANOS_PER_TASK : 0;
       tasksCutOff = now - tasksBeganNanos >= tasksLimitNanos + extraNanos;
+      doneTasks += tasksCutOff ? 0 : 1;
       return tasksCutOff ? null : super.pollTask();
     }
 

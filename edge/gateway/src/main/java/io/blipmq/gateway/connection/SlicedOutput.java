@@ -184,7 +184,9 @@ final class SlicedOutput {
       channel.closeFuture().addListener(closed -> promise.trySuccess());
       if (!closing) {
         closing = true;
-        whenEmpty(ctx::close);
+        whenEmpty(() -> {
+          var ignored = ctx.close();
+        });
         giveUpAfter(0);
       }
     }
