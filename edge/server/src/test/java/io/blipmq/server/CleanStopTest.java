@@ -3,6 +3,7 @@ package io.blipmq.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Message;
@@ -101,5 +102,79 @@ final class CleanStopTest {
       assertThat(blip.subscribe("t", SubscribeOptions.group("g")).receive().text())
           .isEqualTo("next");
     }
+  }
+
+  @Test
+  void aRetentionByAgeKeepsCheckpointedMessagesBeforeLostOnes() throws InterruptedException {
+    try (BlipMQ blip = open()) {
+      create(blip, new Retention(0, 0, Duration.ofDays(7)));
+      blip.publish("t", "stored");
+      // This much makes the stop write a checkpoint.
+      for (int i = 0; i < 50; i++) {
+        blip.publish("other", "x".repeat(100_000));
+      }
+    }
+    try (BlipMQ blip = open()) {
+      blip.publish("t", brief());
+    }
+    try (BlipMQ blip = open()) {
+      assertThat(kept(blip)).containsExactly("stored");
+    }
+  }
+
+  @Test
+  void aRetentionByBytesPassesTheOffsetsOfLostMessages() throws InterruptedException {
+    try (BlipMQ blip = open()) {
+      create(blip, new Retention(0, 1_000, Duration.ZERO));
+      blip.publish("t", "stored");
+      blip.publish("t", brief());
+    }
+    List<String> before;
+    try (BlipMQ blip = open()) {
+      for (int i = 0; i < 45; i++) {
+        blip.publish("t", "m" + i);
+      }
+      before = kept(blip);
+      assertThat(before).endsWith("m43", "m44").doesNotContain("stored", "m0");
+    }
+    try (BlipMQ blip = open()) {
+      assertThat(kept(blip)).isEqualTo(before);
+    }
+  }
+
+  @Test
+  void aRetentionByAgePassesTheOffsetsOfLostMessages() throws InterruptedException {
+    for (int run = 0; run < 6; run++) {
+      try (BlipMQ blip = open()) {
+        blip.publish("t", Message.builder("old").createdMillis(1_000).build());
+        blip.publish("t", brief());
+      }
+    }
+    try (BlipMQ blip = open()) {
+      Retention day = new Retention(0, 0, Duration.ofDays(1));
+      blip.topics().alter("t", TopicOptions.defaults().withRetention(day));
+      assertThat(kept(blip)).isEmpty();
+      assertThat(blip.admin().describe("t").depth()).isZero();
+    }
+  }
+
+  private BlipMQ open() {
+    return BlipMQ.open(EmbeddedOptions.journaled(folder));
+  }
+
+  private static Message brief() {
+    return Message.builder("brief").qos(QoS.AT_MOST_ONCE).build();
+  }
+
+  private static void create(BlipMQ blip, Retention retention) {
+    blip.topics().create("t", TopicOptions.defaults().withRetention(retention));
+  }
+
+  private static List<String> kept(BlipMQ blip) {
+    // A new subscriber makes the broker apply the retention now.
+    blip.subscribe("t", SubscribeOptions.unnamed().from(StartPosition.earliest())).close();
+    return blip.admin().browse("t", BrowseOptions.oldest().withMax(100)).messages().stream()
+        .map(entry -> entry.message().text())
+        .toList();
   }
 }

@@ -455,11 +455,11 @@ final class History {
       while (firstKept < visible
           && bytesAppended - head.bytesBefore - headBytes > retention.bytes()) {
         long first = firstKept;
-        if (first + 1 < head.end) {
+        if (first >= head.base && first + 1 < head.end) {
           headBytes += bytesOf(head, first);
           firstKept = first + 1;
         } else {
-          moveTo(first + 1);
+          moveTo(Math.max(first + 1, head.base));
         }
       }
     } else {
@@ -480,11 +480,13 @@ final class History {
       }
       moveTo(sparseIndex.offset(1));
     }
-    if (firstKept < head.base && head.base < visible && olderThan(head, head.base, old)) {
+    if (firstKept < head.base && isOlder(withMessages(head), visible, old)) {
       moveTo(head.base);
     }
     while (firstKept >= head.base && firstKept < visible && olderThan(head, firstKept, old)) {
-      moveTo(firstKept + 1);
+      // Lost QoS 0 messages may have left a hole after the chunk.
+      Chunk next = firstKept + 1 == head.end ? head.next : null;
+      moveTo(next == null ? firstKept + 1 : Math.min(withMessages(next).base, visible));
     }
   }
 
