@@ -1,8 +1,10 @@
 package io.blipmq.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.BrokerSettings;
 import io.blipmq.api.BrowseOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.EmbeddedOptions;
@@ -14,6 +16,9 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -156,6 +161,48 @@ final class CleanStopTest {
       assertThat(kept(blip)).isEmpty();
       assertThat(blip.admin().describe("t").depth()).isZero();
     }
+  }
+
+  @Test
+  void aListIsReadAcrossTheOffsetsOfLostMessages() throws Exception {
+    try (BlipMQ blip = open()) {
+      blip.publish("t", "stored");
+      blip.publish("t", brief());
+    }
+    try (BlipMQ blip = listen()) {
+      assertThat(redis(blip, "LRANGE t 0 -1")).startsWith("*1\r\n$6\r\nstored\r\n");
+    }
+  }
+
+  @Test
+  void lostQos0MessagesAtItsEndAreNoEntriesOfAStream() throws Exception {
+    try (BlipMQ blip = listen()) {
+      redis(blip, "XADD t * field stored");
+      blip.publish("t", brief());
+    }
+    try (BlipMQ blip = listen()) {
+      assertThat(redis(blip, "XLEN t")).startsWith(":1\r\n");
+      assertThat(redis(blip, "XTRIM t MAXLEN 1")).startsWith(":0\r\n");
+      assertThat(redis(blip, "XREAD STREAMS t +")).contains("stored");
+    }
+  }
+
+  private static String redis(BlipMQ blip, String command) throws IOException {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), blip.port().orElseThrow())) {
+      String[] words = command.split(" ", -1);
+      StringBuilder request = new StringBuilder("*" + words.length + "\r\n");
+      for (String word : words) {
+        request.append("$" + word.length() + "\r\n" + word + "\r\n");
+      }
+      request.append("*1\r\n$4\r\nQUIT\r\n");
+      socket.getOutputStream().write(request.toString().getBytes(UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    }
+  }
+
+  private BlipMQ listen() {
+    return BlipMQ.open(
+        EmbeddedOptions.journaled(folder), BrokerSettings.defaults().withListen("0"));
   }
 
   private BlipMQ open() {

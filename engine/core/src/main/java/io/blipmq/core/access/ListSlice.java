@@ -115,7 +115,11 @@ public final class ListSlice {
 
   /** Returns whether a scan would not need the journal. */
   public boolean isInMemory() {
-    return spans.stream().allMatch(span -> partition.placeInMemory(span.from).isPresent());
+    return spans.stream()
+        .allMatch(span ->
+            partition.placeInMemory(span.from).isPresent()
+                && MessageScan.runInMemory(
+                    partition, span.from, span.to, (offset, message) -> true));
   }
 
   /** Visits the values that have not expired. Blocks on the journal unless they are in memory. */

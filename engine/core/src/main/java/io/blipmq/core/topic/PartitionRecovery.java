@@ -50,13 +50,15 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
 
   /**
    * Appends the state at a clean stop, if the last message is memory-only and no checkpoint has its
-   * offset. Where publishers are limited, such offsets would take the room of messages.
+   * offset. Where publishers are limited, such offsets would take the room of messages. A stream
+   * would count them as entries.
    */
   public void recordEnd(MessageLog log) {
     partition.runLocked(() -> {
       long end = chain.next();
       if (end > checkpointed
           && partition.arrivals().unloggedRemoval().offset() == end - 1
+          && partition.stamps() == null
           && !partition.limitsPublishers()) {
         log.append(isMemoryOnly() ? state(end) : state(), Durability.MEMORY, this);
       }
