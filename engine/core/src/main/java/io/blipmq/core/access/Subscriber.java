@@ -137,7 +137,7 @@ public final class Subscriber {
             consumer.seek(start);
           }
         }
-        after.ifPresentOrElse(opened::resume, () -> opened.state.begin(start, since));
+        after.ifPresentOrElse(opened::resume, () -> opened.begin(start, since));
         if (opened.state.isScanOwed()) {
           opened.enter(after.isPresent() || options.hasRemovals() ? Phase.BEFORE_SCAN : Phase.SCAN);
         }
@@ -175,6 +175,19 @@ public final class Subscriber {
 
   private static boolean isLive(StartPosition start) {
     return start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
+  }
+
+  private void begin(StartPosition start, long since) {
+    state.begin(start, since);
+    if (!isLive(start)) {
+      // Making room for the subscription may have removed idle topics that it was to replay.
+      for (String pattern : request.patterns) {
+        Epochs.Resumption found = registry.topics().epochs().removedSince(since, pattern);
+        if (found.missed() != Missed.NONE) {
+          state.addPossibleGap(found.reason());
+        }
+      }
+    }
   }
 
   private void resume(Bookmark given) {

@@ -139,6 +139,11 @@ public final class SubscriberState {
     }
   }
 
+  /** Adds a gap that no cursor can find. */
+  public void addPossibleGap(String reason) {
+    subscription.lock.run(() -> gaps.add(Missed.POSSIBLE, reason));
+  }
+
   /** Makes every gap a possible one, because another broker may have delivered the messages. */
   public void doubtGaps() {
     subscription.lock.run(gaps::doubt);

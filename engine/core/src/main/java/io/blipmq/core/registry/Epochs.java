@@ -157,6 +157,13 @@ public final class Epochs {
         : new Resumption(mark, found.missed(), found.reason());
   }
 
+  /** Finds the topics of a pattern that were removed after {@link #since} drew a number. */
+  public synchronized Resumption removedSince(long since, String pattern) {
+    var start = new ArrivalMark(0, 0, since);
+    RemovedTopics.Finding found = removed.find(pattern, start, start, clock);
+    return new Resumption(start, found.missed(), found.reason());
+  }
+
   /** Returns whether a bookmark may be from another broker that mirrors the same messages. */
   public synchronized boolean mayBeOfAnotherMirror(long epoch) {
     return mirrored && !known.contains(epoch);
