@@ -70,9 +70,23 @@ def an_outcome_outlasts_a_cut(stage: Stage) -> None:
     jobs = stage.begin("hold")
     stage.relay.answers.extend([b"", b"", b""])
     stage.finish(jobs[0])
-    # Java's lease ends with its connection.
-    same(stage.runs(jobs), [2 if stage.kind == "java" else 1])
+    runs = stage.runs(jobs)
+    if stage.kind == "java":
+        # The job is delivered again, and the late acknowledgment can settle it before it starts.
+        assert runs in ([1], [2]), f"found {runs}"
+        same(stage.handles[jobs[0]].status(), "done")
+    else:
+        same(runs, [1])
     stage.until("the cuts", lambda: not stage.relay.answers)
+
+
+def a_lease_ends_with_its_connection(stage: Stage) -> None:
+    stage.start()
+    jobs = stage.begin("hold")
+    stage.relay.answers.append(b"")
+    # Only the first attempt is held, so the second one empties the queue.
+    same(stage.runs(jobs), [2])
+    stage.finish(jobs[0])
 
 
 def wrong_answers_end_no_worker(stage: Stage) -> None:
@@ -200,6 +214,7 @@ TABLE = [
         (odd_results_hold_up_nothing, PACKAGES),
         (a_blocked_worker_keeps_its_job, ALL),
         (an_outcome_outlasts_a_cut, ALL),
+        (a_lease_ends_with_its_connection, ("java",)),
         (wrong_answers_end_no_worker, ALL),
         (a_prefetched_job_expires, PACKAGES),
         (a_prefetched_job_expires_within_a_second, PACKAGES),
