@@ -122,31 +122,46 @@ public final class Subscriber {
     Optional<Bookmark> after = request.after.map(Bookmark::parse);
     StartPosition latest = new StartPosition.Latest();
     StartPosition start = after.isPresent() ? latest : request.options.start().orElse(latest);
-    boolean single = request.patterns.size() == 1;
-    SubscribeOptions options = request.options.from(single ? start : latest);
-    // The lock keeps topics from being deleted between the steps.
+    // The lock keeps topics from being deleted between the steps, except to make room.
     return registry.locked(() -> {
-      long since = isLive(start) ? registry.services().arrivals().next() : since(registry, request);
-      String pattern = single ? request.patterns.getFirst() : "";
-      ConsumerState consumer = new Attacher(registry, caller).follow(pattern, options, ready);
+      registry.topics().epochs().opensReplay(!isLive(start));
       try {
-        var opened = new Subscriber(registry, caller, request, consumer, ready);
-        if (!single) {
-          request.patterns.forEach(filter -> registry.addFilter(consumer, filter));
-          if (!isLive(start)) {
-            consumer.seek(start);
-          }
-        }
-        after.ifPresentOrElse(opened::resume, () -> opened.begin(start, since));
-        if (opened.state.isScanOwed()) {
-          opened.enter(after.isPresent() || options.hasRemovals() ? Phase.BEFORE_SCAN : Phase.SCAN);
-        }
-        return opened;
-      } catch (RuntimeException e) {
-        registry.unsubscribe(consumer);
-        throw e;
+        return attach(registry, caller, request, ready, after, start);
+      } finally {
+        registry.topics().epochs().opensReplay(false);
       }
     });
+  }
+
+  private static Subscriber attach(
+      Registry registry,
+      Caller caller,
+      Request request,
+      Runnable ready,
+      Optional<Bookmark> after,
+      StartPosition start) {
+    boolean single = request.patterns.size() == 1;
+    SubscribeOptions options = request.options.from(single ? start : new StartPosition.Latest());
+    long since = isLive(start) ? registry.services().arrivals().next() : since(registry, request);
+    String pattern = single ? request.patterns.getFirst() : "";
+    ConsumerState consumer = new Attacher(registry, caller).follow(pattern, options, ready);
+    try {
+      var opened = new Subscriber(registry, caller, request, consumer, ready);
+      if (!single) {
+        request.patterns.forEach(filter -> registry.addFilter(consumer, filter));
+        if (!isLive(start)) {
+          consumer.seek(start);
+        }
+      }
+      after.ifPresentOrElse(opened::resume, () -> opened.begin(start, since));
+      if (opened.state.isScanOwed()) {
+        opened.enter(after.isPresent() || options.hasRemovals() ? Phase.BEFORE_SCAN : Phase.SCAN);
+      }
+      return opened;
+    } catch (RuntimeException e) {
+      registry.unsubscribe(consumer);
+      throw e;
+    }
   }
 
   private static long since(Registry registry, Request request) {

@@ -71,6 +71,9 @@ public final class Epochs {
   /** Whether a subscriber may hold a bookmark of this run or an earlier one. */
   private volatile boolean inUse;
 
+  /** Whether a replay is being opened. Guarded by the registry's lock. */
+  private boolean opensReplay;
+
   /** Whether a mirror feeds this broker. Each mirror reports a loss when it starts. */
   private boolean mirrored;
 
@@ -157,6 +160,14 @@ public final class Epochs {
         : new Resumption(mark, found.missed(), found.reason());
   }
 
+  /**
+   * Notes removals for {@link #removedSince} while a replay is opened, even if nobody has a
+   * bookmark. Requires the registry's lock.
+   */
+  public void opensReplay(boolean now) {
+    opensReplay = now;
+  }
+
   /** Finds the topics of a pattern that were removed after {@link #since} drew a number. */
   public synchronized Resumption removedSince(long since, String pattern) {
     var start = new ArrivalMark(0, 0, since);
@@ -199,7 +210,7 @@ public final class Epochs {
 
   /** Notes that a topic is being deleted. */
   void deleted(TopicEntry entry) {
-    if (!inUse) {
+    if (!inUse && !opensReplay) {
       return;
     }
     switch (entry) {
@@ -215,7 +226,7 @@ public final class Epochs {
 
   /** Notes that only the log's messages of a topic remain. */
   void leftMemory(BrokerTopic topic) {
-    if (inUse) {
+    if (inUse || opensReplay) {
       add(topic, true);
     }
   }

@@ -34,8 +34,17 @@ final class Page implements SubscriberSink {
   }
 
   Page connect(Engine to) {
+    return begin(to, to.broker.access(caller).follow(patterns, options, bookmark, this::signal));
+  }
+
+  Page connectLocally(Engine to) {
+    return begin(
+        to, to.broker.access(caller).followLocally(patterns.getFirst(), options, this::signal));
+  }
+
+  private Page begin(Engine to, Subscriber opened) {
     engine = to;
-    subscriber = to.broker.access(caller).follow(patterns, options, bookmark, this::signal);
+    subscriber = opened;
     subscriber.consumer().addCredit(16, 0);
     signalled = true;
     keepBookmark();
