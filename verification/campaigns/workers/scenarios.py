@@ -72,7 +72,7 @@ def an_outcome_outlasts_a_cut(stage: Stage) -> None:
     stage.finish(jobs[0])
     runs = stage.runs(jobs)
     if stage.kind == "java":
-        # The job is delivered again, and the late acknowledgment can settle it before it starts.
+        # The job is delivered again, and the late acknowledgement can settle it before it starts.
         assert runs in ([1], [2]), f"found {runs}"
         same(stage.handles[jobs[0]].status(), "done")
     else:
@@ -87,6 +87,7 @@ def a_lease_ends_with_its_connection(stage: Stage) -> None:
     # Only the first attempt is held, so the second one empties the queue.
     same(stage.runs(jobs), [2])
     stage.finish(jobs[0])
+    stage.until("the end of both attempts", lambda: stage.notes().count(f"end {jobs[0]}") == 2)
 
 
 def wrong_answers_end_no_worker(stage: Stage) -> None:
