@@ -13,6 +13,7 @@ import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.RemovalQueue;
 import io.blipmq.core.delivery.SubscriberState;
 import io.blipmq.core.registry.Epochs;
+import io.blipmq.core.registry.OpeningReplay;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.ArrivalMark;
 import io.blipmq.core.topic.Missed;
@@ -122,46 +123,41 @@ public final class Subscriber {
     Optional<Bookmark> after = request.after.map(Bookmark::parse);
     StartPosition latest = new StartPosition.Latest();
     StartPosition start = after.isPresent() ? latest : request.options.start().orElse(latest);
+    boolean single = request.patterns.size() == 1;
+    SubscribeOptions options = request.options.from(single ? start : latest);
+    OpeningReplay replay = registry.topics().epochs().opening();
     // The lock keeps topics from being deleted between the steps, except to make room.
     return registry.locked(() -> {
-      registry.topics().epochs().opensReplay(!isLive(start));
+      long since = isLive(start) ? registry.services().arrivals().next() : since(registry, request);
+      String pattern = single ? request.patterns.getFirst() : "";
+      ConsumerState consumer = null;
       try {
-        return attach(registry, caller, request, ready, after, start);
+        replay.begin(isLive(start) ? List.of() : request.patterns, start, since);
+        consumer = new Attacher(registry, caller).follow(pattern, options, ready);
+        var opened = new Subscriber(registry, caller, request, consumer, ready);
+        if (!single) {
+          request.patterns.forEach(filter -> registry.addFilter(opened.consumer, filter));
+          if (!isLive(start)) {
+            consumer.seek(start);
+          }
+        }
+        after.ifPresentOrElse(opened::resume, () -> opened.state.begin(start, since));
+        if (replay.hasMissed()) {
+          opened.state.addPossibleGap("a topic was removed, or its QoS 0 messages were dropped");
+        }
+        if (opened.state.isScanOwed()) {
+          opened.enter(after.isPresent() || options.hasRemovals() ? Phase.BEFORE_SCAN : Phase.SCAN);
+        }
+        return opened;
+      } catch (RuntimeException e) {
+        if (consumer != null) {
+          registry.unsubscribe(consumer);
+        }
+        throw e;
       } finally {
-        registry.topics().epochs().opensReplay(false);
+        replay.end();
       }
     });
-  }
-
-  private static Subscriber attach(
-      Registry registry,
-      Caller caller,
-      Request request,
-      Runnable ready,
-      Optional<Bookmark> after,
-      StartPosition start) {
-    boolean single = request.patterns.size() == 1;
-    SubscribeOptions options = request.options.from(single ? start : new StartPosition.Latest());
-    long since = isLive(start) ? registry.services().arrivals().next() : since(registry, request);
-    String pattern = single ? request.patterns.getFirst() : "";
-    ConsumerState consumer = new Attacher(registry, caller).follow(pattern, options, ready);
-    try {
-      var opened = new Subscriber(registry, caller, request, consumer, ready);
-      if (!single) {
-        request.patterns.forEach(filter -> registry.addFilter(consumer, filter));
-        if (!isLive(start)) {
-          consumer.seek(start);
-        }
-      }
-      after.ifPresentOrElse(opened::resume, () -> opened.begin(start, since));
-      if (opened.state.isScanOwed()) {
-        opened.enter(after.isPresent() || options.hasRemovals() ? Phase.BEFORE_SCAN : Phase.SCAN);
-      }
-      return opened;
-    } catch (RuntimeException e) {
-      registry.unsubscribe(consumer);
-      throw e;
-    }
   }
 
   private static long since(Registry registry, Request request) {
@@ -190,19 +186,6 @@ public final class Subscriber {
 
   private static boolean isLive(StartPosition start) {
     return start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
-  }
-
-  private void begin(StartPosition start, long since) {
-    state.begin(start, since);
-    if (!isLive(start)) {
-      // Making room for the subscription may have removed idle topics that it was to replay.
-      for (String pattern : request.patterns) {
-        Epochs.Resumption found = registry.topics().epochs().removedSince(since, pattern);
-        if (found.missed() != Missed.NONE) {
-          state.addPossibleGap(found.reason());
-        }
-      }
-    }
   }
 
   private void resume(Bookmark given) {

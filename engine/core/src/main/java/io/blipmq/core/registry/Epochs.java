@@ -57,6 +57,7 @@ public final class Epochs {
   private final Registry registry;
   private final EngineServices services;
   private final ArrivalClock clock;
+  private final OpeningReplay opening;
 
   // Guarded by this.
 
@@ -70,9 +71,6 @@ public final class Epochs {
 
   /** Whether a subscriber may hold a bookmark of this run or an earlier one. */
   private volatile boolean inUse;
-
-  /** Whether a replay is being opened. Guarded by the registry's lock. */
-  private boolean opensReplay;
 
   /** Whether a mirror feeds this broker. Each mirror reports a loss when it starts. */
   private boolean mirrored;
@@ -92,6 +90,7 @@ public final class Epochs {
     this.registry = registry;
     this.services = registry.services();
     this.clock = services.arrivals();
+    this.opening = new OpeningReplay(clock);
     this.removed = new RemovedTopics(services.budget());
   }
 
@@ -160,27 +159,17 @@ public final class Epochs {
         : new Resumption(mark, found.missed(), found.reason());
   }
 
-  /**
-   * Notes removals for {@link #removedSince} while a replay is opened, even if nobody has a
-   * bookmark. Requires the registry's lock.
-   */
-  public void opensReplay(boolean now) {
-    opensReplay = now;
-  }
-
-  /** Finds the topics of a pattern that were removed after {@link #since} drew a number. */
-  public synchronized Resumption removedSince(long since, String pattern) {
-    var start = new ArrivalMark(0, 0, since);
-    RemovedTopics.Finding found = removed.find(pattern, start, start, clock);
-    return new Resumption(start, found.missed(), found.reason());
-  }
-
   /** Returns whether a bookmark may be from another broker that mirrors the same messages. */
   public synchronized boolean mayBeOfAnotherMirror(long epoch) {
     return mirrored && !known.contains(epoch);
   }
 
   // ---- removals
+
+  /** Returns the watch on removals during the start of a replay. */
+  public OpeningReplay opening() {
+    return opening;
+  }
 
   /** Gives one gap to each subscriber of topics or patterns, including those that resume later. */
   public void reportLoss(String... patterns) {
@@ -210,7 +199,7 @@ public final class Epochs {
 
   /** Notes that a topic is being deleted. */
   void deleted(TopicEntry entry) {
-    if (!inUse && !opensReplay) {
+    if (!inUse) {
       return;
     }
     switch (entry) {
@@ -226,7 +215,7 @@ public final class Epochs {
 
   /** Notes that only the log's messages of a topic remain. */
   void leftMemory(BrokerTopic topic) {
-    if (inUse || opensReplay) {
+    if (inUse) {
       add(topic, true);
     }
   }

@@ -312,6 +312,7 @@ public final class TopicRegistry {
    * the registry lock.
    */
   void retire(TopicEntry entry, long nextOffset) {
+    epochs.opening().removing(entry, false);
     if (entry instanceof BrokerTopic topic) {
       tails().remove(topic);
     }
@@ -336,6 +337,7 @@ public final class TopicRegistry {
   /** Replaces a closed topic with its dormant form. */
   void sleep(BrokerTopic topic, DormantTopic dormant) {
     tails().remove(topic);
+    epochs.opening().removing(topic, true);
     epochs.leftMemory(topic);
     put(dormant);
     topic.delete();
