@@ -35,7 +35,7 @@ record BookmarkSeek(Bookmark bookmark, GapDetector gaps, @Nullable OldPlace old)
       }
       new CursorSeek(cursor).reset(position);
     }
-    gaps.skippedGone(cursor, from, cursor.position());
+    gaps.resumesAfterGone(cursor, from);
   }
 
   /** Returns whether the bookmark can place a pair that has no cursor. */

@@ -186,6 +186,16 @@ final class GapDetector {
     add(missed(partition, from, to), REMOVED);
   }
 
+  /** Judges the offsets before a resumed cursor. In doubt, its first messages in the log decide. */
+  void resumesAfterGone(Cursor cursor, long from) {
+    Missed missed = missed(cursor, from, cursor.position());
+    if (missed == Missed.POSSIBLE && old == null && holes != null && cursor.backlog().readsLog()) {
+      holes.merge(cursor, missed, Missed::or);
+    } else {
+      add(missed, REMOVED);
+    }
+  }
+
   /** Judges a purge, before it moves the cursor. */
   void purged(Cursor cursor, long end) {
     add(missed(cursor, cursor.position(), end), PURGED);
@@ -193,10 +203,8 @@ final class GapDetector {
 
   /** Judges the deletion of a topic. A subscription of that topic alone ends with an error. */
   void topicDeleted(Cursor cursor) {
-    if (holes != null) {
-      holes.remove(cursor);
-    }
-    if (cursor.lag() > 0 && !cursor.topic().equals(subscription.pattern())) {
+    boolean hadHole = holes != null && holes.remove(cursor) != null;
+    if ((hadHole || cursor.lag() > 0) && !cursor.topic().equals(subscription.pattern())) {
       long end = cursor.partition().visible();
       boolean unread = cursor.position() < end && !mayHaveGot(cursor.partition(), end);
       add(unread ? Missed.CERTAIN : Missed.POSSIBLE, "topic " + cursor.topic() + " was deleted");

@@ -98,6 +98,19 @@ final class GapBoundariesTest extends BacklogFixture {
     assertThat(read(page.connect(engine))).isEqualTo(events);
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, 3 4 5 6 7 8 9", "2, 3 4 5 6 7 8 9", "4, GAP? 4 5 6 7 8 9"})
+  void aRemovalInTheLogIsNoGapIfAFinishedMessageFollowsIt(int purged, String events) {
+    publish("t", 0, 3);
+    Page page = new Page(unnamed(), "t").connect(engine);
+    page.cut();
+    publish("t", 3, 10);
+    leaveMemory("t");
+    purge("t", purged);
+
+    assertThat(read(page.connect(engine))).isEqualTo(events);
+  }
+
   @Test
   void aResumeKeepsAStartTimeThatNoMessageHasReached() {
     engine.publish("t", Message.builder("old").createdMillis(1_000).build());
