@@ -111,6 +111,19 @@ final class HistoryEvictionTest extends MemoryFixture {
   }
 
   @Test
+  void evictedHistoryThatARestartReadsIsKeptUntilItLeavesMemoryAgain() {
+    publish("t", 9, 200, QOS1);
+    eviction().evict(2);
+    engine.settle();
+    for (int run = 0; run < 2; run++) {
+      assertThat(partition("t").firstKept()).isZero();
+      partition("t").memoryEviction().evictIdle();
+      assertThat(partition("t").firstKept()).isEqualTo(2);
+      engine = engine.restart();
+    }
+  }
+
+  @Test
   void oldHistoryIsEvictedOnceItsOldestMessageIsASixtyFourthOverdue() {
     for (int i = 0; i < 4; i++) {
       publish("t", 1, 200, QOS1);

@@ -43,6 +43,11 @@ final class ModelSubscriber {
 
   private final Map<Integer, ModelMessage> optional = new TreeMap<>();
 
+  /** History that was gone when a replay began. A later start may read it from the journal. */
+  private final Set<Integer> evicted = new HashSet<>();
+
+  private int firstLife;
+
   private final Set<Integer> got = new HashSet<>();
 
   /** The messages that may come again after the next cut, and those that may come again now. */
@@ -99,13 +104,21 @@ final class ModelSubscriber {
 
   /** Begins with the stored messages that a replay is owed; none for a start at the latest. */
   void begin(Set<Integer> stored) {
+    firstLife = world.life();
     for (ModelMessage one : published) {
       if (reads(one) && stored.contains(one.id)) {
         owed.put(one.id, one);
       } else if (reads(one) && mayStillAppear(one)) {
         optional.put(one.id, one);
+      } else if (reads(one) && options.start().isPresent() && isJournaledHistory(one)) {
+        evicted.add(one.id);
       }
     }
+  }
+
+  /** A configured retention, in contrast, removes its messages for good. */
+  private static boolean isJournaledHistory(ModelMessage one) {
+    return one.isJournaled() && one.confirmed && !one.topic.equals(SubscriberWorkload.SHORT);
   }
 
   /** QoS 0 messages are confirmed while they are still hidden behind unconfirmed ones. */
@@ -162,6 +175,7 @@ final class ModelSubscriber {
     boolean releasedAgain = one.isDelayed() && one.doubtful;
     world.check(got.add(one.id) || releasedAgain, "%s gets %s again", name, one);
     boolean expected = owed.remove(one.id) != null || optional.remove(one.id) != null;
+    expected |= world.life() > firstLife && evicted.remove(one.id);
     world.check(
         expected || (one.doubtful && reads(one)), "%s gets %s, which it has passed", name, one);
     // A crash can undo the removal that a gap has reported, and a clock that goes back the expiry.
@@ -281,6 +295,7 @@ final class ModelSubscriber {
     owed.values().removeIf(one -> !one.isDelayed());
     optional.values().removeIf(one -> !one.isDelayed());
     gap = null;
+    evicted.clear();
     expired.clear();
     repeatable.clear();
     mayDoubt = false;

@@ -40,7 +40,7 @@ public final class SubscriberWorkload implements SimulationWorkload {
   private static final String PLAIN = "s/e/plain";
   private static final String FAST = "s/e/fast";
   static final String MIXED = "s/e/mixed";
-  private static final String SHORT = "s/e/short";
+  static final String SHORT = "s/e/short";
   private static final String UNSEEN = "s/e/a";
   private static final String PARTS = "s/parts";
   private static final List<String> FLAGS = List.of("s/flags/a", "s/flags/b", "s/flags/c");
