@@ -55,7 +55,7 @@ final class GapDetector {
     old = amongOld;
     start = mark;
     replay = started;
-    holes = null;
+    judgeHoles();
     passed = null;
   }
 

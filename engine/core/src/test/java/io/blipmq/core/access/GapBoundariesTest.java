@@ -112,6 +112,19 @@ final class GapBoundariesTest extends BacklogFixture {
   }
 
   @Test
+  void aSeekKeepsAGapThatTheLogHasYetToDecide() {
+    publish("t", 0, 3);
+    Page page = new Page(unnamed(), "t").connect(engine);
+    page.cut();
+    publish("t", 3, 10);
+    leaveMemory("t");
+    purge("t", 4);
+    page.connect(engine).subscriber.consumer().seek(StartPosition.earliest());
+
+    assertThat(read(page)).isEqualTo("GAP? 4 5 6 7 8 9");
+  }
+
+  @Test
   void aResumeKeepsAStartTimeThatNoMessageHasReached() {
     engine.publish("t", Message.builder("old").createdMillis(1_000).build());
     Page page = new Page(unnamed().from(new StartPosition.Time(Instant.ofEpochMilli(3_000))), "t");
