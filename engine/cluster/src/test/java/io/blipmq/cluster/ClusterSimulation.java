@@ -516,7 +516,10 @@ final class ClusterSimulation implements SimulationWorld {
 
   @Override
   public boolean hasRoom() {
-    return isNow(life) && broker().budget().bytesUntilShort() > 0;
+    // A leader that has found damage fails those reads until another node takes over.
+    return isNow(life)
+        && broker().budget().bytesUntilShort() > 0
+        && !leader.problem().orElse("").contains("journal is damaged");
   }
 
   @Override
