@@ -523,6 +523,15 @@ final class ClusterSimulation implements SimulationWorld {
   }
 
   @Override
+  public boolean failOver() {
+    boolean ended = !isNow(life);
+    if (ended) {
+      findLeader();
+    }
+    return ended;
+  }
+
+  @Override
   public boolean afterShortage(Runnable action) {
     passSeconds();
     boolean relieved = hasRoom();

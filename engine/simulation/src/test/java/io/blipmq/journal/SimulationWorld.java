@@ -48,6 +48,11 @@ public interface SimulationWorld {
   /** Returns whether this broker has had no disk fault, and no shortage of space or memory. */
   boolean hasRoom();
 
+  /** Moves the clients to the next leader if theirs has ended; returns whether it did. */
+  default boolean failOver() {
+    return false;
+  }
+
   /** Like {@link #stepReading}, but the disk fails. */
   void failNextRead();
 

@@ -86,9 +86,11 @@ public final class JobWorkload implements SimulationWorkload {
 
   @Override
   public void finish() {
-    if (queue.established) {
-      world.call(this::drain);
-    }
+    do {
+      if (queue.established) {
+        world.call(this::drain);
+      }
+    } while (world.failOver());
     operator.delete();
     for (String topic : queue.topics) {
       world.deleteTopic(DeadLetters.topic(topic, JobQueue.GROUP));
