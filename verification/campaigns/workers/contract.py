@@ -32,7 +32,9 @@ def play(scenarios: list[Callable[[Stage], object]], new_stage: Callable[[], Sta
                 remark = scenario(stage) or ""
                 report = f"ok     {title} ({time.monotonic() - began:.1f} s) {remark}"
             except Exception:  # noqa: BLE001 - the other scenarios still run
-                report = f"FAILED {title}\n{traceback.format_exc()}{stage.notes()[-8:]}\n{stage.log()[-1200:]}"
+                # Java's stack frames would push the error's message out of the excerpt.
+                log = re.sub(r"\n\tat .*", "", stage.log())
+                report = f"FAILED {title}\n{traceback.format_exc()}{stage.notes()[-8:]}\n{log[-1200:]}"
                 stage.kill()
                 stage, failures = new_stage(), failures + 1
             print(report + "\n", end="", flush=True)
