@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A handshake with an expensive first step, as in TLS, defers that step. Its socket is still
  * read, so a client that gives up costs little. Deferred steps get a slice of the same turns as
- * arrivals. They run in order until the wait is long, and then mostly newest first: the oldest
- * clients are about to give up, which would waste the work.
+ * arrivals. They run in order. But once the wait is long, a client that gives up leaves its step to
+ * the newest: the oldest are about to give up too, which would waste the work.
  */
 final class FairIoHandler implements IoHandler {
   static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -67,10 +67,14 @@ final class FairIoHandler implements IoHandler {
   /** Arrivals get at least one of this many turns. */
   private static final int ARRIVAL_SHARE = 8;
 
-  /** After this wait, the oldest deferred step is chosen only once in {@link #OLDEST_SHARE}. */
+  /** After this wait, deferred steps may run out of order. */
   static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final int OLDEST_SHARE = 16;
+  /**
+   * In a long wait, each end of the queue gets at least one of this many steps. So the oldest never
+   * starve, and some clients get in even if the oldest all give up just after their step.
+   */
+  private static final int END_SHARE = 16;
 
   /** Idle only while the loop waits for its sockets. */
   final Heartbeat heartbeat = new Heartbeat();
@@ -92,6 +96,9 @@ final class FairIoHandler implements IoHandler {
 
   /** Whether the task that runs them is queued, which can last for several turns. */
   private boolean stepsQueued;
+
+  /** The unused steps of clients that gave up; at most as many as are waiting. */
+  private int vacatedSteps;
 
   private long deferredSteps;
   private long turn;
@@ -144,15 +151,17 @@ final class FairIoHandler implements IoHandler {
         return;
       }
       deferredSteps++;
+      vacatedSteps = Math.max(0, vacatedSteps - 1);
       next.runStep();
     }
   }
 
   private @Nullable Socket nextDeferred() {
+    boolean otherEnd = deferredSteps % END_SHARE == 0;
     boolean newestFirst =
         !deferred.isEmpty()
             && deferred.getFirst().delayNanos() >= LONG_WAIT_NANOS
-            && deferredSteps % OLDEST_SHARE != 0;
+            && (vacatedSteps > 0 ? !otherEnd : otherEnd);
     for (Socket socket : newestFirst ? deferred.reversed() : deferred) {
       // A step runs only after a poll without news of its socket, because that may be a hang-up.
       if (socket.reportedTurn != turn) {
@@ -364,7 +373,8 @@ final class FairIoHandler implements IoHandler {
 
     @Override
     public final void unregistered() {
-      deferred.remove(this);
+      boolean gaveUp = deferred.remove(this) && !channel.isActive();
+      vacatedSteps = Math.min(vacatedSteps + (gaveUp ? 1 : 0), deferred.size());
       handle.unregistered();
     }
 

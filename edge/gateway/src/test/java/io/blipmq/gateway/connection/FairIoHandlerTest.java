@@ -206,7 +206,7 @@ final class FairIoHandlerTest extends FairIoFixture {
 
   @ParameterizedTest
   @MethodSource("transports")
-  void deferredStepsRunInOrderUntilTheWaitIsLong(String transport) throws IOException {
+  void deferredStepsRunAlmostInOrderWhileNobodyGivesUp(String transport) throws IOException {
     listen(transport);
     List<Channel> crowd = channels(deferredCrowd());
     assertThat(turns(3)).isEqualTo(crowd.subList(0, 3));
@@ -215,7 +215,50 @@ final class FairIoHandlerTest extends FairIoFixture {
 
     assertThat(turns(CROWD))
         .map(crowd::indexOf)
+        .containsExactly(3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 19, 16, 17, 18);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aClientThatGivesUpLeavesOneStepToTheNewest(String transport) throws IOException {
+    listen(transport);
+    List<Channel> crowd = channels(deferredCrowd());
+    turn();
+    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+
+    crowd.subList(1, 3).forEach(Channel::close);
+
+    assertThat(turns(5)).map(crowd::indexOf).containsExactly(19, 18, 3, 4, 5);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void deferredStepsRunMostlyNewestFirstWhenManyGiveUp(String transport) throws IOException {
+    listen(transport);
+    List<Client> impatient = begunCrowd();
+    List<Channel> crowd = channels(deferredCrowd());
+    defer(impatient);
+    channels(impatient).forEach(Channel::close);
+    assertThat(turns(3)).isEqualTo(crowd.subList(0, 3));
+
+    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+
+    assertThat(turns(CROWD))
+        .map(crowd::indexOf)
         .containsExactly(19, 18, 17, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 3, 6, 5, 4);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aCrowdThatHasGivenUpDoesNotReorderTheNext(String transport) throws IOException {
+    listen(transport);
+    channels(deferredCrowd()).forEach(Channel::close);
+    List<Channel> crowd = channels(deferredCrowd());
+    turn();
+
+    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+
+    assertThat(turns(3)).isEqualTo(crowd.subList(1, 4));
   }
 
   @ParameterizedTest
@@ -259,6 +302,11 @@ final class FairIoHandlerTest extends FairIoFixture {
   /** Returns clients with a deferred step each, which takes as long as a read. */
   private List<Client> deferredCrowd() throws IOException {
     List<Client> crowd = begunCrowd();
+    defer(crowd);
+    return crowd;
+  }
+
+  private void defer(List<Client> crowd) {
     for (Channel channel : channels(crowd)) {
       ChannelExecutor.of(channel)
           .defer(() -> {
@@ -266,7 +314,6 @@ final class FairIoHandlerTest extends FairIoFixture {
             channel.pipeline().fireChannelReadComplete();
           });
     }
-    return crowd;
   }
 
   private void limitHandshakes(Duration limit) {
