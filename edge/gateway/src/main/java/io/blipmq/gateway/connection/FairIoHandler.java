@@ -43,8 +43,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A handshake with an expensive first step, as in TLS, defers that step. Its socket is still
  * read, so a client that gives up costs little. Deferred steps get a slice of the same turns as
- * arrivals. They run in order. But once the wait is long, a client that gives up leaves its step to
- * the newest: the oldest are about to give up too, which would waste the work.
+ * arrivals. A step is due after as many steps as were waiting when it was deferred. If the oldest
+ * has waited long and is not due yet, clients ahead of it have given up. It may be about to give up
+ * too, which would waste the work, so the newest mostly go first until it is due.
  */
 final class FairIoHandler implements IoHandler {
   static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
@@ -71,8 +72,9 @@ final class FairIoHandler implements IoHandler {
   static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * In a long wait, each end of the queue gets at least one of this many steps. So the oldest never
-   * starve, and some clients get in even if the oldest all give up just after their step.
+   * In a long wait, each end of the queue gets at least one of this many steps. So a patient client
+   * passes an impatient crowd, and some clients get in even if the oldest all give up just after
+   * their step.
    */
   private static final int END_SHARE = 16;
 
@@ -96,9 +98,6 @@ final class FairIoHandler implements IoHandler {
 
   /** Whether the task that runs them is queued, which can last for several turns. */
   private boolean stepsQueued;
-
-  /** The unused steps of clients that gave up; at most as many as are waiting. */
-  private int vacatedSteps;
 
   private long deferredSteps;
   private long turn;
@@ -151,7 +150,6 @@ final class FairIoHandler implements IoHandler {
         return;
       }
       deferredSteps++;
-      vacatedSteps = Math.max(0, vacatedSteps - 1);
       next.runStep();
     }
   }
@@ -161,7 +159,7 @@ final class FairIoHandler implements IoHandler {
     boolean newestFirst =
         !deferred.isEmpty()
             && deferred.getFirst().delayNanos() >= LONG_WAIT_NANOS
-            && (vacatedSteps > 0 ? !otherEnd : otherEnd);
+            && (deferredSteps < deferred.getFirst().dueStep ? !otherEnd : otherEnd);
     for (Socket socket : newestFirst ? deferred.reversed() : deferred) {
       // A step runs only after a poll without news of its socket, because that may be a hang-up.
       if (socket.reportedTurn != turn) {
@@ -273,6 +271,9 @@ final class FairIoHandler implements IoHandler {
     /** The deferred step, until it runs. */
     private @Nullable Runnable step;
 
+    /** The value of {@code deferredSteps} at which the step is due. */
+    private long dueStep;
+
     /** When the first input was reported, and how long it waited for its answer. */
     private long arrivedNanos;
 
@@ -297,6 +298,7 @@ final class FairIoHandler implements IoHandler {
 
     final void defer(Runnable expensive) {
       step = expensive;
+      dueStep = deferredSteps + deferred.size();
       deferred.add(this);
     }
 
@@ -373,8 +375,7 @@ final class FairIoHandler implements IoHandler {
 
     @Override
     public final void unregistered() {
-      boolean gaveUp = deferred.remove(this) && !channel.isActive();
-      vacatedSteps = Math.min(vacatedSteps + (gaveUp ? 1 : 0), deferred.size());
+      deferred.remove(this);
       handle.unregistered();
     }
 

@@ -235,10 +235,11 @@ final class FairIoHandlerTest extends FairIoFixture {
   @MethodSource("transports")
   void deferredStepsRunMostlyNewestFirstWhenManyGiveUp(String transport) throws IOException {
     listen(transport);
-    List<Client> impatient = begunCrowd();
-    List<Channel> crowd = channels(deferredCrowd());
-    defer(impatient);
-    channels(impatient).forEach(Channel::close);
+    List<Client> later = begunCrowd();
+    List<Channel> impatient = channels(deferredCrowd());
+    defer(later);
+    impatient.forEach(Channel::close);
+    List<Channel> crowd = channels(later);
     assertThat(turns(3)).isEqualTo(crowd.subList(0, 3));
 
     clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
@@ -246,6 +247,21 @@ final class FairIoHandlerTest extends FairIoFixture {
     assertThat(turns(CROWD))
         .map(crowd::indexOf)
         .containsExactly(19, 18, 17, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 3, 6, 5, 4);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void laterClientsThatGiveUpDoNotDelayEarlierOnes(String transport) throws IOException {
+    listen(transport);
+    List<Client> impatient = begunCrowd();
+    List<Channel> crowd = channels(deferredCrowd());
+    defer(impatient);
+    turn();
+    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+
+    channels(impatient).forEach(Channel::close);
+
+    assertThat(turns(3)).isEqualTo(crowd.subList(1, 4));
   }
 
   @ParameterizedTest
