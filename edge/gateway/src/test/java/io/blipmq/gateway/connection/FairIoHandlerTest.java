@@ -226,7 +226,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     turn();
     clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
 
-    crowd.subList(1, 3).forEach(Channel::close);
+    giveUp(crowd.subList(1, 3));
 
     assertThat(turns(5)).map(crowd::indexOf).containsExactly(19, 18, 3, 4, 5);
   }
@@ -238,7 +238,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     List<Client> later = begunCrowd();
     List<Channel> impatient = channels(deferredCrowd());
     defer(later);
-    impatient.forEach(Channel::close);
+    giveUp(impatient);
     List<Channel> crowd = channels(later);
     assertThat(turns(3)).isEqualTo(crowd.subList(0, 3));
 
@@ -259,7 +259,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     turn();
     clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
 
-    channels(impatient).forEach(Channel::close);
+    giveUp(channels(impatient));
 
     assertThat(turns(3)).isEqualTo(crowd.subList(1, 4));
   }
@@ -268,7 +268,7 @@ final class FairIoHandlerTest extends FairIoFixture {
   @MethodSource("transports")
   void aCrowdThatHasGivenUpDoesNotReorderTheNext(String transport) throws IOException {
     listen(transport);
-    channels(deferredCrowd()).forEach(Channel::close);
+    giveUp(channels(deferredCrowd()));
     List<Channel> crowd = channels(deferredCrowd());
     turn();
 
@@ -329,6 +329,12 @@ final class FairIoHandlerTest extends FairIoFixture {
             steps++;
             channel.pipeline().fireChannelReadComplete();
           });
+    }
+  }
+
+  private static void giveUp(List<Channel> impatient) {
+    for (Channel channel : impatient) {
+      var _ = channel.close();
     }
   }
 
