@@ -12,14 +12,19 @@ public final class ManualTime {
   private final AtomicLong millis =
       new AtomicLong(Instant.parse("2026-11-21T00:00:00Z").toEpochMilli());
   private final RandomGenerator random;
+  private volatile long tickNanos;
 
   public ManualTime(long seed) {
     random = new java.util.Random(seed);
   }
 
   public Environment environment() {
-    return new Environment(
-        nanos::get, () -> Instant.ofEpochMilli(millis.get()), random, true, true);
+    return new Environment(() -> nanos.addAndGet(tickNanos), this::wall, random, true, true);
+  }
+
+  /** Makes each reading of the monotonic clock later than the last, as on a real machine. */
+  public void tickWhenRead() {
+    tickNanos = 1;
   }
 
   public Instant wall() {

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * previous page. A page that exceeds its charge and finds no room is dropped. The reader then knows
  * its size, and waits for that memory before it reads again.
  *
+ * <p>A page from {@link SharedPages} arrives within the call that asks for it, which may be a poll
+ * or the work of another cursor. It can therefore be newer than anything that the caller has read.
+ *
  * <p>The cursors of a merge by arrival all need their next message at once. The more of them are
  * behind, the smaller their pages are, and a reader frees its turn (its slot in {@link
  * BacklogScheduler}) as soon as its page arrives. A reader that releases its pages keeps the number
@@ -196,7 +199,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     if (closed || asked > 0 || ahead != null || !scheduler.has(this)) {
       return;
     }
-    next = cursor.settled().firstUnsettled(next);
+    // With shared pages, all queued readers can ask within one call, so a cursor sleeps again.
+    next = cursor.inspect(awake -> awake.settled().firstUnsettled(next));
     long end = partition.endInLog(next);
     if (next >= end) {
       if (holdsPages()) {
@@ -233,7 +237,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       failing = false;
       unannounced = true;
       keep(shared, measure(shared));
-      whenFree(this::announce);
+      // One announcement can find the next reader's page; with whenFree they would all nest.
+      scheduler.lock.leave(this::announce);
     }
   }
 
@@ -242,7 +247,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     if (unannounced) {
       unannounced = false;
       if (!closed) {
-        cursor.subscription.checkReady(cursor);
+        cursor.visit(cursor.subscription::checkReady);
       }
     }
   }
