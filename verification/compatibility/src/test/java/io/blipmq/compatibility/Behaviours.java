@@ -4,6 +4,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Job;
 import io.blipmq.api.JobId;
@@ -24,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -110,6 +112,11 @@ final class Behaviours {
     programs.put("the lifetime of a browser token", on(folder, Behaviours::tokenLifetime));
     programs.put("the default period and page of jobs", on(folder, Behaviours::jobDefaults));
     programs.put("the id of a job from a package", on(folder, Behaviours::shortId));
+    programs.put("the searches for topics", on(folder, Behaviours::searches));
+    programs.put(
+        "a command behind more broadcasts than a session holds",
+        on(folder, Map.of("BLIPMQ_MQTT_MAX_QUEUED_MESSAGES", "5"), Behaviours::trimmedSession));
+    programs.put("the offsets of QoS 0 messages after a clean stop", () -> cleanStop(folder));
     SubscriberBehaviours.programs()
         .forEach((name, program) ->
             programs.put(
@@ -336,9 +343,7 @@ final class Behaviours {
       display.connect(lasting);
       display.subscribe("news", 0);
       display.disconnect();
-      Callable<Boolean> absent =
-          () -> session.run("GET /api/v1/sessions").text().contains("\"connected\":false");
-      require(eventually(PATIENCE, absent), "the session stays connected");
+      awaitAbsence();
       client.topic("news").publish("the message from its absence");
       display.connect(lasting);
       client.topic("news").publish("the first message after its return");
@@ -346,6 +351,62 @@ final class Behaviours {
       display.disconnect();
       return "begins with " + first;
     }
+  }
+
+  private String trimmedSession() throws Exception {
+    BlockingQueue<String> received = new LinkedBlockingQueue<>();
+    var lasting = new MqttConnectOptions();
+    lasting.setCleanSession(false);
+    try (MqttClient lock = mqtt(received)) {
+      lock.connect(lasting);
+      lock.subscribe("home/+", 1);
+      lock.disconnect();
+      awaitAbsence();
+      client.topic("home/all").publishBatch(Collections.nCopies(50, Message.of("news"))).join();
+      client.publish("home/door", "open");
+      client.topic("home/all").publishBatch(Collections.nCopies(50, Message.of("news"))).join();
+      Callable<Boolean> trimmed =
+          () -> client.topics().describe("home/all").subscriptions().getFirst().lag() <= 5;
+      require(eventually(PATIENCE, trimmed), "the session keeps all broadcasts");
+      lock.connect(lasting);
+      boolean arrives = eventually(PATIENCE, () -> received.contains("open"));
+      lock.disconnect();
+      return arrives ? "arrives" : "is dropped";
+    }
+  }
+
+  private void awaitAbsence() throws Exception {
+    Callable<Boolean> absent =
+        () -> session.run("GET /api/v1/sessions").text().contains("\"connected\":false");
+    require(eventually(PATIENCE, absent), "the session stays connected");
+  }
+
+  private String searches() throws Exception {
+    for (String topic : List.of("Hall/lamp", "hall/door", "yard/Lamp")) {
+      client.publish(topic, Message.builder("on").retained().build());
+    }
+    List<String> found = new ArrayList<>();
+    for (String search : List.of("LAMP", "hall/%2B")) {
+      List<String> topics =
+          session.run("GET /api/v1/topics?search=" + search).values().get("topic");
+      List<String> values =
+          session.run("GET /api/v1/retained?search=" + search).values().get("topic");
+      found.add("%s finds %s, and retained %s".formatted(search, topics, values));
+    }
+    return String.join("; ", found);
+  }
+
+  private static String cleanStop(Path parent) throws Exception {
+    var options = EmbeddedOptions.journaled(Files.createTempDirectory(parent, "program"));
+    List<Long> offsets = new ArrayList<>();
+    for (int run = 0; run < 3; run++) {
+      try (BlipMQ embedded = BlipMQ.open(options);
+          Consumer reader = embedded.subscribe("readings")) {
+        embedded.publish("readings", Message.builder("21").qos(QoS.AT_MOST_ONCE).build());
+        offsets.add(reader.receive(PATIENCE).orElseThrow().offset());
+      }
+    }
+    return "are " + offsets;
   }
 
   private MqttClient mqtt(BlockingQueue<String> received) throws MqttException {

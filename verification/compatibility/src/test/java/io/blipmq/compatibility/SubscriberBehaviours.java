@@ -39,6 +39,7 @@ record SubscriberBehaviours(Session session, BlipMQ client) {
         Map.entry("a failed change with ordered retries", SubscriberBehaviours::orderedRetries),
         Map.entry("old retained messages with a TTL", SubscriberBehaviours::ttlFromReceipt),
         Map.entry("two subscribers of a wide pattern", SubscriberBehaviours::widePattern),
+        Map.entry("a listener that is drained", SubscriberBehaviours::drain),
         Map.entry("an array that is reused after a publish", _ -> reusedArray()));
   }
 
@@ -209,6 +210,18 @@ record SubscriberBehaviours(Session session, BlipMQ client) {
         client.publish("fleet/" + device, device);
       }
       return "get %s and %s".formatted(take(first, 4), take(second, 4));
+    }
+  }
+
+  private String drain() throws InterruptedException {
+    List<String> seen = new CopyOnWriteArrayList<>();
+    try (var listening = client.subscribe("news", message -> seen.add(message.text()))) {
+      client.publish("news", "first");
+      client.publish("news", "second");
+      String first = listening.drain(PATIENCE) + " after " + seen;
+      client.publish("news", "third");
+      return "returns %s, then %s after %s, and %s without a timeout"
+          .formatted(first, listening.drain(PATIENCE), seen, listening.drain(Duration.ZERO));
     }
   }
 
