@@ -9,9 +9,10 @@ import ssl
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, TypeVar
-from urllib.parse import quote
 
-from ._errors import BlipError, Refused, WrongAnswer
+from ._api import member, path
+from ._errors import BlipError, Refused
+from ._events import EventStream, Gap
 from ._payload import GENERATED_ID_PREFIX, Duration, Json, millis
 from ._transport import TEMPORARY_CODES, Sent, Transport, is_temporary
 from ._transport import Node as Node  # noqa: PLC0414 - the pickles of earlier releases look for it here
@@ -23,32 +24,13 @@ MAX_BATCH_BYTES = 4 << 20
 
 NO_GROUP = 410
 
-_UNRESERVED = re.compile(r"[A-Za-z0-9_.~-]*")
 _to_json = json.JSONEncoder(separators=(",", ":")).encode
-
-
-def path(*parts: str, **query: object) -> str:
-    """Builds a path below /api/v1 from names, and leaves out parameters that are None."""
-    names = ["+" + part if part in (".", "..") else _quoted(part) for part in parts]
-    parameters = [f"{name}={_quoted(str(value))}" for name, value in query.items() if value is not None]
-    return "/" + "/".join(names) + ("?" + "&".join(parameters) if parameters else "")
-
-
-def _quoted(text: str) -> str:
-    return text if _UNRESERVED.fullmatch(text) else quote(text, safe="")
 
 
 def line_text(line: Json) -> bytes:
     """Gives a batch line a deduplication id unless it has one, and returns its JSON."""
     line["headers"].setdefault("blip-dedup-id", GENERATED_ID_PREFIX + os.urandom(16).hex())
     return _to_json(line).encode()
-
-
-def member(answer: Json, name: str) -> Any:  # noqa: ANN401 - JSON can hold any value
-    """Returns a member that every answer of the broker has, and a proxy's own answer lacks."""
-    if not isinstance(answer, dict) or name not in answer:
-        raise WrongAnswer("the server does not answer like a BlipMQ broker; check the address")
-    return answer[name]
 
 
 class Client:
@@ -166,8 +148,6 @@ class Client:
 
         Once `cancelled` is set, it ends with the broker's next event or heartbeat.
         """
-        from ._events import EventStream, Gap
-
         events = EventStream(self._transport, target, cancelled).read()
         return (event for event in events if not isinstance(event, Gap))
 

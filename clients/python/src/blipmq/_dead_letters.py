@@ -6,7 +6,8 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from ._client import Client, member, path, transport_of
+from ._api import member, path
+from ._client import Client, transport_of
 from ._errors import Refused
 from ._groups import check_group, is_pattern, with_priorities
 from ._payload import Json, Message, read_time

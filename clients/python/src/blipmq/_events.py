@@ -17,8 +17,8 @@ from collections.abc import AsyncGenerator, Callable, Generator, Iterator
 from contextlib import aclosing, closing, contextmanager, suppress
 from dataclasses import dataclass
 
+from ._api import path
 from ._background import log, shut_down
-from ._client import path
 from ._errors import BlipError, Refused, Unavailable
 from ._patterns import warn_of_foreign_wildcard
 from ._payload import Json, Message

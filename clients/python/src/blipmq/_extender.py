@@ -6,7 +6,8 @@ import math
 import time
 from collections.abc import Callable
 
-from ._client import Client, member, path
+from ._api import member, path
+from ._client import Client
 
 MAX_RECEIPTS = 1_000
 MAX_INTERVAL_SECONDS = 10.0

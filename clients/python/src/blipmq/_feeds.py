@@ -11,8 +11,9 @@ from collections import deque
 from collections.abc import Callable
 from contextlib import aclosing, closing
 
+from ._api import path
 from ._background import PerProcess, log, reactor, warn_once
-from ._client import Client, path, transport_of
+from ._client import Client, transport_of
 from ._delivery import Delivery, Verdict
 from ._errors import BlipError, Closed, Reject, RetryLater
 from ._events import Event, EventStream, Mark

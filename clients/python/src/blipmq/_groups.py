@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from ._api import member, path
 from ._background import warn_once
-from ._client import Client, member, path
+from ._client import Client
 from ._errors import Refused, WrongAnswer
 
 

@@ -10,7 +10,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, Literal
 
-from ._client import NO_GROUP, Client, in_thread, member, path, transport_of
+from ._api import member, path
+from ._client import NO_GROUP, Client, in_thread, transport_of
 from ._errors import BlipError, JobFailed, NoAnswerInTime, Refused, Unavailable
 from ._payload import Json, Message
 from ._results import ENDED, MAX_POLL_SECONDS, MIN_POLL_SECONDS, OLD_BROKER_SECONDS, WAIT_SECONDS, watch

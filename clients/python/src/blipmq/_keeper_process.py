@@ -13,7 +13,8 @@ import time
 from contextlib import suppress
 
 from . import _starts
-from ._client import Client, path, transport_of
+from ._api import path
+from ._client import Client, transport_of
 from ._errors import BlipError
 from ._extender import Extender
 from ._payload import Json

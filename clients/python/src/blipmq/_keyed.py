@@ -6,7 +6,8 @@ import time
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from ._client import Client, path
+from ._api import path
+from ._client import Client
 from ._errors import Refused
 from ._payload import Json
 

@@ -10,8 +10,9 @@ import uuid
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 
+from ._api import member, path
 from ._background import log, reactor
-from ._client import Client, member, path, transport_of
+from ._client import Client, transport_of
 from ._errors import BlipError, Refused, Unavailable, WrongAnswer
 from ._extender import MAX_RECEIPTS, Extender
 from ._keeper import KeptGroup

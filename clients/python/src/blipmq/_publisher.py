@@ -8,7 +8,8 @@ import math
 import time
 from collections.abc import Mapping
 
-from ._client import Client, line_text, member, path, transport_of
+from ._api import member, path
+from ._client import Client, line_text, transport_of
 from ._errors import BlipError, Refused, Unavailable, Unconfirmed, WrongAnswer
 from ._payload import BYTES_TYPE, JSON_TYPE, TEXT_TYPE, Json, encode, payload_bytes
 from ._settlements import MAX_RESULT_BYTES

@@ -10,8 +10,9 @@ from contextlib import aclosing, nullcontext
 from datetime import datetime, timedelta
 from typing import TypeVar, overload
 
+from ._api import path
 from ._background import warn_once
-from ._client import NO_GROUP, Client, in_thread, path, publish_unique, transport_of
+from ._client import NO_GROUP, Client, in_thread, publish_unique, transport_of
 from ._dead_letters import DeadLetter, DeadLetterPage, DeadLetters
 from ._errors import BlipError, Refused
 from ._events import EventStream, Follower, OnGap, follow_async, warning_for

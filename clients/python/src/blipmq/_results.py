@@ -10,7 +10,8 @@ import uuid
 from concurrent.futures import Future, InvalidStateError
 from contextlib import suppress
 
-from ._client import Client, member, path, transport_of
+from ._api import member, path
+from ._client import Client, transport_of
 from ._errors import BlipError, Refused, Unavailable
 from ._payload import Json
 from ._transport import is_temporary

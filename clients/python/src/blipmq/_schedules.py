@@ -6,8 +6,9 @@ from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import dataclass
 
+from ._api import member, path
 from ._background import warn_once
-from ._client import Client, member, path
+from ._client import Client
 from ._errors import Refused, WrongAnswer
 from ._payload import Json
 

@@ -10,8 +10,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from ._api import member, path
 from ._background import Pool, log
-from ._client import member, path, transport_of
+from ._client import transport_of
 from ._errors import BlipError, Refused
 from ._extender import MAX_RECEIPTS, Extender
 from ._payload import Json, encode, payload_bytes

@@ -20,8 +20,9 @@ from types import TracebackType
 from typing import Literal, get_args
 
 from . import _traps
+from ._api import member, path
 from ._background import PerProcess, Pool, exit_at_once, log, reactor
-from ._client import Client, member, path, transport_of
+from ._client import Client, transport_of
 from ._django_hooks import close_broken_async_connections, close_broken_connections, keep_logging
 from ._errors import BlipError, Reject, RetryLater
 from ._held import Held

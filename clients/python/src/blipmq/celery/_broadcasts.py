@@ -9,7 +9,8 @@ from typing import NamedTuple
 
 from kombu.utils.json import dumps, loads
 
-from .._client import Client, path
+from .._api import path
+from .._client import Client
 from .._keyed import optional
 from .._payload import Json, Message
 from ._publishing import DEDUP_ID, LARGE_TASK, line_of, publish

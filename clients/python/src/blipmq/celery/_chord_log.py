@@ -24,7 +24,8 @@ from typing import Any, NamedTuple
 
 from kombu.utils.functional import LRUCache
 
-from .._client import NO_GROUP, Client, path
+from .._api import path
+from .._client import NO_GROUP, Client
 from .._errors import Refused
 from .._keyed import MAX_PAGE, KeyedReader, Query, optional
 from .._payload import Json, Message, encode, set_times

@@ -13,7 +13,8 @@ from datetime import datetime
 from celery import states
 from kombu.utils.encoding import ensure_bytes
 
-from .._client import Client, path
+from .._api import path
+from .._client import Client
 from .._keyed import KeyedReader, Query, optional, publish_state
 from .._payload import Json, encode, millis, set_times
 from ._options import Options

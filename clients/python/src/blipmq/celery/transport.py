@@ -28,7 +28,8 @@ from celery.signals import worker_init
 from kombu.transport import virtual
 from kombu.utils.json import loads
 
-from .._client import NO_GROUP, Client, path, transport_of
+from .._api import path
+from .._client import NO_GROUP, Client, transport_of
 from .._errors import BlipError, Refused, Unavailable
 from .._keyed import optional
 from .._leases import Leases, log

@@ -18,8 +18,9 @@ from django.tasks.base import DEFAULT_TASK_QUEUE_NAME, Task, TaskResult, TaskRes
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 
+from .._api import path
 from .._background import log
-from .._client import NO_GROUP, Client, path
+from .._client import NO_GROUP, Client
 from .._errors import BlipError, JobFailed
 from .._keyed import KeyedReader, Query, optional, publish_state
 from .._payload import Json, Message, encode

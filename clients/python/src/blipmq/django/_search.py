@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from .._client import Client, path
+from .._api import path
+from .._client import Client
 from .._errors import Refused, Reject
 from .._keyed import MAX_PAGE, KeyedReader, Query, optional
 from .._payload import Json, Message
