@@ -16,6 +16,7 @@ package() {
 package curl curl
 package unzip unzip
 package jq jq
+package openssl openssl
 package netcat-openbsd nc
 package iproute2 ip
 package systemd systemd-analyze

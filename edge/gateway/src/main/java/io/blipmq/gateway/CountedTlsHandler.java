@@ -12,8 +12,10 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
 import java.util.List;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds what a client's TLS costs. The answer to its hello waits for its turn, an incomplete
@@ -37,6 +39,7 @@ final class CountedTlsHandler extends SslHandler {
   private final BufferMemory.Buffer incomplete;
   private Hello hello;
   private boolean decoded;
+  private @Nullable Consumer<ByteBuf> firstRecord;
 
   /** Whether the protocol has written while the current record was decoded. */
   private boolean answered;
@@ -50,6 +53,11 @@ final class CountedTlsHandler extends SslHandler {
     hello = defersHello ? Hello.EXPECTED : Hello.ADMITTED;
     // HandshakeTimeout applies instead, because it leaves out the time that the client waits.
     setHandshakeTimeoutMillis(0);
+  }
+
+  /** Shows the unread input to the observer, until the engine has taken the first record. */
+  void beforeFirstRecord(Consumer<ByteBuf> observer) {
+    firstRecord = observer;
   }
 
   /** Returns whether the first byte is that of a TLS handshake. */
@@ -80,7 +88,13 @@ final class CountedTlsHandler extends SslHandler {
     boolean established = handshakeFuture().isSuccess();
     long unsent = unsentBytes(ctx);
     answered = false;
+    if (firstRecord != null) {
+      firstRecord.accept(in);
+    }
     super.decode(ctx, in, out);
+    if (in.readableBytes() < before) {
+      firstRecord = null;
+    }
     decoded |= in.readableBytes() < before;
     long added = unsentBytes(ctx) - unsent;
     if (established && !answered && added > 0) {

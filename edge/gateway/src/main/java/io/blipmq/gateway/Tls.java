@@ -16,24 +16,21 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import javax.crypto.spec.PBEParameterSpec;
-import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
  * TLS using the JDK, with certificates from files. Any thread.
  *
- * <p>The JDK's key manager selects a certificate by the server name that the client asks for. Each
- * new connection checks the files' times first, so that it gets a renewed certificate. If changed
- * files cannot be read, the old ones stay, and the same files are tried again after 10 seconds.
+ * <p>Each new connection checks the files' times first, so that it gets a renewed certificate. If
+ * changed files cannot be read, the old ones stay, and the same files are tried again after 10
+ * seconds.
  */
 final class Tls {
   private static final Logger LOG = Logger.of(Tls.class);
@@ -53,7 +50,11 @@ final class Tls {
   private long failedNanos;
 
   /** The loaded contexts. The client context exists only for connections between nodes. */
-  private record Loaded(SslContext context, @Nullable SslContext client, List<FileTime> times) {}
+  private record Loaded(
+      SslContext context,
+      CertificateSelector selector,
+      @Nullable SslContext client,
+      List<FileTime> times) {}
 
   private Tls(TlsConfig config, List<String> protocols, Duration handshakeLimit, Loaded loaded) {
     this.config = config;
@@ -106,11 +107,12 @@ final class Tls {
   /** Creates the TLS handler for a client's connection. */
   SslHandler handler(Channel channel, GatewayServices services) {
     checkForChanges();
-    return new CountedTlsHandler(
-        context().newEngine(channel.alloc()),
-        services.buffers(),
-        channel,
-        services.hasRoomToWait());
+    Loaded current = loaded;
+    SSLEngine engine = current.context().newEngine(channel.alloc());
+    var handler =
+        new CountedTlsHandler(engine, services.buffers(), channel, services.hasRoomToWait());
+    handler.beforeFirstRecord(hello -> current.selector().orderSuites(engine, hello));
+    return handler;
   }
 
   private void checkForChanges() {
@@ -152,12 +154,17 @@ final class Tls {
               + " keys; give at least one certificate, and one key for each");
     }
     List<FileTime> times = times(config);
+    List<PemFiles.Identity> identities = identities(config);
+    checkSuites(config.ciphers(), identities);
     try {
+      CertificateSelector selector = new CertificateSelector(identities);
       SslContextBuilder builder =
-          SslContextBuilder.forServer(keys(config))
+          SslContextBuilder.forServer(selector)
               .sslProvider(SslProvider.JDK)
               .protocols(VERSIONS)
-              .ciphers(null, Tls::withoutCbc)
+              .ciphers(
+                  null,
+                  (wanted, defaults, supported) -> CipherSuites.enabled(config.ciphers(), defaults))
               .applicationProtocolConfig(
                   new ApplicationProtocolConfig(
                       ApplicationProtocolConfig.Protocol.ALPN,
@@ -170,7 +177,10 @@ final class Tls {
             .trustManager(PemFiles.certificates(config.clientCa().get()));
       }
       return new Loaded(
-          builder.build(), protocols.equals(BETWEEN_NODES) ? client(config) : null, times);
+          builder.build(),
+          selector,
+          protocols.equals(BETWEEN_NODES) ? client(config) : null,
+          times);
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new IOException("TLS can't be set up: " + e.getMessage(), e);
     }
@@ -194,36 +204,28 @@ final class Tls {
         .build();
   }
 
-  /** Keeps Netty's cipher suites, except the two CBC suites that TLS 1.2 could fall back to. */
-  private static String[] withoutCbc(
-      Iterable<String> wanted, List<String> defaults, Set<String> supported) {
-    return defaults.stream().filter(each -> !each.contains("_CBC_")).toArray(String[]::new);
-  }
-
-  /**
-   * Returns the keys in a store that never leaves memory. The key manager decrypts a key again in
-   * each handshake, so the keys get one round of protection instead of the usual thousands.
-   */
-  static KeyStore store(TlsConfig config) throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
-    var oneRound =
-        new KeyStore.PasswordProtection(
-            new char[0], "PBEWithHmacSHA256AndAES_256", new PBEParameterSpec(new byte[20], 1));
+  /** Reads each certificate with its key. */
+  static List<PemFiles.Identity> identities(TlsConfig config) throws IOException {
+    List<PemFiles.Identity> identities = new ArrayList<>();
     for (int i = 0; i < config.certificates().size(); i++) {
-      PemFiles.Identity own = PemFiles.identity(config.certificates().get(i), config.keys().get(i));
-      X509Certificate[] chain = own.chain().toArray(X509Certificate[]::new);
-      store.setEntry("key-" + i, new KeyStore.PrivateKeyEntry(own.key(), chain), oneRound);
+      identities.add(PemFiles.identity(config.certificates().get(i), config.keys().get(i)));
     }
-    return store;
+    return identities;
   }
 
-  private static KeyManagerFactory keys(TlsConfig config)
-      throws IOException, GeneralSecurityException {
-    // This key manager selects a certificate by server name (SNI).
-    KeyManagerFactory factory = KeyManagerFactory.getInstance("NewSunX509");
-    factory.init(store(config), new char[0]);
-    return factory;
+  /** Refuses a choice of suites with which no TLS 1.2 client could connect. */
+  private static void checkSuites(List<String> chosen, List<PemFiles.Identity> identities)
+      throws IOException {
+    List<String> suites = chosen.stream().filter(one -> !CipherSuites.isOfVersion13(one)).toList();
+    List<String> keys = identities.stream().map(one -> one.key().getAlgorithm()).toList();
+    if (!suites.isEmpty()
+        && suites.stream()
+            .noneMatch(suite -> keys.stream().anyMatch(key -> CipherSuites.fits(suite, key)))) {
+      throw new IOException(
+          "no TLS 1.2 suite in tls.ciphers fits an "
+              + keys.getFirst()
+              + " key; add a suite for that key, or a certificate for those suites");
+    }
   }
 
   /** Returns when each file was last changed, or the epoch for one that is missing. */

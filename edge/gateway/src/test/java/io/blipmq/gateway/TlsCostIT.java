@@ -47,7 +47,7 @@ final class TlsCostIT {
   @Test
   void readingTheKeyTakesOneRound() throws Exception {
     var stored = new ByteArrayOutputStream();
-    Tls.store(tls).store(stored, new char[0]);
+    CertificateSelector.store(Tls.identities(tls)).store(stored, new char[0]);
 
     // The key comes first. PBKDF2's identifier is followed by a salt and the number of rounds.
     String parameters =

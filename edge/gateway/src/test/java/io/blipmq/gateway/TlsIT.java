@@ -199,6 +199,18 @@ final class TlsIT {
     }
   }
 
+  @Test
+  void linksBetweenNodesKeepTheirSuites() throws Exception {
+    TlsConfig usual = tls("a.example", "EC");
+    List<String> suites = List.of("TLS_CHACHA20_POLY1305_SHA256");
+    TlsConfig chosen = new TlsConfig(usual.certificates(), usual.keys(), Optional.empty(), suites);
+    Tls link = NodeTls.open(GatewayConfig.on(ANY).withTls(chosen), Optional.empty()).tls();
+
+    assertThat(link.context().cipherSuites())
+        .contains("TLS_AES_128_GCM_SHA256")
+        .doesNotContainAnyElementsOf(suites);
+  }
+
   /** Without it, a client can't tell the end of an answer from a connection that was cut. */
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})

@@ -3,6 +3,7 @@ package io.blipmq.server;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.LogFormat;
 import io.blipmq.server.config.ServerConfig;
+import io.blipmq.server.config.UserList;
 import io.blipmq.server.log.LogSetup;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -30,6 +31,8 @@ public final class ServerMain {
 
   /** The variables that may name the configuration file; the first that is set wins. */
   private static final List<String> CONFIG = List.of("BLIPMQ_CONFIG", "CONFIG");
+
+  private static final String DISABLED_EXTENSIONS = "jdk.tls.server.disableExtensions";
 
   private ServerMain() {}
 
@@ -108,6 +111,7 @@ public final class ServerMain {
   }
 
   private static int serve(ServerConfig config, PrintStream err) {
+    ignoreUnusedServerNames(config);
     // The log has only warnings so far, so the warm-up's connection does not appear in it.
     warmUp();
     LongSupplier droppedLines =
@@ -116,6 +120,7 @@ public final class ServerMain {
     StopSignals signals = new StopSignals();
     try (BlipServer server = start(config, signals)) {
       server.reportDroppedLogLines(droppedLines);
+      warnIfFilesCannotReload(config, signals);
       String signal = signals.await(server::reload);
       logger().info("event=signal name={} port={}", signal, server.port());
       return OK;
@@ -125,6 +130,31 @@ public final class ServerMain {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return FAILED;
+    }
+  }
+
+  /**
+   * Admits server names that the JDK refuses, such as {@code mqtt_broker}. With one certificate,
+   * the name selects nothing, and a reload cannot add another. The JDK reads the property once for
+   * the whole process, so only the daemon sets it, before any use of TLS.
+   */
+  private static void ignoreUnusedServerNames(ServerConfig config) {
+    if (config.gateway().tls().filter(tls -> tls.certificates().size() == 1).isPresent()
+        && System.getProperty(DISABLED_EXTENSIONS) == null) {
+      System.setProperty(DISABLED_EXTENSIONS, "server_name");
+    }
+  }
+
+  private static void warnIfFilesCannotReload(ServerConfig config, StopSignals signals) {
+    UserList.Sources files = config.users().sources();
+    if (signals.ignoresReloads()
+        && (files.passwordFile().isPresent() || files.aclFile().isPresent())) {
+      logger()
+          .warn(
+              "event=config_warning reason=\"{}\"",
+              "SIGHUP is ignored, as under nohup, so changes to the password and ACL files need a"
+                  + " restart; to reload them, start the broker with setsid or as a service"
+                  + " instead");
     }
   }
 

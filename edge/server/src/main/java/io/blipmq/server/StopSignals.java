@@ -20,10 +20,16 @@ final class StopSignals {
 
   private final Semaphore raised = new Semaphore(0);
   private final AtomicReference<String> first = new AtomicReference<>("");
+  private volatile boolean ignoresReloads;
 
   /** Installs the handlers. Until then, the first signal ends the process. */
   void listen() {
     NUMBERS.keySet().forEach(this::take);
+  }
+
+  /** Returns whether {@link #listen} found SIGHUP ignored, which the JVM then leaves as it is. */
+  boolean ignoresReloads() {
+    return ignoresReloads;
   }
 
   /** Waits for the first signal to stop and returns its name. Runs a reload for each SIGHUP. */
@@ -61,9 +67,13 @@ final class StopSignals {
           };
       Object proxy =
           Proxy.newProxyInstance(handler.getClassLoader(), new Class<?>[] {handler}, onSignal);
-      signal
-          .getMethod("handle", signal, handler)
-          .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
+      Object previous =
+          signal
+              .getMethod("handle", signal, handler)
+              .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
+      if (name.equals("HUP") && handler.getField("SIG_IGN").get(null).equals(previous)) {
+        ignoresReloads = true;
+      }
     } catch (ReflectiveOperationException e) {
       LOG.warn("event=signal_not_taken signal=SIG{} reason=\"{}\"", name, e.toString());
     }

@@ -33,6 +33,13 @@ final class ServerProcess implements AutoCloseable {
 
   static ServerProcess start(Path folder, Map<String, String> environment, String... arguments)
       throws IOException {
+    return startWith(List.of(), folder, environment, arguments);
+  }
+
+  /** Starts the daemon through a launcher, such as {@code nohup}. */
+  static ServerProcess startWith(
+      List<String> launcher, Path folder, Map<String, String> environment, String... arguments)
+      throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -46,6 +53,7 @@ final class ServerProcess implements AutoCloseable {
                 "-cp",
                 System.getProperty("java.class.path"),
                 ServerProcess.class.getName()));
+    command.addAll(0, launcher);
     command.addAll(List.of(arguments));
     Path err = folder.resolve("stderr");
     ProcessBuilder builder =

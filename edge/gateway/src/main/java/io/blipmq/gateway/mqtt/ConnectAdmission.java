@@ -3,8 +3,10 @@ package io.blipmq.gateway.mqtt;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
 import io.blipmq.gateway.connection.Access;
+import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.MqttConfig;
@@ -187,6 +189,20 @@ record ConnectAdmission(
             ReasonCode.NOT_AUTHORIZED,
             "this server requires an API key as the password, or a user name and password")
         : MalformedPacketException.of(ReasonCode.BAD_USER_NAME_OR_PASSWORD, text);
+  }
+
+  /** Names the setting in the log that would have admitted a refused login as anonymous. */
+  static void explainUnknownLogin(
+      Login login, BlipException why, GatewayServices services, ClientConnection client) {
+    Authenticator authenticator = services.authenticator();
+    String user = login.userName();
+    if (!authenticator.required() && (user == null || !authenticator.users().has(user))) {
+      client.closing(
+          Cause.BAD_LOGIN,
+          why.getMessage()
+              + "; to admit empty and unknown logins, set ignore_unknown_logins = true in a"
+              + " listener with anonymous = true");
+    }
   }
 
   private static String newClientId() {

@@ -100,7 +100,14 @@ final class MqttConnection extends StreamConnection {
       if (key != null && Token.isToken(key)) {
         admit(opening, logInWithToken(key));
       } else {
-        logIn(login, why -> admit(opening, why));
+        logIn(
+            login,
+            why -> {
+              if (why.isPresent()) {
+                ConnectAdmission.explainUnknownLogin(login, why.get(), services(), client());
+              }
+              admit(opening, why);
+            });
       }
     } else {
       Objects.requireNonNull(open).packet(packet);

@@ -14,6 +14,7 @@ import static io.blipmq.server.config.KeyType.number;
 import static io.blipmq.server.config.KeyType.oneOf;
 import static io.blipmq.server.config.KeyType.origins;
 import static io.blipmq.server.config.KeyType.secrets;
+import static io.blipmq.server.config.KeyType.suites;
 import static io.blipmq.server.config.KeyType.truth;
 
 import io.blipmq.api.EmbeddedOptions;
@@ -501,6 +502,8 @@ final class ConfigKeys {
           Path.of(""),
           "A PEM file of certificate authorities. If set, every TLS client needs a certificate"
               + " signed by one of them.");
+  static final ConfigKey<List<String>> TLS_CIPHERS =
+      key("tls.ciphers", suites(), List.of(), "The [cipher suites](#cipher-suites) for clients.");
   static final ConfigKey<Boolean> TLS_REQUIRED =
       key("tls.required", truth(), false, "Refuses unencrypted connections on `server.port`.");
 
@@ -544,8 +547,7 @@ final class ConfigKeys {
           "mqtt.pace_shared_subscriptions",
           truth(),
           true,
-          "Sends to each member of a shared subscription only as fast as it acknowledges. Disable"
-              + " this for clients that acknowledge in large batches.");
+          "Sends to each member of a shared subscription only as fast as it acknowledges.");
   static final ConfigKey<Boolean> MQTT_STRICT_PACING =
       key(
           "mqtt.strict_pacing",
@@ -564,8 +566,8 @@ final class ConfigKeys {
           "mqtt.max_topic_aliases",
           integer(0, 64),
           10,
-          "How many topic aliases an MQTT 5 client may use for its publishes. Set 0 for Paho's"
-              + " Java client, which resends stale aliases after a reconnect.");
+          "How many topic aliases an MQTT 5 client may use for its publishes. Set 0 for"
+              + " [Paho](mqtt.md#restarts).");
 
   static final ConfigKey<Integer> REDIS_ACK_DEADLINE_MS =
       key(
@@ -593,8 +595,8 @@ final class ConfigKeys {
           "redis.ack_undelivered",
           truth(),
           false,
-          "Lets `XACK` settle entries that have no recorded delivery, such as those read before"
-              + " an upgrade from a release older than 1.0.0.");
+          "Lets `XACK` settle entries that have no recorded delivery, as after an"
+              + " [upgrade](upgrading.md#data-of-earlier-releases).");
   static final ConfigKey<Boolean> REDIS_DRAIN_ON_STOP =
       key(
           "redis.drain_on_stop",

@@ -5,6 +5,7 @@ import static io.blipmq.server.config.ConfigKeys.*;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.delivery.SubscriptionSettings;
+import io.blipmq.gateway.CipherSuites;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
 import io.blipmq.gateway.TlsConfig;
@@ -223,9 +224,15 @@ final class ConfigLoader {
     List<Path> certificates = get(TLS_CERTIFICATES);
     List<Path> keys = get(TLS_KEYS);
     Optional<Path> ca = path(TLS_CLIENT_CA);
-    return certificates.isEmpty() && keys.isEmpty() && ca.isEmpty()
+    List<String> ciphers = List.of();
+    try {
+      ciphers = CipherSuites.resolve(get(TLS_CIPHERS));
+    } catch (IllegalArgumentException e) {
+      problem(TLS_CIPHERS, String.valueOf(e.getMessage()));
+    }
+    return certificates.isEmpty() && keys.isEmpty() && ca.isEmpty() && ciphers.isEmpty()
         ? Optional.empty()
-        : Optional.of(new TlsConfig(certificates, keys, ca));
+        : Optional.of(new TlsConfig(certificates, keys, ca, ciphers));
   }
 
   private GatewayConfig statusPages(HttpConfig http) {

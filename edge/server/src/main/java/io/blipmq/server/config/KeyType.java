@@ -201,6 +201,10 @@ record KeyType<T>(
         text -> matching(text, "\\*|[A-Za-z0-9._-]+"));
   }
 
+  static KeyType<List<String>> suites() {
+    return list("a list of OpenSSL's or Java's names", text -> matching(text, "[ -~]+"));
+  }
+
   static KeyType<List<AddressRange>> addressRanges() {
     return list("a list of IP addresses or ranges like \"10.0.0.0/8\"", AddressRange::parse);
   }

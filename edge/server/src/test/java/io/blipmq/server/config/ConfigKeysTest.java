@@ -61,6 +61,7 @@ final class ConfigKeysTest {
           Map.entry("tls.certificates", "[\"cert.pem\"]"),
           Map.entry("tls.keys", "[\"key.pem\"]"),
           Map.entry("tls.client_ca", "\"ca.pem\""),
+          Map.entry("tls.ciphers", "[\"ECDHE-RSA-AES128-SHA256\"]"),
           Map.entry("tls.required", "true"),
           Map.entry("cluster.node", "\"n1\""),
           Map.entry("cluster.nodes", "[\"n2=127.0.0.1:7900\"]"),

@@ -50,10 +50,14 @@ final class ConfigPageTest {
 
   private static void add(StringBuilder text, ConfigKey<?> key) {
     text.append("\n### ").append(key.name()).append("\n\n").append(key.doc()).append("\n\n");
-    // The page says once how lists and booleans are written.
+    // The page says once how lists and booleans are written, and has a section for these tables.
     String expected =
-        key.type().expected().replace(" (in the environment, separated by commas)", "");
-    if (!expected.equals("true or false")) {
+        key.type()
+            .expected()
+            .replace(" (in the environment, separated by commas)", "")
+            .replaceFirst("(\\[\\[(listener|auth\\.key)]] tables) with .*, or ", "$1, or ");
+    // The description of a path already says whether it names a file or a folder.
+    if (!expected.equals("true or false") && !expected.startsWith("the path of")) {
       text.append("- takes: ").append(expected.replace("\" or \"", "\", \"")).append('\n');
     }
     text.append("- default: `").append(key.defaultText()).append('`');
