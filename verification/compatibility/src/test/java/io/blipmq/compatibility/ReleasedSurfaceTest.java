@@ -91,7 +91,7 @@ final class ReleasedSurfaceTest {
   @Test
   void hasNoExceptionsButThoseAlreadyReleased() throws IOException {
     List<Facts> exceptions = Facts.read(Release.EXCEPTIONS);
-    assertThat(exceptions).hasSize(42);
+    assertThat(exceptions).hasSize(43);
     assertThat(exceptions)
         .flatMap(Facts::lines)
         .allMatch(line -> line.matches("(fb64892a|5f1c6c92)/.*"));
