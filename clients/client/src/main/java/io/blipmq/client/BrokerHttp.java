@@ -4,7 +4,9 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.ErrorCode;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.ArrayDeque;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,9 @@ public final class BrokerHttp {
   private final ConnectOptions options;
   private final List<Address> hosts;
   private final Optional<ClientTls> encryption;
+
+  /** Whether any request got a response, which shows that the TLS options fit. */
+  private volatile boolean everAnswered;
 
   private BrokerHttp(ConnectOptions options) {
     this.options = options;
@@ -82,6 +88,7 @@ public final class BrokerHttp {
     Set<Address> tried = new HashSet<>();
     @Nullable HttpURLConnection answer = null;
     @Nullable IOException failure = null;
+    @Nullable String handshake = null;
     while (!next.isEmpty() && tried.size() < MAX_ATTEMPTS) {
       Address host = next.remove();
       if (!tried.add(host)) {
@@ -93,12 +100,10 @@ public final class BrokerHttp {
         connect(connection, json);
       } catch (IOException e) {
         failure = e;
+        handshake = ConnectFailures.https(host, e).orElse(handshake);
         continue;
       }
-      if (json.isPresent()) {
-        connection.getOutputStream().write(json.get());
-      }
-      if (!ELSEWHERE.contains(connection.getResponseCode())) {
+      if (!ELSEWHERE.contains(exchange(connection, host, json))) {
         return connection;
       }
       answer = connection;
@@ -106,6 +111,9 @@ public final class BrokerHttp {
     }
     if (answer != null) {
       return answer;
+    }
+    if (handshake != null) {
+      throw new BlipException.Disconnected(handshake);
     }
     throw new BlipException.Disconnected(
         "no broker answers at "
@@ -122,6 +130,35 @@ public final class BrokerHttp {
       connection.setFixedLengthStreamingMode(json.get().length);
     }
     connection.connect();
+  }
+
+  /** Sends the body, and returns the response's status. A failure keeps its type. */
+  private int exchange(HttpURLConnection connection, Address host, Optional<byte[]> json)
+      throws IOException {
+    try {
+      if (json.isPresent()) {
+        connection.getOutputStream().write(json.get());
+      }
+      int status = connection.getResponseCode();
+      everAnswered = true;
+      return status;
+    } catch (SSLHandshakeException e) {
+      Optional<String> why = ConnectFailures.refusedCertificate(e);
+      throw why.isEmpty() ? e : new SSLHandshakeException(host + ": " + why.get(), e);
+    } catch (ConnectException e) {
+      // The JDK has tried again on a new socket, and the server is gone.
+      throw e;
+    } catch (SocketException e) {
+      throw everAnswered ? e : new SocketException(unanswered(host), e);
+    } catch (IOException e) {
+      // The JDK reports a failed write as a plain IOException, and hides the reason.
+      boolean unwritten = String.valueOf(e.getMessage()).startsWith("Error writing");
+      throw everAnswered || !unwritten ? e : new IOException(unanswered(host), e);
+    }
+  }
+
+  private String unanswered(Address host) {
+    return host + ": " + ConnectFailures.unanswered(encryption.isPresent());
   }
 
   /** Returns the host that a response redirects to. */

@@ -348,6 +348,7 @@ final class ClientSession implements ConnectionListener {
   @Override
   public void lost(String why) {
     cancelHandshakeTimer.run();
+    boolean unanswered = connection != null && connection.endedUnanswered();
     connection = null;
     if (up) {
       up = false;
@@ -367,8 +368,11 @@ final class ClientSession implements ConnectionListener {
     }
     if (ended != null) {
       closed.complete(null);
+    } else if (everUp) {
+      retry(why);
     } else {
-      retry(everUp ? why : dialer.host() + ": " + why);
+      String seen = unanswered ? ConnectFailures.unanswered(dialer.isEncrypted()) : why;
+      retry(dialer.host() + ": " + seen);
     }
   }
 
@@ -377,8 +381,8 @@ final class ClientSession implements ConnectionListener {
     if (ended != null) {
       return;
     }
-    failures.remove(dialer.host());
-    failures.put(dialer.host(), why);
+    String earlier = failures.remove(dialer.host());
+    failures.put(dialer.host(), earlier == null ? why : merge(earlier, why));
     if (failures.size() > MAX_FAILURES) {
       failures.pollFirstEntry();
     }
@@ -393,6 +397,15 @@ final class ClientSession implements ConnectionListener {
     } else {
       dial();
     }
+  }
+
+  /** Keeps a host's answer from being hidden by its other IP addresses, or by the time limit. */
+  private String merge(String earlier, String latest) {
+    if (dialer.missedAcceptingHost() || earlier.equals(latest)) {
+      return earlier;
+    }
+    boolean cutShort = !everUp && leftNanos() < 1_000_000;
+    return cutShort ? earlier + "; then " + latest : latest;
   }
 
   /** Backs off after all hosts have failed. */

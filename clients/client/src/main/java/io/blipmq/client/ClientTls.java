@@ -126,7 +126,7 @@ final class ClientTls {
       handler = contexts.get().netty().newHandler(channel.alloc(), address.host(), address.port());
     } catch (RuntimeException e) {
       var ignored = channel.close();
-      outcome.failed("cannot set up TLS with " + address + ": " + reason(e));
+      outcome.failed("cannot set up TLS with " + address + ": " + e.getMessage());
       return;
     }
     handler.setHandshakeTimeoutMillis(timeoutMillis);
@@ -146,21 +146,10 @@ final class ClientTls {
             outcome.connected(channel);
           } else {
             var ignored = channel.close();
-            outcome.failed(
-                "the TLS handshake with "
-                    + address
-                    + " failed: "
-                    + reason(done.cause())
-                    + "; check that the broker has TLS enabled and that this client trusts its"
-                    + " certificate");
+            outcome.failed(ConnectFailures.handshake(address, done.cause()));
           }
         });
     channel.pipeline().addFirst(handler, failures);
     channel.config().setAutoRead(true);
-  }
-
-  /** Describes a failure. A peer without TLS just closes, and that exception has no message. */
-  private static String reason(Throwable cause) {
-    return cause.getMessage() == null ? "the connection was closed" : cause.getMessage();
   }
 }

@@ -18,6 +18,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,6 +47,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private long lastRequest = FIRST_REQUEST;
   private @Nullable String whyClosed;
   private boolean welcomed;
+  private boolean received;
+  private boolean broken;
   private boolean tagged;
   private String server = "";
   private boolean reading;
@@ -76,6 +79,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
   /** Returns whether the broker has answered HELLO. */
   boolean isWelcomed() {
     return welcomed;
+  }
+
+  /** Returns whether the server closed or reset the lost connection before it sent any data. */
+  boolean endedUnanswered() {
+    return !received && (whyClosed == null || broken);
   }
 
   /** Starts watching for silence, once the handshake is complete. */
@@ -191,8 +199,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext context, Object received) {
-    ByteBuf bytes = (ByteBuf) received;
+  public void channelRead(ChannelHandlerContext context, Object read) {
+    ByteBuf bytes = (ByteBuf) read;
+    received = true;
     int start = bytes.readerIndex();
     heartbeat.received();
     reading = true;
@@ -309,7 +318,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    close(String.valueOf(cause.getMessage()));
+    broken |= whyClosed == null && cause instanceof IOException;
+    close(ConnectFailures.refusedCertificate(cause).orElse(String.valueOf(cause.getMessage())));
   }
 
   @Override

@@ -62,6 +62,9 @@ final class Dialer {
   private int rounds;
   private boolean several;
 
+  /** The IP address of the current host that last accepted a socket. */
+  private @Nullable InetSocketAddress accepting;
+
   Dialer(EventLoop loop, List<Address> hosts, Optional<ClientTls> tls) {
     this.loop = loop;
     this.hosts = new ArrayList<>(hosts);
@@ -94,6 +97,15 @@ final class Dialer {
   /** Returns whether the latest attempt followed a redirect. */
   boolean wasRedirected() {
     return redirected;
+  }
+
+  boolean isEncrypted() {
+    return tls.isPresent();
+  }
+
+  /** Returns whether the latest attempt got no socket, although the host has just accepted one. */
+  boolean missedAcceptingHost() {
+    return accepting != null && !accepting.equals(target);
   }
 
   /** Returns a dialer of the same hosts, with rounds of its own. */
@@ -184,6 +196,7 @@ final class Dialer {
       }
       named = null;
       host = next;
+      accepting = null;
       if (next.isLiteral()) {
         resolve(next, maxNanos, outcome);
       } else {
@@ -241,6 +254,7 @@ final class Dialer {
     ChannelFuture attempt = bootstrap.connect(to);
     attempt.addListener(done -> {
       if (done.isSuccess()) {
+        accepting = to;
         tls.ifPresentOrElse(
             each -> each.encrypt(attempt.channel(), host, timeoutMillis, outcome),
             () -> outcome.connected(attempt.channel()));

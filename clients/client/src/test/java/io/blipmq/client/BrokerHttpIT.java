@@ -3,6 +3,8 @@ package io.blipmq.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.TlsOptions;
@@ -10,7 +12,10 @@ import io.blipmq.gateway.TlsConfig;
 import io.blipmq.testkit.tls.CertificateFiles;
 import java.io.IOException;
 import java.net.HttpURLConnection;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,6 +63,26 @@ final class BrokerHttpIT {
           .contains("\"topics\":0");
       assertThatThrownBy(() -> send(to, "GET", "/api/v1/stats", Optional.empty()))
           .isInstanceOf(BlipException.Disconnected.class);
+    }
+  }
+
+  @Test
+  void mentionsTlsOnlyUntilAServerHasAnswered() throws IOException {
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext("/closes", HttpExchange::close);
+    server.start();
+    try {
+      var http = BrokerHttp.to(ConnectOptions.to("127.0.0.1:" + server.getAddress().getPort()));
+      assertThatThrownBy(() -> http.send("GET", "/closes", Optional.empty()))
+          .isInstanceOf(SocketException.class)
+          .hasMessageContaining("without an answer, as a port that requires TLS does");
+      assertThat(http.send("GET", "/missing", Optional.empty()).getResponseCode()).isEqualTo(404);
+      assertThatThrownBy(() -> http.send("GET", "/closes", Optional.empty()))
+          .isInstanceOf(SocketException.class)
+          .hasMessageNotContaining("TLS");
+    } finally {
+      server.stop(0);
     }
   }
 

@@ -8,12 +8,14 @@ import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.WildcardHint;
 import io.blipmq.cli.shell.Failure;
 import io.blipmq.cli.shell.Shell;
+import io.blipmq.cli.shell.TlsAdvice;
 import io.blipmq.client.BrokerHttp;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +51,7 @@ import tools.jackson.databind.JsonNode;
     })
 public final class Blipmq implements Runnable {
   private static final String DEFAULT_ADDRESS = "127.0.0.1:" + ConnectOptions.DEFAULT_PORT;
+  private static final String ENCRYPTED = "blips://";
 
   /** The reconnect limit for commands that send a single request. */
   public static final Duration SHORT = Duration.ofSeconds(5);
@@ -170,6 +173,11 @@ public final class Blipmq implements Runnable {
     return address != null;
   }
 
+  /** Whether the command line has a TLS option. */
+  public boolean hasTlsOptions() {
+    return tls || trusted != null || certificate != null || certificateKey != null;
+  }
+
   /** Returns the API key from {@code --api-key} or the environment. */
   public Optional<String> apiKey() {
     return Optional.ofNullable(apiKey != null ? apiKey : shell.variable("BLIPMQ_API_KEY"))
@@ -248,7 +256,7 @@ public final class Blipmq implements Runnable {
       if (shell.interruption().requested()) {
         throw e;
       }
-      warn(e.getMessage() + "; still trying");
+      warn(TlsAdvice.addTo(String.valueOf(e.getMessage())) + "; still trying");
       return connect(UNLIMITED, UNLIMITED);
     }
   }
@@ -279,9 +287,10 @@ public final class Blipmq implements Runnable {
     return new HttpApi(BrokerHttp.to(options()));
   }
 
-  /** Returns the HTTP API of one node of a cluster. */
+  /** Returns the HTTP API of one node of a cluster, with TLS if the broker's address has it. */
   public HttpApi api(String node) {
-    return new HttpApi(BrokerHttp.to(options(node)));
+    boolean encrypted = address().strip().toLowerCase(Locale.ROOT).startsWith(ENCRYPTED);
+    return new HttpApi(BrokerHttp.to(options(encrypted ? ENCRYPTED + node : node)));
   }
 
   private ConnectOptions options() {
@@ -295,8 +304,7 @@ public final class Blipmq implements Runnable {
   }
 
   private Optional<TlsOptions> tls() {
-    boolean files = trusted != null || certificate != null || certificateKey != null;
-    return tls || files
+    return hasTlsOptions()
         ? Optional.of(
             new TlsOptions(
                 Optional.ofNullable(trusted),

@@ -13,8 +13,10 @@ import io.blipmq.server.BlipServer;
 import io.blipmq.server.StartFailedException;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.ServerConfig;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.ProtocolException;
+import java.net.SocketException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -200,6 +202,9 @@ public final class BenchCommand implements Callable<Integer> {
       throw usage("QoS 0 messages are never written to the journal; use --qos 1, or omit --wal");
     }
     acceptFormerOptions();
+    if (blipmq.hasTlsOptions()) {
+      blipmq.hint("bench ignores the TLS options, and does not encrypt its connections");
+    }
     if (target != null) {
       return run(target);
     }
@@ -271,6 +276,11 @@ public final class BenchCommand implements Callable<Integer> {
               });
     } catch (ProtocolException e) {
       throw new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
+    } catch (EOFException | SocketException e) {
+      throw new CommandException(
+          ExitCode.UNREACHABLE,
+          e.getMessage() + "; bench has no TLS, so --target needs a port that accepts plain TCP",
+          e);
     } catch (IOException e) {
       throw new CommandException(ExitCode.UNREACHABLE, String.valueOf(e.getMessage()), e);
     } finally {

@@ -11,6 +11,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ public record Failure(int exitCode, String name, int code, String text) {
       case FileAlreadyExistsException e -> file(e.getFile() + ": the file exists already");
       case NotDirectoryException e -> file(e.getFile() + ": not a folder");
       case FileSystemException e -> file(e.getFile() + ": " + e.getReason());
-      case IOException e -> file("input or output failed: " + e.getMessage());
+      case IOException e -> file(TlsAdvice.addTo("input or output failed: " + e.getMessage()));
       case InterruptedException e ->
           new Failure(ExitCode.SIGNAL_BASE + 2, "interrupted", 0, "interrupted");
       default -> unexpected(error);
@@ -112,6 +113,10 @@ public record Failure(int exitCode, String name, int code, String text) {
     String text = String.valueOf(error.getMessage());
     return switch (error.code()) {
       case DISCONNECTED -> {
+        Optional<String> tls = TlsAdvice.after(text);
+        if (tls.isPresent()) {
+          yield tls.get();
+        }
         if (text.contains("--addr")) {
           yield "";
         }

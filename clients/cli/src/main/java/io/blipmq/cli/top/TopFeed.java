@@ -2,6 +2,7 @@ package io.blipmq.cli.top;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.cli.command.HttpApi;
+import io.blipmq.cli.shell.TlsAdvice;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -102,7 +103,7 @@ final class TopFeed implements AutoCloseable {
         }
       } catch (IOException | BlipException e) {
         if (asked.equals(question)) {
-          events.add(new TopEvent.Failed(String.valueOf(e.getMessage())));
+          events.add(new TopEvent.Failed(TlsAdvice.addTo(String.valueOf(e.getMessage()))));
           LockSupport.parkNanos(RETRY_NANOS);
         }
       } finally {
