@@ -111,16 +111,14 @@ record StartReport(
 
   private static void writeConsole(ServerConfig config, InetSocketAddress address) {
     if (config.console().enabled()) {
-      Listener.Encryption encryption = config.gateway().listeners().getFirst().encryption();
-      LOG.info("The console is at {}", consoleUrl(address, encryption == Listener.Encryption.TLS));
+      String origin =
+          TlsAccess.of(config.gateway(), address)
+              .map(tls -> "https://" + tls.address())
+              .orElse(
+                  "http://"
+                      + (isLocalhost(address) ? "localhost:" + address.getPort() : text(address)));
+      LOG.info("The console is at {}/console/", origin);
     }
-  }
-
-  /** Returns the address of the console for a browser on this machine. */
-  static String consoleUrl(InetSocketAddress address, boolean encrypted) {
-    return (encrypted ? "https://" : "http://")
-        + (isLocalhost(address) ? "localhost:" + address.getPort() : text(address))
-        + "/console/";
   }
 
   private static boolean isLocalhost(InetSocketAddress address) {
@@ -154,7 +152,10 @@ record StartReport(
   }
 
   private void writeFirstSteps() {
-    String where = addressOption(gateway.address());
+    String where =
+        TlsAccess.of(config.gateway(), gateway.address())
+            .map(TlsAccess::options)
+            .orElseGet(() -> addressOption(gateway.address()));
     String key = keys.required() ? "BLIPMQ_API_KEY=… " : "";
     LOG.info("Try it in a second terminal: {}{} sub demo{}", key, COMMAND, where);
     LOG.info("and in a third one: {}{} pub demo hello{}", key, COMMAND, where);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,5 +35,27 @@ final class StartReportTest {
   })
   void theSuggestedFirstCommandConnects(String host, int port, String option) {
     assertThat(StartReport.addressOption(address(host, port))).isEqualTo(option);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0.0.0.0, mq.example localhost, localhost",
+    "0.0.0.0, mq.example 127.0.0.1, 127.0.0.1",
+    "0.0.0.0, *.example mq.example, mq.example",
+    "0.0.0.0, *.example, HOST.example",
+    "10.0.0.4, localhost 10.0.0.4, 10.0.0.4",
+    "::, 0:0:0:0:0:0:0:1, [0:0:0:0:0:0:0:1]",
+    "0.0.0.0, $(reboot), HOST",
+  })
+  void withTlsTheSuggestedHostIsInTheCertificate(String bound, String names, String host) {
+    assertThat(TlsAccess.host(List.of(names.split(" ", -1)), InetAddress.ofLiteral(bound)))
+        .isEqualTo(host);
+  }
+
+  @Test
+  void withTlsTheSuggestedCommandTrustsTheCertificate() {
+    assertThat(new TlsAccess("mq.example:7878", Path.of("/my files/cert.pem"), true).options())
+        .isEqualTo(
+            " --addr blips://mq.example:7878 --ca '/my files/cert.pem' --cert … --cert-key …");
   }
 }
