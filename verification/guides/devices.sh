@@ -19,8 +19,20 @@ eventually prints sensors/kitchen blipmq retained
 
 end_all
 snippet $page 'protocol = "mqtt"' >blipmq.toml
+issue_certificate
+cat >>blipmq.toml <<END
+[[listener]]
+bind_addr = "0.0.0.0:8883"
+protocol = "mqtt"
+$(snippet $page 'tls = true')
+
+[tls]
+certificates = ["$(snippet $page fullchain)"]
+keys = ["privkey.pem"]
+END
 spawn moved sh -c "exec $(tail -n 1 start.sh)"
 eventually listens 10.0.0.4 1883
+eventually listens 10.0.0.4 8883
 
 expect "the retained message" 21.5 "$(on n1 mosquitto_sub "${device[@]}" -t sensors/kitchen -C 1 -W 60)"
 expect "the answer to a permitted publish" "" "$(on n1 mosquitto_pub "${device[@]}" -t sensors/kitchen -m 22 2>&1)"
@@ -28,3 +40,8 @@ prints 'Not authorized' on n1 mosquitto_pub "${device[@]}" -t sensors/cellar -m 
   fail "the ACL file does not apply"
 ! on n1 mosquitto_pub "${device[@]}" -P wrong -t sensors/kitchen -m 0 2>/dev/null ||
   fail "a wrong password was accepted"
+
+# A TLS listener as the table of settings says. The device knows only the root, so it needs the chain.
+expect "the answer over TLS" "" "$(on n1 mosquitto_pub "${device[@]}" -h mq.example.com -p 8883 \
+  --cafile root.pem -t sensors/kitchen -m 23 2>&1)"
+prints sensors/kitchen blipmq retained >/dev/null || fail "the command line does not work beside a TLS listener"

@@ -1,20 +1,28 @@
 # shellcheck shell=bash
-# For guides.sh: "Set up a server" of docs/production.md, and a device's key of docs/devices.md.
+# For guides.sh: "Set up a server" of docs/production.md, with its self-signed certificate.
 
 page=docs/production.md
 snippet $page '[tls]' >/etc/blipmq/blipmq.toml
-openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=broker \
-  -addext subjectAltName=IP:10.0.0.4 -keyout /etc/blipmq/key.pem -out /etc/blipmq/cert.pem 2>/dev/null
+snippet $page 'openssl req' >certificate.sh
+sh -e certificate.sh 2>../openssl.err
 check=$(snippet $page --check)
 $check >check.out
 
 spawn broker blipmq start --config /etc/blipmq/blipmq.toml
-eventually listens 10.0.0.4 7878
+eventually grep 'in a third one' ../broker.err
+snippet $page BLIPMQ_ADDR >commands.sh
+sh -e commands.sh >explain.out
+
+# The commands that the start suggests need nothing but the key.
+suggested() {
+  sed -n "s/.*$1: BLIPMQ_API_KEY=… //p" ../broker.err
+}
 export BLIPMQ_API_KEY=a-long-random-text
-on n1 blipmq pub orders 'two hats' --addr 10.0.0.4:7878 --tls --ca /etc/blipmq/cert.pem
+sh -c "$(suggested 'third one')"
+expect "the suggested subscriber" hello "$(sh -c "$(suggested 'second terminal') --from earliest --count 1")"
+grep -q 'console is at https://mq.example.com:7878/console/' ../broker.err || fail "the console's address is wrong"
+
+prints 'add --tls' blipmq explain >/dev/null || fail "a command without TLS does not name the option"
 ! on n1 curl --silent --fail --header "Authorization: Bearer $BLIPMQ_API_KEY" \
   http://10.0.0.4:7878/api/v1/topics || fail "the broker answered without TLS"
-
-device_key=$(sh -c "$(snippet docs/devices.md 'keys add') --addr 10.0.0.4:7878 --tls --ca /etc/blipmq/cert.pem")
-expect "the answer to a device's reading" "" "$(on n1 mosquitto_pub -h 10.0.0.4 -p 7878 -V 5 -q 1 \
-  --cafile /etc/blipmq/cert.pem -u d7 -P "$device_key" -t fleet/d7/temperature -m 21 2>&1)"
+on n1 blipmq pub orders 'two hats' --addr mq.example.com --ca /etc/blipmq/cert.pem

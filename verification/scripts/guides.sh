@@ -18,7 +18,7 @@ source "$repository/verification/scripts/manual.sh"
 
 archive=$(readlink -f "${1:-$repository/distribution/target/release}"/blipmq-*-linux-*.tar.gz)
 guides=("${@:2}")
-((${#guides[@]} > 0)) || guides=(install production devices proxies cluster edges)
+((${#guides[@]} > 0)) || guides=(install production fleet devices proxies cluster edges)
 PATH=/usr/local/bin:$PATH:/usr/sbin
 export no_proxy='*'
 # Short-lived brokers never repay the optimizing compiler.
@@ -47,6 +47,10 @@ done
 on() {
   nsenter "--net=/run/netns/$1" "${@:2}"
 }
+
+# The pages call this machine mq.example.com. The old file could be a link that leaves /etc.
+rm -f /etc/hosts
+printf '%s\n' "127.0.0.1 localhost $HOSTNAME" '10.0.0.4 mq.example.com' >/etc/hosts
 
 # spawn <name> <command> ...: runs it in the background, with its output in <name>.err
 spawn() {
@@ -83,6 +87,20 @@ listens() {
   (exec 3<>"/dev/tcp/$1/$2")
 }
 
+# issue_certificate: writes the files of Let's Encrypt for mq.example.com into this folder: cert.pem,
+# chain.pem, fullchain.pem and privkey.pem. Their authority, root.pem, becomes the system's only one.
+issue_certificate() {
+  local new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes)
+  {
+    "${new[@]}" -subj /CN=root -keyout root.key -out root.pem
+    "${new[@]}" -subj /CN=intermediate -CA root.pem -CAkey root.key -keyout chain.key -out chain.pem
+    "${new[@]}" -subj /CN=mq.example.com -CA chain.pem -CAkey chain.key -keyout privkey.pem -out cert.pem \
+      -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:mq.example.com
+  } 2>"$work/openssl.err"
+  cat cert.pem chain.pem >fullchain.pem
+  install -D -m 644 root.pem /etc/ssl/certs/ca-certificates.crt
+}
+
 # The pages name the release's archive for x64.
 cd "$work"
 name=$(basename "$archive" .tar.gz)
@@ -99,6 +117,6 @@ for guide in "${guides[@]}"; do
   source "$repository/verification/guides/$guide.sh"
   end_all
   rm "$work"/*.err
-  unset BLIPMQ_API_KEY
+  unset BLIPMQ_ADDR BLIPMQ_API_KEY
   echo "guides: $guide passed in $((SECONDS - began)) s"
 done

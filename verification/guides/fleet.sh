@@ -1,0 +1,21 @@
+# shellcheck shell=bash
+# For guides.sh: "Run a fleet" of docs/devices.md, with a certificate from a public authority.
+
+page=docs/devices.md
+issue_certificate
+cp fullchain.pem /etc/blipmq/cert.pem
+cp privkey.pem /etc/blipmq/key.pem
+snippet $page '[tls]' >blipmq.toml
+spawn broker blipmq start --config blipmq.toml
+eventually listens 10.0.0.4 7878
+
+snippet $page 'keys add' >commands.sh
+device_key=$(sh -e commands.sh)
+expect "the answer to a device's reading" "" "$(on n1 mosquitto_pub -h mq.example.com -p 7878 -V 5 -q 1 \
+  --cafile root.pem -u d7 -P "$device_key" -t fleet/d7/temperature -m 21 2>&1)"
+
+# The page's later commands run in the same shell.
+eval "$(head -n 1 commands.sh)"
+expect "the reading" 21 "$(blipmq sub fleet/d7/temperature --from earliest --count 1)"
+revoke=$(snippet $page 'keys revoke')
+$revoke
