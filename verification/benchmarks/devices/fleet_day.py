@@ -22,7 +22,6 @@ import resource
 import signal
 import sys
 import time
-from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager
 from functools import partial
@@ -31,8 +30,8 @@ from pathlib import Path
 from fleet_clients import Device, EventStream, Network
 from fleet_servers import ACL, BROADCAST_RULE, Servers, Setup, key_exchange
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
-from broker_process import LAUNCHER
+sys.path.append(str(Path(__file__).resolve().parents[1] / "crowds"))
+from bystanders import Bystanders, Conditions, print_waits
 
 READINGS_PER_SECOND = 2_000
 
@@ -53,6 +52,7 @@ class Fleet:
         self.servers, self.step_seconds = servers, step_seconds
         self.network = stack.enter_context(closing(Network(servers.ports, None if servers.setup.acl else servers.tls)))
         self.counts = self.network.counts
+        self.bystanders = Bystanders(stack, servers.conditions, servers.target())
         self.devices = [Device(self.network, name, servers.secrets[name]) for name in servers.names]
         self.backend = Device(self.network, "backend", servers.secrets["backend"], "fleet/#")
         self.due: set[tuple[Device, bytes]] = set()
@@ -101,6 +101,7 @@ class Fleet:
         """Waits after the block until all is settled, and prints a line."""
         began, cpu_before = time.monotonic(), self.servers.cpu_seconds()
         self.counts.clear()
+        self.bystanders.take()
         try:
             yield
             self.until(lambda: not (self.network.absent or self.unconfirmed or (delivers and self.due)))
@@ -112,6 +113,7 @@ class Fleet:
                 *(f"{count:,} {name}" for name, count in sorted(self.counts.items()) if count),
                 sep=", ",
             )
+            print_waits(self.bystanders.take())
         expect(not (cuts and self.counts["new sessions"]), "sessions were lost")
         expect(cuts or not self.counts["cut off"], "connected devices were cut off")
 
@@ -241,10 +243,10 @@ class Benchmark:
     """Runs rows. Another broker adds the keys beforehand, so that a single measured broker is cold."""
 
     def __init__(self, stack: ExitStack, options: argparse.Namespace) -> None:
-        self.options = options
-        self.failures: Counter[Path | None] = Counter()
+        self.options, self.conditions = options, Conditions.of(options)
+        self.failed = False
         most = max(self.scaled(setup).devices for row in options.rows for setup in ROWS[row][1])
-        self.keys = Servers(stack, Setup(most), options.launcher)
+        self.keys = Servers(stack, Setup(most), Conditions(self.conditions.launcher))
         self.keys.start()
         self.keys.add_keys()
         self.keys.stop(kill=False)
@@ -252,11 +254,11 @@ class Benchmark:
     def scaled(self, setup: Setup) -> Setup:
         return setup._replace(devices=max(2, round(setup.devices * self.options.scale)))
 
-    def measure(self, row: str, setup: Setup, launcher: Path | None) -> float:
+    def measure(self, row: str, setup: Setup, peer: bool = False) -> float:
         """Returns the processor seconds of the last step, or 0 after a wrong count."""
-        print(f"{row}: {'BlipMQ' if launcher else 'mosquitto'}")
+        print(f"{row}: {'mosquitto' if peer else 'BlipMQ'}")
         with ExitStack() as stack:
-            servers = Servers(stack, self.scaled(setup), launcher)
+            servers = Servers(stack, self.scaled(setup), self.conditions, peer)
             if servers.uses_keys and setup.nodes == 1:
                 servers.copy_keys(self.keys)
             servers.start()
@@ -267,18 +269,18 @@ class Benchmark:
                 ROWS[row][0](fleet)
             except WrongCount as fault:
                 print(f"  WRONG: {fault}", *(node.log.read_text()[-1500:] for node in servers.nodes), sep="\n")
-                self.failures[launcher] += 1
+                self.failed |= not peer
                 return 0
             return fleet.cpu_seconds
 
     def run(self, row: str) -> None:
         work, setups = ROWS[row]
-        costs = [self.measure(row, setup, self.options.launcher) for setup in setups]
+        costs = [self.measure(row, setup) for setup in setups]
         if len(costs) > 1 and all(costs):
             print(f"  ten times the devices cost {costs[1] / costs[0]:.1f} times the processor time")
         if row in (self.options.mosquitto or ["crowd"]):
-            peer = self.measure(row, setups[0], None)
-            if work is crowd and peer and costs[0]:
+            peer = self.measure(row, setups[0], peer=True)
+            if work is crowd and peer and costs[0] and self.conditions.alone:
                 print(f"  BlipMQ took {costs[0] / peer:.1f} times this processor time")
 
 
@@ -287,12 +289,12 @@ def main() -> None:
     parser.add_argument("rows", nargs="*", default=list(ROWS), help="default: all")
     parser.add_argument("--scale", type=float, default=1, help="multiplies the numbers of devices")
     parser.add_argument("--mosquitto", action="append", choices=PEER_ROWS, help="a row for the peer; default: crowd")
-    parser.add_argument("--launcher", type=lambda path: Path(path).absolute(), default=LAUNCHER)
+    Conditions.add_options(parser)
     parser.add_argument("--step-seconds", type=float, default=240, help="the longest wait for a count")
     parser.add_argument("--check", action="store_true", help="only the day, with 50 devices")
     options = parser.parse_args()
     if options.check:
-        options.rows, options.scale = ["day"], 0.005
+        options.rows, options.scale, options.alone = ["day"], 0.005, True
     if unknown := set(options.rows) - set(ROWS):
         parser.error(f"no such row: {', '.join(unknown)}")
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
@@ -302,7 +304,7 @@ def main() -> None:
         benchmark = Benchmark(stack, options)
         for row in options.rows:
             benchmark.run(row)
-    sys.exit(1 if benchmark.failures[options.launcher] else 0)
+    sys.exit(1 if benchmark.failed else 0)
 
 
 if __name__ == "__main__":

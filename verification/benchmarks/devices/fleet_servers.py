@@ -19,8 +19,10 @@ from http.client import HTTPSConnection
 from pathlib import Path
 from typing import NamedTuple
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "crowds"))
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
 from broker_process import HOST, ROOT, BrokerProcess, Process, check, form_cluster, reserve_port
+from bystanders import Conditions, Target
 
 GUIDE = (ROOT / "docs/devices.md").read_text().partition("## Run a fleet")[2]
 CONFIG = re.findall(r"```toml\n(.*?)```", GUIDE, re.DOTALL)[0].replace("0.0.0.0", HOST)
@@ -63,10 +65,14 @@ def password_line(name: str, password: str) -> str:
 
 
 class Servers:
-    """One broker or a cluster, not yet started. Without a launcher, it is mosquitto."""
+    """One broker or a cluster, not yet started. The peer is mosquitto, which has no bystanders."""
 
-    def __init__(self, stack: ExitStack, setup: Setup, launcher: Path | None) -> None:
+    def __init__(self, stack: ExitStack, setup: Setup, conditions: Conditions, peer: bool = False) -> None:
+        launcher = None if peer else conditions.launcher
         self.setup, self.launcher = setup, launcher
+        self.conditions = conditions._replace(
+            one_core=conditions.one_core or setup.one_core, alone=conditions.alone or peer
+        )
         self.folder = folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="blipmq-bench-")))
         self.names = [f"d{number}" for number in range(setup.devices)]
         self.secrets = {"backend": OPERATOR_KEY}
@@ -86,11 +92,7 @@ class Servers:
         self.brokers = self._blipmq(stack, launcher) if launcher else []
         self.ports = [broker.port for broker in self.brokers] or [reserve_port(stack)]
         self.nodes: list[Process] = [*self.brokers] or [self._mosquitto(stack)]
-        if setup.one_core:
-            cores = sorted(os.sched_getaffinity(0))
-            self.nodes[0].command[:0] = ["taskset", "--cpu-list", str(cores[0])]
-            os.sched_setaffinity(0, cores[1:] or cores)
-            stack.callback(os.sched_setaffinity, 0, cores)
+        self.conditions.apply(stack, *self.nodes)
 
     def _blipmq(self, stack: ExitStack, launcher: Path) -> list[BrokerProcess]:
         folder = self.folder
@@ -121,6 +123,10 @@ class Servers:
             broker.launch()
         for broker in self.brokers:
             broker.await_ready()
+
+    def target(self) -> Target:
+        certificate = "" if self.setup.acl else str(self.folder / "cert.pem")
+        return Target(self.ports, certificate=certificate, key=OPERATOR_KEY)
 
     def leader(self) -> BrokerProcess:
         return next(broker for broker in self.brokers if broker.passes("/leaderz"))

@@ -25,8 +25,10 @@ from contextlib import ExitStack
 from multiprocessing.connection import Connection
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "crowds"))
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
 from broker_process import HOST, BrokerProcess, check
+from bystanders import Bystanders, Conditions, Target, print_waits
 
 TOPICS = 100
 MISSED = 5
@@ -84,11 +86,17 @@ def resume_millis(port: int, after: str) -> tuple[float, str]:
     return millis, bookmark
 
 
-def measure_resume(folder: Path, stored: int, rounds: int) -> list[float]:
+def start_broker(stack: ExitStack, folder: Path, conditions: Conditions) -> BrokerProcess:
+    broker = BrokerProcess(stack, folder, launcher=conditions.launcher)
+    conditions.apply(stack, broker)
+    broker.start()
+    return broker
+
+
+def measure_resume(folder: Path, conditions: Conditions, stored: int, rounds: int) -> list[float]:
     """Returns the median times in a running broker, and after a restart, when the messages are on disk."""
     with ExitStack() as stack:
-        broker = BrokerProcess(stack, folder / str(stored))
-        broker.start()
+        broker = start_broker(stack, folder / str(stored), conditions)
         api = Api(broker.port)
         # Both sizes take as many requests, which warm the broker up equally.
         for batch in range(min(stored, 10 * TOPICS)):
@@ -128,13 +136,14 @@ def publish_steadily(port: int, streams: int, pipe: Connection) -> None:
 
 
 class Publisher:
-    """Publishes to the users' topics from a process of its own, until the stack closes."""
+    """Publishes to the users' topics from a process of its own, beside the bystanders, until the stack closes."""
 
-    def __init__(self, stack: ExitStack, port: int, users: int) -> None:
+    def __init__(self, stack: ExitStack, conditions: Conditions, port: int, users: int) -> None:
         self._pipe, other_end = multiprocessing.Pipe()
         process = multiprocessing.Process(target=publish_steadily, args=(port, users, other_end))
         process.start()
         stack.callback(process.kill)
+        self._bystanders = Bystanders(stack, conditions, Target([port]))
 
     def report(self, title: str = "") -> None:
         """Prints the confirmation times since the previous call, or discards them if there is no title."""
@@ -142,16 +151,17 @@ class Publisher:
         check(self._pipe.poll(120), "the publisher has stopped")
         millis = sorted(self._pipe.recv())
         median, p99, longest = (millis[int((len(millis) - 1) * share)] for share in (0.5, 0.99, 1))
+        waits = self._bystanders.take()
         if title:
             print(f"{title}: {len(millis):,} publishes, median {median:.1f}, p99 {p99:.1f}, max {longest:.1f} ms")
+            print_waits(waits)
 
 
-def measure_crowd(folder: Path, count: int) -> None:
+def measure_crowd(folder: Path, conditions: Conditions, count: int) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with ExitStack() as stack:
-        broker = BrokerProcess(stack, folder / "crowd")
-        broker.start()
-        publisher, api = Publisher(stack, broker.port, count), Api(broker.port)
+        broker = start_broker(stack, folder / "crowd", conditions)
+        publisher, api = Publisher(stack, conditions, broker.port, count), Api(broker.port)
         tokens = [api.post("tokens", json.dumps({"topics": [f"users/{user}/#", "news"]})) for user in range(count)]
         queries = [f"access_token={json.loads(answer)['token']}" for answer in tokens]
         publisher.report()
@@ -180,15 +190,17 @@ def main() -> None:
     for name, default in {"few": 10_000, "many": 1_000_000, "rounds": 500, "streams": 5_000}.items():
         parser.add_argument(f"--{name}", type=int, default=default)
     parser.add_argument("--part", type=int, choices=(1, 2), help="run only this part")
+    Conditions.add_options(parser)
     arguments = parser.parse_args()
+    conditions = Conditions.of(arguments)
     with tempfile.TemporaryDirectory() as folder:
         if arguments.part != 2:
             print(f"resuming {TOPICS} topics after {MISSED} missed messages, median of {arguments.rounds}:")
             sizes = arguments.few, arguments.many
-            few, many = (measure_resume(Path(folder), each, arguments.rounds) for each in sizes)
+            few, many = (measure_resume(Path(folder), conditions, each, arguments.rounds) for each in sizes)
             print(f"ratio: {many[0] / few[0]:.2f}; after a restart {many[1] / few[1]:.2f}", flush=True)
         if arguments.part != 1:
-            measure_crowd(Path(folder), arguments.streams)
+            measure_crowd(Path(folder), conditions, arguments.streams)
 
 
 if __name__ == "__main__":

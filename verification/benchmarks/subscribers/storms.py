@@ -18,9 +18,11 @@ from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "crowds"))
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
-from broker_process import HOST, BrokerProcess, check
-from resume import PHASE_SECONDS, Publisher
+from broker_process import HOST, check
+from bystanders import Conditions
+from resume import PHASE_SECONDS, Publisher, start_broker
 
 # The bytes to send, and bytes that the answer must contain.
 Step = tuple[bytes, bytes]
@@ -103,12 +105,11 @@ def converse(peers: Sequence[socket.socket], dialogs: Sequence[Sequence[Step]]) 
                     selector.unregister(peer)
 
 
-def measure(folder: Path, protocol: str, count: int) -> None:
+def measure(folder: Path, conditions: Conditions, protocol: str, count: int) -> None:
     dialogs = [PROTOCOLS[protocol](user) for user in range(count)]
     with ExitStack() as stack:
-        broker = BrokerProcess(stack, folder / protocol)
-        broker.start()
-        publisher = Publisher(stack, broker.port, count)
+        broker = start_broker(stack, folder / protocol, conditions)
+        publisher = Publisher(stack, conditions, broker.port, count)
         time.sleep(PHASE_SECONDS)
 
         def storm(title: str, steps: list[list[Step]], peers: Sequence[socket.socket] = ()) -> list[socket.socket]:
@@ -133,11 +134,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--clients", type=int, default=5_000)
     parser.add_argument("--protocol", choices=PROTOCOLS, action="append", help="default: all")
+    Conditions.add_options(parser)
     arguments = parser.parse_args()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with tempfile.TemporaryDirectory() as folder:
         for protocol in arguments.protocol or PROTOCOLS:
-            measure(Path(folder), protocol, arguments.clients)
+            measure(Path(folder), Conditions.of(arguments), protocol, arguments.clients)
 
 
 if __name__ == "__main__":

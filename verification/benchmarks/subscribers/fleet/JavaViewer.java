@@ -10,12 +10,15 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A Java client with default options and a gap listener. It stalls in its handler, and connects
  * through a relay so that its link can be cut. The client reconnects by itself.
  */
 final class JavaViewer extends Viewer {
+  static final AtomicInteger TIMEOUTS = new AtomicInteger();
+
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile CompletableFuture<Boolean> linked = new CompletableFuture<>();
   private volatile boolean up;
@@ -54,10 +57,12 @@ final class JavaViewer extends Viewer {
     admitted = true;
   }
 
-  /** Reports a connection that was lost without a cut, because that distorts the figures. */
+  /** Counts a connection that was lost without a cut, and prints the first one's reason. */
   private void report(ConnectionEvent event) {
     if (event instanceof ConnectionEvent.Disconnected lost && up) {
-      System.err.println("  a viewer lost its connection: " + lost.why());
+      if (TIMEOUTS.getAndIncrement() == 0) {
+        System.err.println("  a viewer lost its connection: " + lost.why());
+      }
     }
     up = event instanceof ConnectionEvent.Connected;
   }

@@ -13,6 +13,7 @@ import java.util.List;
  *   <li>{@code add QUERY} adds a viewer. Only an event stream needs the query.
  *   <li>{@code connect}, {@code stall}, {@code slow}, {@code cut} and {@code report} take a range
  *       of viewers, and return their states.
+ *   <li>{@code timeouts} returns how often Java viewers have lost a connection without a cut.
  * </ul>
  */
 final class Viewers {
@@ -30,6 +31,8 @@ final class Viewers {
       List<List<Object>> states = new ArrayList<>();
       if (words[0].equals("add")) {
         viewers.add(create(arguments[0], Integer.parseInt(arguments[1]), words[1]));
+      } else if (words[0].equals("timeouts")) {
+        states.add(List.of(JavaViewer.TIMEOUTS.get()));
       } else {
         for (Viewer one : viewers.subList(Integer.parseInt(words[1]), Integer.parseInt(words[2]))) {
           states.add(apply(words[0], one));

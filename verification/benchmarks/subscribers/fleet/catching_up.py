@@ -7,7 +7,7 @@
 - pages: event streams have missed one position of each vehicle.
 - slow: a fast page returns while six slow ones catch up.
 
-Meanwhile, a publisher, a new connection and /metrics are timed. It fails if a position is missing.
+Meanwhile, the bystanders of ../../crowds and /metrics are timed. It fails if a position is missing.
 
 Requires Linux, a built checkout and JDK 25 in JAVA_HOME.
 """
@@ -16,15 +16,20 @@ from __future__ import annotations
 
 import argparse
 import struct
+import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from timeit import timeit
 
-from fleet import MIB, PAYLOAD_BYTES, REPOSITORY, Broker, Fleet, Mqtt, State, check, compiled_viewers, packet, text
+from fleet import MIB, PAYLOAD_BYTES, Broker, Fleet, Mqtt, State, check, compiled_viewers, packet, start_broker
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "crowds"))
+from broker_process import form_cluster
+from bystanders import Conditions, Target
 
 BACKENDS = ["session", "share", "group", "leader"]
 PATTERN_IN_PATH = "fleet%2F%23"
@@ -37,39 +42,30 @@ def read_bytes(broker: Broker) -> int:
 
 
 @contextmanager
-def bystanders(broker: Broker) -> Iterator[None]:
-    """Prints the longest waits of other clients."""
+def bystanders(broker: Broker, conditions: Conditions) -> Iterator[None]:
+    """Prints the waits of other clients, and the longest one for /metrics."""
     done = threading.Event()
 
-    def longest(action: Callable[[], object], pause_seconds: float) -> float:
+    def scrape() -> float:
+        return timeit(lambda: broker.metric("blipmq_memory_limit_bytes"), number=1)
+
+    def longest() -> float:
         waits = [0.0]
-        while not done.wait(pause_seconds if len(waits) > 1 else 0.1):
-            waits.append(timeit(action, number=1))
+        while not done.wait(5 if len(waits) > 1 else 0.1):
+            waits.append(scrape())
         return max(waits)
 
-    def connect() -> None:
-        with ExitStack() as brief:
-            Mqtt(brief, broker.port)
-
-    with ExitStack() as stack:
-        publisher = Mqtt(stack, broker.port)
-        probes: dict[str, tuple[Callable[[], object], float]] = {
-            "a publisher": (lambda: publisher.ask(packet(0x32, text("other") + b"\x00\x01"), b"\x40\x02\x00\x01"), 0.1),
-            "a new connection": (connect, 0.5),
-            "/metrics": (lambda: broker.metric("blipmq_memory_limit_bytes"), 5),
-        }
-        for action, _ in probes.values():
-            action()
-        pool = stack.enter_context(ThreadPoolExecutor(len(probes)))
+    scrape()
+    with conditions.bystanders(Target([broker.port])), ThreadPoolExecutor(1) as pool, ExitStack() as stack:
         stack.callback(done.set)
-        results = {name: pool.submit(longest, *probe) for name, probe in probes.items()}
+        result = pool.submit(longest)
         yield
-    print("  longest waits: " + ", ".join(f"{name} {wait.result():.2f} s" for name, wait in results.items()))
+    print(f"  /metrics took at most {result.result():.2f} s")
 
 
 @contextmanager
-def measured(title: str, broker: Broker, live_seconds: float) -> Iterator[None]:
-    with bystanders(broker):
+def measured(title: str, broker: Broker, conditions: Conditions, live_seconds: float) -> Iterator[None]:
+    with bystanders(broker, conditions):
         journal = sum(file.stat().st_size for file in broker.folder.rglob("*.wal"))
         began, used, read = time.perf_counter(), broker.cpu_seconds(), read_bytes(broker)
         yield
@@ -118,9 +114,18 @@ def find_leader(nodes: list[Broker]) -> Broker:
     return leader
 
 
-def measure_backend(stack: ExitStack, kind: str, devices: int, readings: int) -> None:
-    nodes = Broker.launch_cluster(stack, REPOSITORY) if kind == "leader" else []
-    broker = find_leader(nodes) if nodes else stack.enter_context(Broker("1g"))
+def launch_cluster(stack: ExitStack, conditions: Conditions) -> list[Broker]:
+    nodes = [stack.push(Broker(launcher=conditions.launcher)) for _ in range(3)]
+    conditions.apply(stack, *nodes)
+    form_cluster(stack, nodes)
+    for node in nodes:
+        node.launch()
+    return nodes
+
+
+def measure_backend(stack: ExitStack, conditions: Conditions, kind: str, devices: int, readings: int) -> None:
+    nodes = launch_cluster(stack, conditions) if kind == "leader" else []
+    broker = find_leader(nodes) if nodes else start_broker(stack, conditions, "1g")
     drain = drain_group if kind == "group" else drain_mqtt
     if kind == "group":
         broker.request("PUT", f"/topics/{PATTERN_IN_PATH}/groups/workers")
@@ -144,12 +149,14 @@ def measure_backend(stack: ExitStack, kind: str, devices: int, readings: int) ->
         broker = find_leader(nodes)
     else:
         broker.start()
-    with measured(f"{kind}, {count:,} positions ({count * PAYLOAD_BYTES / MIB:.0f} MiB of payloads)", broker, used):
+    title = f"{kind}, {count:,} positions ({count * PAYLOAD_BYTES / MIB:.0f} MiB of payloads)"
+    with measured(title, broker, conditions, used):
         drain(broker, set(backlog))
 
 
-def open_pages(stack: ExitStack, classes: str, pages: int, vehicles: int) -> Fleet:
-    fleet = Fleet(stack, "events", classes, argparse.Namespace(viewers=pages, vehicles=vehicles, qos=1, heap="1g"))
+def open_pages(stack: ExitStack, conditions: Conditions, classes: str, pages: int, vehicles: int) -> Fleet:
+    options = argparse.Namespace(viewers=pages, vehicles=vehicles, qos=1, heap="1g")
+    fleet = Fleet(stack, "events", classes, options, conditions)
     # Sampling the memory would add to the processor time.
     fleet.sampled = float("inf")
     return fleet
@@ -164,7 +171,7 @@ def measure_pages(fleet: Fleet, history: int) -> None:
     fleet.tell("cut", fleet.everyone)
     fleet.publish(fleet.vehicles)
     fleet.restart()
-    with measured(f"{len(fleet.everyone)} pages", fleet.broker, used):
+    with measured(f"{len(fleet.everyone)} pages", fleet.broker, fleet.conditions, used):
         fleet.connect(fleet.everyone)
         fleet.deliver(0, fleet.everyone)
 
@@ -188,7 +195,7 @@ def measure_slow(fleet: Fleet) -> None:
     fleet.restart()
     fleet.connect(others)
     alone = reconnect()
-    with bystanders(fleet.broker):
+    with bystanders(fleet.broker, fleet.conditions):
         fleet.tell("slow", slow)
         fleet.connect(slow)
         fleet.wait(slow[:1], lambda _: any(state.received for state in fleet.tell("report", slow)))
@@ -203,17 +210,20 @@ def main() -> None:
     parser.add_argument("--readings", type=int, default=50, help="a backend's backlog in each topic")
     parser.add_argument("--history", type=int, default=20, help="the positions in each topic before pages join")
     parser.add_argument("--pages", type=int, nargs="+", default=[20, 100, 300])
+    Conditions.add_options(parser)
     options = parser.parse_args()
+    conditions = Conditions.of(options)
     with compiled_viewers() as classes:
         for part in options.only:
             for pages in options.pages if part == "pages" else [150]:
                 with ExitStack() as stack:
                     if part == "pages":
-                        measure_pages(open_pages(stack, classes, pages, options.topics or 3_000), options.history)
+                        fleet = open_pages(stack, conditions, classes, pages, options.topics or 3_000)
+                        measure_pages(fleet, options.history)
                     elif part == "slow":
-                        measure_slow(open_pages(stack, classes, pages, options.topics or 10_000))
+                        measure_slow(open_pages(stack, conditions, classes, pages, options.topics or 10_000))
                     else:
-                        measure_backend(stack, part, options.topics or 2_000, options.readings)
+                        measure_backend(stack, conditions, part, options.topics or 2_000, options.readings)
 
 
 if __name__ == "__main__":

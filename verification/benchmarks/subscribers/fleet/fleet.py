@@ -37,8 +37,10 @@ from timeit import timeit
 from typing import NamedTuple
 from urllib.request import urlopen
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "crowds"))
 sys.path.append(str(Path(__file__).resolve().parents[2] / "queues"))
 from broker import REPOSITORY, Broker, Refused, check
+from bystanders import Bystanders, Conditions, Target, print_waits
 
 KINDS = ["mqtt0", "mqtt1", "events", "java"]
 WITH_BOOKMARKS = ["events", "java"]
@@ -122,15 +124,23 @@ class State(NamedTuple):
     gaps: int
 
 
+def start_broker(stack: ExitStack, conditions: Conditions, heap: str = "") -> Broker:
+    broker = Broker(heap, launcher=conditions.launcher)
+    conditions.apply(stack, broker)
+    return stack.enter_context(broker)
+
+
 class Fleet:
     """A broker, its vehicles, and the viewers of one kind."""
 
-    def __init__(self, stack: ExitStack, kind: str, classes: str, options: argparse.Namespace) -> None:
-        self.stack, self.kind, self.vehicles = stack, kind, options.vehicles
+    def __init__(
+        self, stack: ExitStack, kind: str, classes: str, options: argparse.Namespace, conditions: Conditions
+    ) -> None:
+        self.stack, self.kind, self.vehicles, self.conditions = stack, kind, options.vehicles, conditions
         self.qos = int(kind != "mqtt0") if options.qos is None else options.qos
         self.everyone = range(options.viewers)
         self.sent, self.joined_bytes, self.peak_bytes, self.sampled = 0, 0, 0, 0.0
-        self.broker = stack.enter_context(Broker(options.heap))
+        self.broker = start_broker(stack, conditions, options.heap)
         stack.callback(self.print_warnings)
         self.limit_bytes = self.broker.metric("blipmq_memory_limit_bytes")
         self.publisher = Mqtt(stack, self.broker.port)
@@ -154,15 +164,19 @@ class Fleet:
         for line in re.findall(r"^.*(?:WARN|ERROR).*", self.broker.log.read_text(), re.MULTILINE | re.IGNORECASE)[:10]:
             print(f"  log: {line[:300]}")
 
-    def ask(self, line: str) -> list[State]:
+    def ask(self, line: str) -> list[list[int]]:
         assert self.viewers.stdin and self.viewers.stdout
         print(line, file=self.viewers.stdin, flush=True)
         answer = self.viewers.stdout.readline()
         check(answer, "a viewer has failed")
-        return [State(*state) for state in json.loads(answer)]
+        return json.loads(answer)
 
     def tell(self, command: str, viewers: range) -> list[State]:
-        return self.ask(f"{command} {viewers.start} {viewers.stop}")
+        return [State(*state) for state in self.ask(f"{command} {viewers.start} {viewers.stop}")]
+
+    def timeouts(self) -> int:
+        """Returns how often a Java viewer has lost its connection without a cut."""
+        return self.ask("timeouts")[0][0]
 
     def used_bytes(self) -> int:
         used = self.broker.request("GET", "/stats")["memory_bytes"]
@@ -205,16 +219,20 @@ class Fleet:
             check(state == State(True, self.sent, self.sent, 0, 0), f"a prompt viewer has {state}")
 
     @contextmanager
-    def step(self, title: str) -> Iterator[None]:
-        self.peak_bytes = 0
-        began, used = time.perf_counter(), self.broker.cpu_seconds()
-        yield
-        seconds, used = time.perf_counter() - began, self.broker.cpu_seconds() - used
+    def step(self, title: str, alone: bool = False) -> Iterator[None]:
+        self.peak_bytes, alone = 0, alone or self.conditions.alone
+        with ExitStack() as stack:
+            bystanders = Bystanders(stack, self.conditions._replace(alone=alone), Target([self.broker.port]))
+            began, used = time.perf_counter(), self.broker.cpu_seconds()
+            yield
+            seconds, used = time.perf_counter() - began, self.broker.cpu_seconds() - used
+            waits = bystanders.take()
         print(
             f"{self.kind}: {title}: {seconds:.1f} s, {used:.1f} s of the broker's processor time;",
             f"{self.used_bytes() / MIB:.0f} of {self.limit_bytes / MIB:.0f} MiB counted",
             f"(peak {self.peak_bytes / MIB:.0f}), {self.broker.live_heap_bytes() / MIB:.0f} MiB of heap",
         )
+        print_waits(waits)
         excess = self.peak_bytes - self.limit_bytes
         check(excess <= self.limit_bytes * RESERVE, f"memory was {excess:,} bytes above its limit")
 
@@ -286,7 +304,7 @@ class Fleet:
             for _ in range(rounds):
                 self.deliver(self.vehicles, prompt)
         self.look()
-        with self.step("memory fills up"):
+        with self.step("memory fills up", alone=True):
             self.fill_memory(prompt)
         self.print_reclaimed()
         for path in UPLOADS:
@@ -311,12 +329,14 @@ class Fleet:
             self.publish(1)
             self.catch_up(self.everyone)
         self.judge_return(self.everyone, before)
+        if self.kind == "java":
+            print(f"  {self.timeouts()} timeouts so far")
         self.look()
 
 
-def measure_joining(topics: int) -> None:
+def measure_joining(topics: int, conditions: Conditions) -> None:
     with ExitStack() as stack:
-        broker = stack.enter_context(Broker())
+        broker = start_broker(stack, conditions)
         first, second = Mqtt(stack, broker.port), Mqtt(stack, broker.port)
         first.publish(range(topics), topics, 1)
         opening = first.join()
@@ -351,15 +371,16 @@ def main() -> None:
     parser.add_argument("--qos", type=int, choices=[0, 1], help="the vehicles' QoS; default: 0 for mqtt0, otherwise 1")
     parser.add_argument("--stall", type=int, default=2, help="positions of each vehicle in the stall; 0 ends before it")
     parser.add_argument("--topics", type=int, nargs="+", default=[1_000, 100_000], help="the sizes for `joining`")
+    Conditions.add_options(parser)
     options = parser.parse_args()
     with compiled_viewers() as classes:
         for kind in options.only:
             if kind == "joining":
                 for topics in options.topics:
-                    measure_joining(topics)
+                    measure_joining(topics, Conditions.of(options))
                 continue
             with ExitStack() as stack:
-                fleet = Fleet(stack, kind, classes, options)
+                fleet = Fleet(stack, kind, classes, options, Conditions.of(options))
                 fleet.good_day()
                 if options.stall:
                     fleet.bad_day(options.stall)
