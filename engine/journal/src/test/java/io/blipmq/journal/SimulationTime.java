@@ -8,6 +8,8 @@ import java.util.random.RandomGenerator;
 
 /** Time that a simulation moves; one thread. */
 public final class SimulationTime {
+  private static final long MAX_LEAD_NANOS = 999_999;
+
   private final RandomGenerator random;
   private long nanos = 1_000_000_000;
   private long millis = Instant.parse("2026-11-21T00:00:00Z").toEpochMilli();
@@ -15,6 +17,10 @@ public final class SimulationTime {
   /** How far the broker's wall clock is ahead of the true time. */
   private long errorMillis;
 
+  /** How far the broker's readings have moved its monotonic clock ahead of {@code nanos}. */
+  private long leadNanos;
+
+  private boolean ticks;
   private boolean jumping;
   private long changedMillis;
   private final int limitDivisor;
@@ -35,6 +41,21 @@ public final class SimulationTime {
 
   public long nanos() {
     return nanos;
+  }
+
+  /**
+   * Makes each of the broker's readings of the monotonic clock later than the last, so that time
+   * passes within a call. All readings together add less than a millisecond, the models' unit.
+   */
+  void tickWhenRead() {
+    ticks = true;
+  }
+
+  private long readNanos() {
+    if (ticks && leadNanos < MAX_LEAD_NANOS) {
+      leadNanos++;
+    }
+    return nanos + leadNanos;
   }
 
   /** The true time, which the promises go by. */
@@ -81,7 +102,12 @@ public final class SimulationTime {
   /** With timers that run when the simulation says so. */
   public Environment environment() {
     return new Environment(
-            this::nanos, () -> Instant.ofEpochMilli(wallMillis()), random, true, true, limitDivisor)
+            this::readNanos,
+            () -> Instant.ofEpochMilli(wallMillis()),
+            random,
+            true,
+            true,
+            limitDivisor)
         .withTails(tails);
   }
 }

@@ -425,8 +425,10 @@ final class Simulation implements SimulationWorld {
               (cursor, offset, attempt, qos, message) ->
                   all.add(new Got(topic, cursor.partitionIndex(), offset, attempt, message.text())),
               1_000);
+      // A page may have only expired messages.
+      boolean read = journal.stepReading();
       pump();
-      empty = got == 0 ? empty + 1 : 0;
+      empty = got == 0 && !read ? empty + 1 : 0;
     }
     broker.unsubscribe(reader);
     if (!disk.ended()) {

@@ -1,6 +1,7 @@
 package io.blipmq.journal;
 
 import io.blipmq.journal.workload.ConnectedWorkload;
+import io.blipmq.journal.workload.ExpiringBacklogWorkload;
 import io.blipmq.journal.workload.ExpiringValueWorkload;
 import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
@@ -66,6 +67,8 @@ public final class SimulationClients {
       add(new UnloggedWorkload(world, random));
     } else if (extra == 2) {
       add(new TrimWorkload(world, random));
+    } else if (extra == 3) {
+      add(new ExpiringBacklogWorkload(world, random));
     }
   }
 

@@ -24,6 +24,10 @@ final class SimulationClock {
   SimulationClock(SimulationTime time, long seed) {
     this.time = time;
     this.random = new SplittableRandom(seed);
+    // The other histories meet each deadline to the nanosecond.
+    if (seed % 4 != 0) {
+      time.tickWhenRead();
+    }
     if (seed % 3 == 2) {
       time.setError(random.nextInt(-1, 2) * MONTH_MILLIS);
     }

@@ -227,6 +227,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       return;
     }
     int bytes = Math.min(windowBytes, shareOf(pages.freeBytes()));
+    bytes = Math.min(bytes, services.environment().limit(LARGEST_PAGE));
     var request = new SharedPages.Request(partition, next, end, place, bytes);
     LogPage shared = pages.shared().find(request);
     if (shared == null) {
