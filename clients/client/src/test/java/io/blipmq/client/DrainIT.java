@@ -1,6 +1,7 @@
 package io.blipmq.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Delivery;
@@ -54,6 +55,29 @@ final class DrainIT {
 
       proxy.target(broker.port());
       assertThat(patient.get()).isEqualTo(200);
+    }
+  }
+
+  /** A drain learns from this count that the broker's last answer about its positions is void. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCutThatEmptiesTheBufferCountsAsARewind(boolean grouped) throws Exception {
+    try (var broker = LoopbackBroker.inMemory();
+        var proxy = new CuttingProxy(broker.port());
+        BlipMQ client = BlipMQ.connect(proxy.address())) {
+      var options = grouped ? SubscribeOptions.group("g") : SubscribeOptions.unnamed();
+      var consumer = (RemoteConsumer) client.subscribe("news", options);
+      assertThat(consumer.receive(Duration.ZERO)).isEmpty();
+      client.publish("news", "story");
+      await().until(() -> consumer.buffers(_ -> true));
+      long before = consumer.rewinds();
+
+      proxy.target(0);
+      proxy.cut();
+      await().until(() -> !consumer.buffers(_ -> true));
+
+      assertThat(consumer.rewinds()).isGreaterThan(before);
+      proxy.target(broker.port());
     }
   }
 

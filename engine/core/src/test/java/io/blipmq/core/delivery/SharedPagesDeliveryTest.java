@@ -3,6 +3,7 @@ package io.blipmq.core.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
@@ -15,10 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A page that another group has read arrives within the call that asks for it. */
@@ -94,6 +97,30 @@ final class SharedPagesDeliveryTest {
     int readsOfFirst = log.reads();
     assertThat(catchUp("second")).containsExactly("report");
     assertThat(log.reads()).isEqualTo(readsOfFirst).isGreaterThan(3);
+  }
+
+  /** The log may drop a dead letter, or a message before the history, while a page has it. */
+  @ParameterizedTest
+  @CsvSource({"t/1, false, 1", "t/1, true, 2", "$dlq/t/1/worker, false, 2"})
+  void aPageIsSharedOnlyWhileTheLogMustKeepItsMessages(String topic, boolean evicted, int reads) {
+    var earliest = new StartPosition.Earliest();
+    Function<String, Reader> join =
+        group -> engine.reader(topic, SubscribeOptions.group(group).from(earliest));
+    GROUPS.forEach(group -> join.apply(group).close());
+    Reader worker = engine.reader("t/1", SubscribeOptions.group("worker"));
+    engine.publish("t/1", "old");
+    Engine.Got job = worker.poll().getFirst();
+    worker.consumer.settle(job.cursor(), job.offset(), job.offset(), new Disposition.Reject(""));
+    engine.settle();
+    restart();
+    assertThat(catchUp(join.apply("first"))).containsExactly("old");
+    if (evicted) {
+      engine.broker.topic(topic).partitions().getFirst().evict(1);
+      engine.settle();
+    }
+
+    assertThat(catchUp(join.apply("second"))).containsExactly("old");
+    assertThat(log.reads()).isEqualTo(reads);
   }
 
   @Test
