@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -27,6 +28,7 @@ import io.blipmq.gateway.connection.auth.Authenticator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -38,7 +40,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
@@ -56,6 +60,7 @@ final class MistakeWarningsIT {
           Optional.empty(),
           new Environment(nanos::get, InstantSource.system(), new Random(1), true));
   private final BlipMQ embedded = new EmbeddedBroker(broker);
+  private final CompletableFuture<Void> testEnded = new CompletableFuture<>();
   private Gateway gateway;
   private BlipMQ client;
 
@@ -73,6 +78,7 @@ final class MistakeWarningsIT {
 
   @AfterEach
   void close() {
+    testEnded.complete(null);
     log.detachAppender(appender);
     log.setLevel(null);
     client.close();
@@ -124,6 +130,92 @@ final class MistakeWarningsIT {
         .singleElement()
         .asString()
         .contains("topic=news/# ", "with 298 messages left", "drain");
+  }
+
+  /** Starts a listener whose first call lasts until the test ends, and gives it ten messages. */
+  private Listening fallBehind(BlipMQ bus, Consumer consumer, QoS qos) throws InterruptedException {
+    var began = new CompletableFuture<Void>();
+    Listening listening =
+        consumer.onMessage(_ -> {
+          began.complete(null);
+          testEnded.join();
+        });
+    for (int i = 0; i < 10; i++) {
+      bus.publish("game", Message.builder("event").qos(qos).build());
+    }
+    began.join();
+    return listening;
+  }
+
+  private void assertWarnedOfNine(String subject) {
+    assertThat(warnings("backlog_discarded"))
+        .singleElement()
+        .asString()
+        .contains(subject + " reason=", "with 9 messages left", "drain");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "AT_MOST_ONCE,true",
+    "AT_MOST_ONCE,false",
+    "AT_LEAST_ONCE,true",
+    "AT_LEAST_ONCE,false"
+  })
+  void closingAListenersConsumerOrOnlyItsBrokerWarns(QoS qos, boolean onlyBroker)
+      throws InterruptedException {
+    Consumer events = embedded.topic("game").subscribe(SubscribeOptions.unnamed());
+    fallBehind(embedded, events, qos);
+    if (!onlyBroker) {
+      events.close();
+      assertWarnedOfNine("topic=game");
+    }
+    embedded.close();
+    assertWarnedOfNine("topic=game");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aGroupInMemoryLosesItsBacklogOnlyWithTheBroker(boolean leaves) throws InterruptedException {
+    Consumer events = embedded.subscribe("game", "score");
+    fallBehind(embedded, events, QoS.AT_MOST_ONCE);
+    if (leaves) {
+      events.close();
+    }
+    assertThat(warnings("backlog_discarded")).isEmpty();
+    embedded.close();
+    assertWarnedOfNine("topic=game group=score");
+  }
+
+  @Test
+  void aGroupWithAJournalLosesOnlyQos0(@TempDir Path folder) throws InterruptedException {
+    try (BlipMQ bus = BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("kept")))) {
+      fallBehind(bus, bus.subscribe("game", "score"), QoS.AT_LEAST_ONCE);
+    }
+    assertThat(warnings("backlog_discarded")).isEmpty();
+    try (BlipMQ bus = BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("mixed")))) {
+      fallBehind(bus, bus.subscribe("game", "score"), QoS.AT_MOST_ONCE);
+      bus.publish("game", "kept");
+    }
+    assertWarnedOfNine("topic=game group=score");
+  }
+
+  @Test
+  void closingIsSilentIfNoListenerLosesAMessage() throws InterruptedException {
+    embedded.subscribe("game");
+    embedded.subscribe("game", "without-listener");
+    fallBehind(embedded, embedded.subscribe("game"), QoS.AT_LEAST_ONCE).unsubscribe();
+    fallBehind(embedded, embedded.subscribe("game", "gone"), QoS.AT_LEAST_ONCE).unsubscribe();
+    try (Consumer deleted = embedded.subscribe("game", "deleted")) {
+      fallBehind(embedded, deleted, QoS.AT_LEAST_ONCE);
+    }
+    assertThat(broker.deleteGroup("game", "deleted")).isTrue();
+    try (Consumer first = embedded.subscribe("game", "score")) {
+      fallBehind(embedded, first, QoS.AT_LEAST_ONCE);
+    }
+    assertThat(embedded.subscribe("game", "score").onMessage(_ -> {}).drain(LONG)).isTrue();
+
+    embedded.close();
+    assertThat(warnings("backlog_discarded")).isEmpty();
   }
 
   private void enqueue(String topic, int jobs) throws InterruptedException {

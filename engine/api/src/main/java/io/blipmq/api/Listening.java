@@ -212,6 +212,9 @@ public final class Listening implements AutoCloseable {
    */
   public void unsubscribe() {
     unsubscribed = true;
+    if (tracker != null) {
+      tracker.unsubscribing();
+    }
     consumer.close();
     intake.stop();
     closing.complete(null);
@@ -234,8 +237,9 @@ public final class Listening implements AutoCloseable {
    *
    * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
    * will be lost. Only a listener from {@link BlipMQ#subscribe(String, DeliveryListener)} closes
-   * its consumer itself, after its last call. That discards its backlog, and an embedded broker
-   * then logs {@code backlog_discarded}. To finish the backlog, call {@link #drain} first.
+   * its consumer itself, after its last call. Closing a consumer without a group discards its
+   * backlog, and closing an embedded broker discards what its journal does not keep. An embedded
+   * broker then logs {@code backlog_discarded}. To finish the backlog, call {@link #drain} first.
    */
   @Override
   public void close() {
@@ -452,9 +456,6 @@ public final class Listening implements AutoCloseable {
     try {
       declare(Duration.ZERO, -options.concurrency());
       if (ownsConsumer) {
-        if (tracker != null && !unsubscribed) {
-          tracker.warnOfBacklog();
-        }
         consumer.close();
       }
     } finally {

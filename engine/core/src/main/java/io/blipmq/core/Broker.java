@@ -101,6 +101,7 @@ public final class Broker implements AutoCloseable {
   private final Instant opened;
   private volatile boolean abandoned;
   private volatile boolean draining;
+  private volatile Runnable beforeClose = () -> {};
 
   /** How many records and messages were replayed from the journal at startup, and in what time. */
   public record Recovered(long records, long messages, Duration took) {}
@@ -653,9 +654,15 @@ public final class Broker implements AutoCloseable {
     registry.beginShutdown();
   }
 
+  /** Sets an action that each call of {@link #close} runs before it ends the subscriptions. */
+  public void beforeClose(Runnable action) {
+    beforeClose = action;
+  }
+
   /** Ends every consumer, stores the settlements, and closes the log. Idempotent. */
   @Override
   public void close() {
+    beforeClose.run();
     if (registry.end(
         new BlipException.ShuttingDown("the broker is shutting down; connect again later"))) {
       jumps.round();

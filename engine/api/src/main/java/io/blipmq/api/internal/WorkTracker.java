@@ -53,8 +53,8 @@ public interface WorkTracker<D> {
     return 0;
   }
 
-  /** Warns if closing this consumer now would discard messages of an embedded broker. */
-  default void warnOfBacklog() {}
+  /** Notes that the consumer is about to be closed, and its backlog is discarded on purpose. */
+  default void unsubscribing() {}
 
   /** Returns whether the consumer has been closed, or has ended for another reason. */
   default boolean hasEnded() {

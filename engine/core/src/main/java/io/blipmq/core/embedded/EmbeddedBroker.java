@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** A {@link BlipMQ} that is a broker in this process. */
 public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   private final Broker broker;
+  private final ListenerBacklogs backlogs;
   private final @Nullable Worker worker;
   private final OptionalInt port;
   private final Runnable close;
@@ -50,6 +51,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
       @Nullable BiFunction<List<String>, Duration, String> tokens) {
     this.tokens = tokens;
     this.broker = broker;
+    this.backlogs = new ListenerBacklogs(broker.mistakes());
     this.worker = worker;
     this.port = port;
     this.close = close;
@@ -80,12 +82,12 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   @Override
   public Topic topic(String name, PublishOptions options) {
-    return new EmbeddedTopic(broker, TopicName.check(name), options, worker);
+    return new EmbeddedTopic(broker, backlogs, TopicName.check(name), options, worker);
   }
 
   @Override
   public Consumer subscribe(String topicOrPattern, SubscribeOptions options) {
-    return EmbeddedConsumer.attach(broker, topicOrPattern, options, worker);
+    return EmbeddedConsumer.attach(broker, backlogs, topicOrPattern, options, worker);
   }
 
   @Override
@@ -133,6 +135,8 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
     // Clear the interrupt status, or closing would not wait for clients' acknowledgements.
     boolean interrupted = Thread.interrupted();
     try {
+      // With a port, the listeners keep working while its clients leave.
+      broker.beforeClose(backlogs::brokerClosing);
       close.run();
     } finally {
       if (interrupted) {

@@ -12,7 +12,6 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.GuardedBy;
-import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.internal.subscriber.ReceiveQueue;
 import io.blipmq.api.internal.subscriber.RetainedTopics;
@@ -24,6 +23,7 @@ import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.delivery.Disposition;
+import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
@@ -74,6 +74,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   private static final long ENDLESS_NANOS = Duration.ofHours(23).toNanos();
 
   private final Broker broker;
+  private final ListenerBacklogs backlogs;
   private final ConsumerState consumer;
 
   /** Null for a consumer in a group. */
@@ -112,9 +113,11 @@ final class EmbeddedConsumer extends ReceiveQueue
   @GuardedBy("this")
   private long concurrency;
 
-  private EmbeddedConsumer(Broker broker, String pattern, SubscribeOptions options) {
+  private EmbeddedConsumer(
+      Broker broker, ListenerBacklogs backlogs, String pattern, SubscribeOptions options) {
     super(pattern, options);
     this.broker = broker;
+    this.backlogs = backlogs;
     this.options = options;
     this.retained =
         options.hasRetained() ? new RetainedTopics(options, broker.clock()::nanos) : null;
@@ -132,12 +135,16 @@ final class EmbeddedConsumer extends ReceiveQueue
   }
 
   static EmbeddedConsumer attach(
-      Broker broker, String pattern, SubscribeOptions options, @Nullable Worker worker) {
+      Broker broker,
+      ListenerBacklogs backlogs,
+      String pattern,
+      SubscribeOptions options,
+      @Nullable Worker worker) {
     if (broker.journaled()
         && !options.group().map(name -> broker.hasGroup(pattern, name)).orElse(true)) {
       LogThread.checkMayWait();
     }
-    EmbeddedConsumer attached = new EmbeddedConsumer(broker, pattern, options);
+    EmbeddedConsumer attached = new EmbeddedConsumer(broker, backlogs, pattern, options);
     RecordedFuture recorded = new RecordedFuture();
     broker.afterRecorded(attached.consumer, recorded);
     try {
@@ -520,6 +527,9 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public synchronized void addConcurrency(int deliveries) {
     concurrency += deliveries;
+    if (deliveries > 0) {
+      backlogs.listened(this);
+    }
   }
 
   @Override
@@ -592,25 +602,22 @@ final class EmbeddedConsumer extends ReceiveQueue
     return consumer.positions();
   }
 
+  Subscription subscription() {
+    return consumer.subscription();
+  }
+
+  long countPrefetched() {
+    return countBuffered(one -> true);
+  }
+
   @Override
-  public void warnOfBacklog() {
-    // The lag includes the prefetched messages at QoS 1.
-    long left =
-        hasEnded() ? 0 : consumer.subscription().lag() + countBuffered(one -> !needsSettling(one));
-    if (left > 0) {
-      String reason =
-          "the listener was closed with "
-              + Plural.plain(left, "message")
-              + " left; call drain first to handle the backlog, or unsubscribe to discard it"
-              + " silently";
-      broker
-          .mistakes()
-          .warn("event=backlog_discarded", consumer.subscription().pattern(), "", reason);
-    }
+  public void unsubscribing() {
+    backlogs.unsubscribed(this);
   }
 
   @Override
   public void close() {
+    backlogs.closing(this);
     broker.unsubscribe(consumer);
     end(consumer.ended().orElseThrow());
   }

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** A handle on a topic of the broker in this process. */
 final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   private final Broker broker;
+  private final ListenerBacklogs backlogs;
   private final String name;
   private final Durability atLeast;
   private final long deadlineNanos;
@@ -38,9 +39,15 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
 
   private final @Nullable Worker worker;
 
-  EmbeddedTopic(Broker broker, String name, PublishOptions options, @Nullable Worker worker) {
+  EmbeddedTopic(
+      Broker broker,
+      ListenerBacklogs backlogs,
+      String name,
+      PublishOptions options,
+      @Nullable Worker worker) {
     this.worker = worker;
     this.broker = broker;
+    this.backlogs = backlogs;
     this.name = name;
     this.atLeast = options.durability().orElse(Durability.MEMORY);
     this.deadlineNanos = options.deadline().toNanos();
@@ -134,7 +141,7 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
 
   @Override
   public Consumer subscribe(SubscribeOptions options) {
-    return EmbeddedConsumer.attach(broker, name, options, worker);
+    return EmbeddedConsumer.attach(broker, backlogs, name, options, worker);
   }
 
   private void publish(List<Message> messages, long waitNanos, Answer<?> answer) {

@@ -67,7 +67,7 @@ final class CallbackLocksTest {
     SubscribeOptions group = SubscribeOptions.group("g");
     engine.reader("t", group).close();
     engine.publish("t", Message.of("a"), Message.of("b"), Message.of("c"));
-    Consumer consumer = EmbeddedConsumer.attach(engine.broker, "t", group, null);
+    Consumer consumer = new EmbeddedBroker(engine.broker).subscribe("t", group);
     consumer.ack(consumer.receive());
     var locks =
         locksInCallback(consumer.settle(new Settlement.Accept(List.of(consumer.receive()))));
