@@ -89,14 +89,14 @@
     <jctools.version>4.0.7</jctools.version>
     <jspecify.version>1.0.0</jspecify.version>
     <logback.version>1.6.10</logback.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.17.4</micrometer.version>
     <netty.version>4.2.21.Final</netty.version> <!-- newer ones disable epoll: see docs/decisions/protocols.md -->
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
     <ratis.version>3.3.0</ratis.version>
     <spring-boot.version>4.2.0</spring-boot.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <zstd-jni.version>1.5.7-14</zstd-jni.version>
+    <zstd-jni.version>1.5.7-29</zstd-jni.version>
 
     <!-- Libraries of the console's page -->
     <lit-html.version>3.3.2</lit-html.version>
