@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import javax.crypto.spec.PBEParameterSpec;
@@ -38,11 +39,17 @@ import org.jspecify.annotations.Nullable;
  * declines a type if another one has a match that the client can verify. In TLS 1.2, they follow
  * the common cipher suites, which a key manager cannot see. Declining could then fail a handshake,
  * so {@link #orderSuites} moves the suites of the matching certificates to the front instead.
+ *
+ * <p>Nor can a key manager see the client's curves, or whether it takes RSA-PSS keys. So that
+ * method also notes, in the engine's initial session, the certificates that the hello rules out.
  */
 final class CertificateSelector extends X509ExtendedKeyManager {
   private static final Pattern COMMON_NAME = Pattern.compile("(?:^|[,+])CN=([^,+]+)");
   private static final Integer DNS_NAME = 2;
   private static final List<String> SERVER_USAGES = List.of("1.3.6.1.5.5.7.3.1", "2.5.29.37.0");
+
+  /** The codes of the curves in TLS, by their size in bits. */
+  private static final Map<Integer, Integer> CURVES = Map.of(256, 23, 384, 24, 521, 25);
 
   /** The JDK's key manager for all certificates. */
   private final X509ExtendedKeyManager all;
@@ -65,6 +72,20 @@ final class CertificateSelector extends X509ExtendedKeyManager {
 
     String keyType() {
       return certificate().getPublicKey().getAlgorithm();
+    }
+
+    boolean isRuledOutBy(ByteBuf hello) {
+      if (certificate().getPublicKey() instanceof ECPublicKey key) {
+        Integer curve = CURVES.get(key.getParams().getOrder().bitLength());
+        return curve == null || ClientHello.lacksCurve(hello, curve);
+      }
+      return keyType().equals("RSASSA-PSS") && ClientHello.lacksPssKeys(hello);
+    }
+
+    boolean wasRuledOut(SSLEngine engine, ExtendedSSLSession handshake) {
+      // In TLS 1.3, the client's curves apply only to the key exchange.
+      return engine.getSession().getValue(alias) != null
+          && !(isVersion13(handshake) && keyType().equals("EC"));
     }
 
     boolean matches(String name) {
@@ -99,7 +120,14 @@ final class CertificateSelector extends X509ExtendedKeyManager {
     if (candidates.isEmpty()) {
       return;
     }
-    List<Candidate> named = ClientHello.serverName(hello).map(this::named).orElse(List.of());
+    List<Candidate> named = new ArrayList<>();
+    for (Candidate one : ClientHello.serverName(hello).map(this::named).orElse(List.of())) {
+      if (one.isRuledOutBy(hello)) {
+        engine.getSession().putValue(one.alias(), true);
+      } else {
+        named.add(one);
+      }
+    }
     if (!named.isEmpty()) {
       String[] suites = engine.getEnabledCipherSuites();
       Arrays.sort(
@@ -123,6 +151,7 @@ final class CertificateSelector extends X509ExtendedKeyManager {
         session.getRequestedServerNames().stream()
             .filter(SNIHostName.class::isInstance)
             .flatMap(name -> named(((SNIHostName) name).getAsciiName()).stream())
+            .filter(one -> !one.wasRuledOut(engine, session))
             .toList();
     List<Candidate> usable =
         named.stream()

@@ -116,6 +116,26 @@ final class TlsDevicesIT {
     }
   }
 
+  @Test
+  void aMatchOnACurveOrWithAPaddingThatTheClientLacksIsNotOffered() throws Exception {
+    String signs = "-addext keyUsage=digitalSignature -CA root.pem -CAkey root.key";
+    openssl.issue("p384.example", "ec -pkeyopt ec_paramgen_curve:P-384", signs);
+    openssl.issue("pss.example", "rsa-pss -pkeyopt rsa_keygen_bits:2048", signs);
+    try (BlipServer server = start(serving("ec", "p384.example", "pss.example"))) {
+      int port = server.port();
+      String curve = "-servername p384.example ";
+      assertThat(openssl.connect(port, curve + "-tls1_2 -groups P-256")).isEqualTo("ec");
+      assertThat(openssl.connect(port, curve + "-tls1_2")).isEqualTo("p384.example");
+      assertThat(openssl.connect(port, curve + "-tls1_3 -groups P-256")).isEqualTo("p384.example");
+      for (String version : new String[] {"-tls1_2", "-tls1_3"}) {
+        String padding = "-servername pss.example " + version;
+        String lacks = " -sigalgs ECDSA+SHA256:rsa_pss_rsae_sha256";
+        assertThat(openssl.connect(port, padding + lacks)).as(version).isEqualTo("ec");
+        assertThat(openssl.connect(port, padding)).as(version).isEqualTo("pss.example");
+      }
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
