@@ -149,8 +149,6 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
           scheduler.leave(this);
           scheduler.want(this);
         }
-        // The caller goes on with a shared page itself.
-        unannounced &= ahead == null || cursor.head == null;
       }
     }
     Page page = ahead;

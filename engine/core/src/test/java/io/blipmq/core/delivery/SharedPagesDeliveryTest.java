@@ -3,12 +3,17 @@ package io.blipmq.core.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
+import io.blipmq.api.WhenFull;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Reader;
 import io.blipmq.core.MemoryLog;
+import io.blipmq.core.topic.PageBudget;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -121,6 +126,66 @@ final class SharedPagesDeliveryTest {
 
     assertThat(catchUp(join.apply("second"))).containsExactly("old");
     assertThat(log.reads()).isEqualTo(reads);
+  }
+
+  /** Only the partition knows when such a message expires, because it counts from its receipt. */
+  @Test
+  void aPageWithQos0MessagesThatWereSetAsideIsNotShared() {
+    engine = Engine.on(BrokerConfig.defaults(8 << 20), log);
+    var queue = TopicOptions.defaults().withRetention(Retention.ofMessages(10_000), WhenFull.FAIL);
+    engine.broker.admin().create("t/1", queue);
+    GROUPS.forEach(group -> join(group).close());
+    engine.publish(
+        "t/1", Message.builder("reading").qos(QoS.AT_MOST_ONCE).ttlMillis(3_000).build());
+    for (int i = 0; i < 300; i++) {
+      engine.publish("t/1", "report" + " ".repeat(10_000)).confirmed();
+      engine.advance(Duration.ofMillis(5));
+    }
+    // Pages are small enough to be shared while little of their budget is free.
+    engine.services().pages().take(engine.services().pages().limitBytes() - 100_000);
+    assertThat(firstText("first")).isEqualTo("reading");
+    assertThat(log.reads()).isPositive();
+
+    engine.advance(Duration.ofSeconds(3));
+
+    assertThat(firstText("second")).isEqualTo("report");
+  }
+
+  private String firstText(String group) {
+    Reader reader = join(group);
+    List<Engine.Got> got = reader.poll(1);
+    // A page from the log arrives after the poll that asks for it.
+    return (got.isEmpty() ? reader.poll(1) : got).getFirst().text().strip();
+  }
+
+  @Test
+  void aMergeGoesOnWithAPageThatAnotherCallerTook() throws InterruptedException {
+    var merged = SubscribeOptions.group("merged").withPublicationOrder();
+    join("first").close();
+    engine.reader("t/#", merged).close();
+    engine.publish("t/1", "report");
+    engine.broker.admin().create("t/2", TopicOptions.defaults());
+    restart();
+    assertThat(catchUp("first")).containsExactly("report");
+    PageBudget pages = engine.services().pages();
+    pages.take(2 * pages.limitBytes());
+    Reader reader = engine.reader("t/#", merged);
+    assertThat(reader.texts()).isEmpty();
+    pages.take(-2 * pages.limitBytes());
+    Subscription subscription = reader.consumer.subscription();
+    Thread timer = new Thread(() -> engine.advance(Duration.ofMillis(50)));
+
+    // The timer admits the reader while a report inspects its cursor.
+    subscription.lock.run(() -> {
+      timer.start();
+      while (timer.isAlive() && !pages.admits(pages.queueBySize(false))) {
+        Thread.onSpinWait();
+      }
+      assertThat(subscription.cursors()).hasSize(2).anyMatch(one -> one.inspect(Cursor::hasMore));
+    });
+    timer.join();
+
+    assertThat(reader.texts()).containsExactly("report");
   }
 
   @Test
