@@ -174,16 +174,37 @@ final class MistakeWarningsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aGroupInMemoryLosesItsBacklogOnlyWithTheBroker(boolean leaves) throws InterruptedException {
+  @CsvSource({
+    "AT_MOST_ONCE,true",
+    "AT_MOST_ONCE,false",
+    "AT_LEAST_ONCE,true",
+    "AT_LEAST_ONCE,false"
+  })
+  void aGroupInMemoryLosesItsBacklogOnlyWithTheBroker(QoS qos, boolean leaves)
+      throws InterruptedException {
     Consumer events = embedded.subscribe("game", "score");
-    fallBehind(embedded, events, QoS.AT_MOST_ONCE);
+    fallBehind(embedded, events, qos);
     if (leaves) {
       events.close();
     }
     assertThat(warnings("backlog_discarded")).isEmpty();
     embedded.close();
     assertWarnedOfNine("topic=game group=score");
+  }
+
+  @Test
+  void aProgramThatEndsWhenItsLastCallSaysSoGetsNoWarning() throws InterruptedException {
+    var done = new CompletableFuture<Void>();
+    try (BlipMQ bus = BlipMQ.open();
+        Consumer events = bus.subscribe("game", "score")) {
+      events.onMessage(_ -> {
+        done.complete(null);
+        testEnded.join();
+      });
+      bus.publish("game", "over");
+      done.join();
+    }
+    assertThat(warnings("backlog_discarded")).isEmpty();
   }
 
   @Test

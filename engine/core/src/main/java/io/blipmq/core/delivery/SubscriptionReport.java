@@ -42,8 +42,12 @@ public record SubscriptionReport(Subscription subscription) {
     });
   }
 
-  /** Counts the messages that no consumer has, and that the journal does not keep for a group. */
-  public long countLostOnClose() {
+  /**
+   * Counts the messages that no consumer has, and that the journal does not keep for a group.
+   *
+   * @param returned how many QoS 1 messages to leave out, because a closed consumer had them
+   */
+  public long countLostOnClose(long returned) {
     return subscription.lock.call(() -> {
       if (subscription.ended != null) {
         return 0L;
@@ -52,7 +56,7 @@ public record SubscriptionReport(Subscription subscription) {
         return subscription.cursors().stream().mapToLong(SubscriptionReport::unreadQos0).sum();
       }
       Progress all = progressWithoutExpired();
-      return Math.max(0, all.lag() - all.inFlight());
+      return Math.max(0, all.lag() - all.inFlight() - returned);
     });
   }
 

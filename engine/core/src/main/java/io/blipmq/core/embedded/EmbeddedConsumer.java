@@ -606,6 +606,10 @@ final class EmbeddedConsumer extends ReceiveQueue
     return consumer.subscription();
   }
 
+  long countUnsettled() {
+    return consumer.unsettled();
+  }
+
   long countPrefetched() {
     return countBuffered(one -> true);
   }
