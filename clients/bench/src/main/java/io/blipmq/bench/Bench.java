@@ -1,8 +1,10 @@
 package io.blipmq.bench;
 
 import io.blipmq.api.BlipException;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.ProtocolException;
+import java.net.SocketException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -81,7 +83,14 @@ public final class Bench implements AutoCloseable {
       throws IOException, InterruptedException {
     try (Selector selector = Selector.open();
         Bench bench = new Bench(plan, setup, selector, watcher)) {
-      bench.connect();
+      try {
+        bench.connect();
+      } catch (EOFException | SocketException e) {
+        throw new IOException(
+            e.getMessage()
+                + "; bench has no TLS, so its target needs a port that accepts plain TCP",
+            e);
+      }
       return bench.load();
     } catch (ClosedByInterruptException e) {
       throw (InterruptedException) new InterruptedException("interrupted").initCause(e);

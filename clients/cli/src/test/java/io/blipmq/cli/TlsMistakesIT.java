@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.HttpApi;
 import io.blipmq.server.BlipServer;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -141,6 +143,23 @@ final class TlsMistakesIT {
           .isEqualTo(3);
       assertThat(run.errText()).contains("ignores the TLS options", "a port that accepts plain");
     }
+  }
+
+  @Test
+  void benchDoesNotBlameTlsIfTheBrokerStopsDuringTheRun() throws Exception {
+    Run run = Run.connecting(BlipMQ::connect);
+    CompletableFuture<Integer> exit;
+    try (BlipServer broker = start(Map.of());
+        BlipMQ client = BlipMQ.connect("127.0.0.1:" + broker.port())) {
+      Consumer watcher = client.subscribe("#");
+      String target = "--target=mqtt://127.0.0.1:" + broker.port();
+      exit =
+          CompletableFuture.supplyAsync(
+              () -> run.exit("bench", target, "--rate=100", "--duration=1m"));
+      watcher.receive();
+    }
+    assertThat(exit.get()).as(run.errText()).isEqualTo(3);
+    assertThat(run.errText()).doesNotContain("TLS");
   }
 
   /** {@code cluster} asks the leader that a follower names, and sends it the API key. */

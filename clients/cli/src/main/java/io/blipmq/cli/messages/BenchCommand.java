@@ -13,10 +13,8 @@ import io.blipmq.server.BlipServer;
 import io.blipmq.server.StartFailedException;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.ServerConfig;
-import java.io.EOFException;
 import java.io.IOException;
 import java.net.ProtocolException;
-import java.net.SocketException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -276,11 +274,6 @@ public final class BenchCommand implements Callable<Integer> {
               });
     } catch (ProtocolException e) {
       throw new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage()), e);
-    } catch (EOFException | SocketException e) {
-      throw new CommandException(
-          ExitCode.UNREACHABLE,
-          e.getMessage() + "; bench has no TLS, so --target needs a port that accepts plain TCP",
-          e);
     } catch (IOException e) {
       throw new CommandException(ExitCode.UNREACHABLE, String.valueOf(e.getMessage()), e);
     } finally {
