@@ -15,6 +15,7 @@
  *
  * <p>{@code DeferringLock} is the lock of a subscription. It runs calls to other components once it
  * is free. {@code Callbacks} does the same for a program's code and the locks around that one.
+ * {@code Handles} gives classes ordered access to their own fields.
  */
 @NullMarked
 package io.blipmq.core.runtime;

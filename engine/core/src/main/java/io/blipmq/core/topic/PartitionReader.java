@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.core.runtime.Handles;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * and the next append wakes it once. The partition calls these methods without holding a lock.
  */
 public abstract class PartitionReader {
-  private static final VarHandle WAITING = waitingHandle();
+  private static final VarHandle WAITING =
+      Handles.of(MethodHandles.lookup(), "waiting", boolean.class);
 
   /** Whether this reader is among the waiting readers. Only the partition changes it. */
   volatile boolean waiting;
@@ -29,14 +31,6 @@ public abstract class PartitionReader {
   boolean ordered;
 
   boolean idle;
-
-  private static VarHandle waitingHandle() {
-    try {
-      return MethodHandles.lookup().findVarHandle(PartitionReader.class, "waiting", boolean.class);
-    } catch (ReflectiveOperationException e) {
-      throw new ExceptionInInitializerError(e);
-    }
-  }
 
   /** Sets {@code waiting}; returns false if it was set. */
   final boolean beginWaiting() {

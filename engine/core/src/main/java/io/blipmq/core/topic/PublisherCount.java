@@ -1,6 +1,6 @@
 package io.blipmq.core.topic;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 /**
  * Counts a topic's publishers: connections, which report when they start and stop, and the
@@ -10,8 +10,11 @@ import java.util.concurrent.atomic.AtomicInteger;
  * publishers would cost every message a clock reading, and the rates show that already.
  */
 public final class PublisherCount {
+  private static final AtomicIntegerFieldUpdater<PublisherCount> CONNECTIONS =
+      AtomicIntegerFieldUpdater.newUpdater(PublisherCount.class, "connections");
+
   private final int topic;
-  private final AtomicInteger connections = new AtomicInteger();
+  private volatile int connections;
   private volatile boolean program;
 
   PublisherCount(int topic) {
@@ -25,12 +28,12 @@ public final class PublisherCount {
 
   /** Counts a connection that has begun to publish. */
   public void came() {
-    connections.incrementAndGet();
+    CONNECTIONS.incrementAndGet(this);
   }
 
   /** Stops counting a connection that has closed or publishes elsewhere. */
   public void left() {
-    connections.decrementAndGet();
+    CONNECTIONS.decrementAndGet(this);
   }
 
   /** Counts the embedding program. */
@@ -39,6 +42,6 @@ public final class PublisherCount {
   }
 
   public int count() {
-    return connections.get() + (program ? 1 : 0);
+    return connections + (program ? 1 : 0);
   }
 }

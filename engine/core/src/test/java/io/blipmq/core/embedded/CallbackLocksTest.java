@@ -35,7 +35,7 @@ final class CallbackLocksTest {
       var info = ManagementFactory.getThreadMXBean().getThreadInfo(self, false, true)[0];
       return List.of(info.getLockedSynchronizers()).stream()
           .map(Object::toString)
-          .filter(lock -> lock.contains("ReentrantLock"))
+          .filter(lock -> lock.contains("ReentrantLock") || lock.contains("PartitionLock"))
           .toList();
     });
   }
