@@ -239,16 +239,22 @@ final class DeliveryFlow {
   }
 
   /** Returns the route of a topic of a wide pattern, which has too many for a cache of its own. */
-  Route wideRoute(int cursorId, String topic) {
+  Route wideRoute(DeliverySource cursor) {
+    String topic = cursor.topic();
     Route known = sample;
     if (known == null) {
       sample = route(topic, null);
       alike = session.subscriptions.areAlike() && !session.subscriptions.matching(topic).isEmpty();
       return sample;
     }
-    return alike
-        ? peer.hub().routes().like(known, cursorId, topic, peer.access().reads(topic))
-        : route(topic, null);
+    if (!alike) {
+      return route(topic, null);
+    }
+    boolean mayRead = peer.access().reads(topic);
+    // For a single session, a new route costs less than fetching an old one from memory.
+    return cursor.subscriptions() == 1
+        ? known.to(topic, mayRead)
+        : peer.hub().routes().like(known, cursor.id(), topic, mayRead);
   }
 
   // ---- delivering

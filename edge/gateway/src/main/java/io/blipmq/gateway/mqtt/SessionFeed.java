@@ -103,7 +103,7 @@ final class SessionFeed extends Feed {
 
   Route route(DeliverySource cursor) {
     if (shared == null && cursor.id() >= DeliverySource.FIRST_SHARED_ID) {
-      return flow.wideRoute(cursor.id(), cursor.topic());
+      return flow.wideRoute(cursor);
     }
     IntObjectHashMap<Route> known = routes;
     if (known == null || known.size() > MAX_ROUTES) {

@@ -22,6 +22,11 @@ public interface DeliverySource {
   /** Returns whether the subscription's next message is in memory. */
   boolean readsFromMemory();
 
+  /** Returns how many subscriptions get their deliveries from this source. */
+  default int subscriptions() {
+    return 1;
+  }
+
   /** Returns one of the topic's {@linkplain BrokerTopic#indexes indexes}, or the topic itself. */
   default Object index() {
     return brokerTopic();
