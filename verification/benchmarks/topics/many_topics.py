@@ -2,8 +2,9 @@
 """Measures BlipMQ with a topic for each device, beside FlashMQ, NATS, mosquitto and Valkey.
 
 A row that is a number has that many topics, and one subscriber with a pattern, at QoS 0. The other rows have 1,000
-topics, except "new", which has one for each message. In "steady", each device sends ten readings a second to its own
-subscriber, and the figure is the 99th percentile of the delay. BlipMQ speaks MQTT, except in "redis".
+topics, except "new", which has one for each message. In "connections", each topic has a publisher of its own. In
+"steady", each device sends ten readings a second to its own subscriber, and the figure is the 99th percentile of the
+delay. Payloads are JSON, except in "random". BlipMQ speaks MQTT, except in "redis".
 
 Each row gets fresh brokers, which warm up and then take turns. Prints a Markdown table of medians; a ratio is the
 median of the rounds' ratios. Exits with 1 unless every message arrives. Requires a built checkout and a C compiler.
@@ -37,12 +38,16 @@ ROWS = {
     "20-subscribers": ("-s 20", ANY),
     "200-subscribers": ("-s 200", ANY),
     "by-name": ("-n", ANY),
+    "random": ("-z", ANY),
+    "connections": ("-c", ANY),
+    "no-history": ("", ANY),
     "redis": ("", ["redis"]),
     "qos1": ("-q", ["mqtt"]),
     "retained": ("-r", ["mqtt"]),
     "new": ("-t 0", ANY),
     "steady": ("", ["mqtt"]),
 }
+SETTINGS = {"no-history": {"BLIPMQ_QUEUES_HISTORY_IN_MEMORY": "false"}}
 
 
 @dataclass
@@ -60,7 +65,7 @@ class Load:
     """A broker, and the spread.c that is connected to it. Both run until the stack closes."""
 
     def __init__(self, stack: ExitStack, title: str, source: Peer | Path, row: str) -> None:
-        self.server, self.result = Server(stack, source), Result(title)
+        self.server, self.result = Server(stack, source, **SETTINGS.get(row, {})), Result(title)
         arguments, protocols = ROWS[row]
         protocol = source.protocol if isinstance(source, Peer) else protocols[0]
         command = [str(SPREAD), "-p", str(self.server.port), "-x", protocol, *arguments.split()]

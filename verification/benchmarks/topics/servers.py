@@ -60,12 +60,12 @@ PEERS = {
 
 
 class Server:
-    """A peer, or BlipMQ from a launcher. It runs until the stack closes."""
+    """A peer, or BlipMQ from a launcher, with settings in its environment. It runs until the stack closes."""
 
-    def __init__(self, stack: ExitStack, source: Peer | Path) -> None:
+    def __init__(self, stack: ExitStack, source: Peer | Path, **settings: str) -> None:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="blipmq-bench-")))
         if isinstance(source, Path):
-            broker = BrokerProcess(stack, folder, launcher=source)
+            broker = BrokerProcess(stack, folder, "", source, **settings)
             broker.start()
             self.port, self.process = broker.port, broker.process
             return

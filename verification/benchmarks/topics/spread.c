@@ -1,10 +1,11 @@
 // The load of many_topics.py: one publisher goes round many topics, and each subscriber reads them all.
 // It is written in C because it shares the processors with the broker, and needs no warm-up.
 //
-//   spread -p PORT [-x mqtt|nats|redis] [-t TOPICS] [-s SUBSCRIBERS] [-q] [-r] [-n]
+//   spread -p PORT [-x mqtt|nats|redis] [-t TOPICS] [-s SUBSCRIBERS] [-q] [-r] [-n] [-z] [-c]
 //
 // -t 0 takes a new topic for each message, -q selects QoS 1, -r retains, and -n subscribes to each
-// name instead of one pattern. The broker listens on 127.0.0.1, and has no retained messages.
+// name instead of one pattern. -z sends random bytes instead of JSON, and -c gives each topic a
+// connection of its own, at QoS 0. The broker listens on 127.0.0.1, and has no retained messages.
 //
 // Each line of input starts a turn of that many seconds; the first turn also reaches every topic.
 // After a turn, the program prints its deliveries and seconds. It exits with 1 unless the count and
@@ -17,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -39,9 +41,11 @@ typedef struct {
   Tally tally;
 } Input;
 
-static int port, protocol = MQTT, topics = 1000, subscribers = 1, qos, retain, by_name;
+static int port, protocol = MQTT, topics = 1000, subscribers = 1, qos, retain, by_name, random_bytes, apart;
 static char prefix[] = PREFIX "/", payload[PAYLOAD_BYTES + 1];
 static uint8_t output[BUFFER_BYTES];
+static uint8_t noise[1 << 20];
+static int *publishers;
 static Tally sent;
 
 // The publisher has index 0, and the subscribers follow.
@@ -148,6 +152,7 @@ static uint8_t *append_publish(uint8_t *to) {
   }
   memcpy(to, payload, PAYLOAD_BYTES);
   digits_before(to + strlen("{\"level\":1") + DIGITS, DIGITS, number * 2654435761u);
+  if (random_bytes) memcpy(to, noise + number * 257 % (sizeof noise - PAYLOAD_BYTES), PAYLOAD_BYTES - 1);
   to += PAYLOAD_BYTES;
   digits_before(to - 1, DIGITS, number);
   count_message(&sent, to - 1);
@@ -196,7 +201,14 @@ static void take_turn(double seconds) {
   double began = now();
   for (int sending; (sending = now() < began + seconds || sent.messages < topics) || slowest < sent.messages;) {
     uint8_t *to = output;
-    while (sending && sent.messages - slowest < WINDOW) to = append_publish(to);
+    while (sending && sent.messages - slowest < WINDOW) {
+      if (apart) {
+        int fd = publishers[sent.messages % topics];
+        send_output(fd, append_publish(output));
+      } else {
+        to = append_publish(to);
+      }
+    }
     send_output(sockets[0].fd, to);
     check(poll(sockets, subscribers + 1, TIMEOUT_SECONDS * 1000) > 0, "messages did not arrive");
     slowest = sent.messages;
@@ -213,8 +225,23 @@ static void take_turn(double seconds) {
   fflush(stdout);
 }
 
+static void fill_noise(void) {
+  for (size_t i = 0; i < sizeof noise; i++) {
+    do noise[i] = rand(); while (noise[i] == '}');
+  }
+}
+
+static void open_publishers(void) {
+  struct rlimit files;
+  getrlimit(RLIMIT_NOFILE, &files);
+  files.rlim_cur = files.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &files);
+  publishers = calloc(topics, sizeof *publishers);
+  for (int i = 0; i < topics; i++) publishers[i] = open_connection(subscribers + 1 + i);
+}
+
 int main(int count, char **arguments) {
-  for (int option; (option = getopt(count, arguments, "p:x:t:s:qrn")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "p:x:t:s:qrnzc")) > 0;) {
     switch (option) {
       case 'p': port = atoi(optarg); break;
       case 'x': protocol = optarg[0]; break;
@@ -223,10 +250,13 @@ int main(int count, char **arguments) {
       case 'q': qos = 1; break;
       case 'r': retain = 1; break;
       case 'n': by_name = 1; break;
+      case 'z': random_bytes = 1; break;
+      case 'c': apart = 1; break;
       default: return 2;
     }
   }
-  if (!port || subscribers < 1 || topics < by_name || (protocol != MQTT && (qos || retain))) {
+  if (!port || subscribers < 1 || topics < (by_name || apart) || (apart && qos) ||
+      (protocol != MQTT && (qos || retain))) {
     fprintf(stderr, "invalid options; see the top of spread.c\n");
     return 2;
   }
@@ -240,5 +270,7 @@ int main(int count, char **arguments) {
     sockets[i] = (struct pollfd){.fd = open_connection(i), .events = POLLIN};
     for (int topic = 0; i > 0 && topic < (by_name ? topics : 1); topic++) subscribe(sockets[i].fd, topic);
   }
+  if (random_bytes) fill_noise();
+  if (apart) open_publishers();
   for (double seconds; scanf("%lf", &seconds) == 1;) take_turn(seconds);
 }
