@@ -66,6 +66,7 @@ final class TestBroker implements AutoCloseable, ExtensionContext.Store.Closeabl
     if (gateway != null) {
       gateway.close();
     }
-    blipmq.close();
+    // A test's messages are discarded on purpose, so this leaves out the warning of a backlog.
+    broker.close();
   }
 }
