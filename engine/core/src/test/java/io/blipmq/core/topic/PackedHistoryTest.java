@@ -188,14 +188,16 @@ final class PackedHistoryTest {
   }
 
   @Test
-  void publishersPackNeitherUnreadMessagesNorALoneTopic() {
+  void publishersCopyTheUnreadMessagesOfABusyTopicWholeAndNoneOfALoneOne() {
     Engine engine = packing(false);
     var reader = engine.reader("t", LATE);
     List<Message> sent = numbered(100);
     publishAmongOthers(engine, sent);
     sent.forEach(message -> engine.publish("lone", message));
 
-    assertThat(readAll(reader)).isEqualTo(sent);
+    assertThat(readAll(reader))
+        .map(PackedHistoryTest::fields)
+        .isEqualTo(sent.stream().map(PackedHistoryTest::fields).toList());
     assertThat(readAll(engine.reader("lone", LATE))).isEqualTo(sent);
   }
 
