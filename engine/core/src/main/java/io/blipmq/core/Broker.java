@@ -46,7 +46,6 @@ import io.blipmq.core.runtime.TimerThread;
 import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.HistoryPagePool;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.PageBudget;
 import io.blipmq.core.topic.Reclaimer;
@@ -64,6 +63,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
@@ -125,7 +125,7 @@ public final class Broker implements AutoCloseable {
             new TopicObservers<>(),
             new UnwrittenResults(),
             new EngineReclaimer(),
-            new HistoryPagePool(budget));
+            new AtomicBoolean());
     this.registry =
         new Registry(
             registryConfig(config, log.isPresent()), services, state, this::startMaintenance);
@@ -732,7 +732,6 @@ public final class Broker implements AutoCloseable {
   public void checkInvariants() {
     subscriptions.all().forEach(Subscription::checkInvariants);
     TotalLag.checkInvariants(subscriptions.all());
-    services.historyPages().checkInvariants(topics.all());
   }
 
   // ---- for this package

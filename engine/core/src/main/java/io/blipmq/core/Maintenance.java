@@ -68,7 +68,7 @@ final class Maintenance extends Timeout {
 
   void enableHistoryPacking(LongConsumer packed) {
     packer = new HistoryPacker(registry.services(), packed);
-    registry.services().historyPages().enable();
+    registry.services().packsHistory().set(true);
   }
 
   private void schedule() {

@@ -6,7 +6,6 @@ import io.blipmq.journal.workload.ExpiringValueWorkload;
 import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.MemoryWorkload;
-import io.blipmq.journal.workload.PageWorkload;
 import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
@@ -70,8 +69,6 @@ public final class SimulationClients {
       add(new TrimWorkload(world, random));
     } else if (extra == 3) {
       add(new ExpiringBacklogWorkload(world, random));
-    } else if (PageWorkload.reachesPages(world)) {
-      add(new PageWorkload(world, random));
     }
   }
 

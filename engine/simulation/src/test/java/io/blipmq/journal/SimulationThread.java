@@ -54,7 +54,7 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
     }
   }
 
-  public static SimulationThread current() {
+  static SimulationThread current() {
     return (SimulationThread) Thread.currentThread();
   }
 
@@ -88,23 +88,8 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
     reached.add(path);
   }
 
-  /** Runs an action; if it reaches a path, the history has also reached a combined one. */
-  public static void combine(Enum<?> path, Enum<?> combined, Runnable action) {
-    Set<Enum<?>> reached = current().reached;
-    boolean before = reached.remove(path);
-    try {
-      action.run();
-    } finally {
-      if (reached.contains(path)) {
-        reached.add(combined);
-      } else if (before) {
-        reached.add(path);
-      }
-    }
-  }
-
   /** Returns the rare paths that the last history has reached. */
-  public Set<Enum<?>> reached() {
+  Set<Enum<?>> reached() {
     return reached;
   }
 

@@ -156,7 +156,7 @@ public final class Backlog extends BacklogPosition {
         && position >= chunk.base()
         && position < chunk.end()
         && chunk.deadline(position) == 0
-        && chunk.has(position)
+        && chunk.message(position) != null
         && !cursor.partition.isBehindMemory(chunk, pressure);
   }
 

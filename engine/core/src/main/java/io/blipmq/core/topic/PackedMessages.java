@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * seeking inflate nothing. A run is too short to deflate well alone, so neighboring runs share a
  * dictionary: the first payload among them.
  */
-final class PackedMessages implements CopiedMessages {
+final class PackedMessages {
   /** Bounds the payloads of a run, and so the work of reading one message. */
   static final int MAX_RUN_BYTES = 16 << 10;
 
@@ -35,7 +35,7 @@ final class PackedMessages implements CopiedMessages {
   static final int MIN_DEFLATED_BYTES = 128;
 
   /** Beside a larger payload, the overhead of a message is not worth a copy. */
-  static final int MAX_PAYLOAD_BYTES = 1_024;
+  private static final int MAX_PAYLOAD_BYTES = 1_024;
 
   /** Bounds the memory of a message in a mixed run, with its key and headers. */
   private static final int MAX_MIXED_BYTES = 4 << 10;
@@ -135,6 +135,11 @@ final class PackedMessages implements CopiedMessages {
     int packedBytes = 0;
     int start = from;
     while (start < to) {
+      if (slots[start] instanceof PackedMessages early) {
+        packedBytes += early.start(early.count);
+        start = early.endSlot();
+        continue;
+      }
       int uniformEnd = runEnd(slots, start, to, false);
       int end =
           uniformEnd == to || uniformEnd - start >= MIN_UNIFORM_MESSAGES
@@ -168,7 +173,7 @@ final class PackedMessages implements CopiedMessages {
     return mixed ? message.memoryBytes() : message.size();
   }
 
-  static boolean isPackable(Message message) {
+  private static boolean isPackable(Message message) {
     return message.size() <= MAX_PAYLOAD_BYTES
         && message.delayMillis() == 0
         && message.referenceOrNull() == null;
@@ -223,9 +228,8 @@ final class PackedMessages implements CopiedMessages {
     return firstSlot + count;
   }
 
-  /** The copy keeps no other payload alive. */
-  @Override
-  public Message message(int slot) {
+  /** Returns a copy of the message that was in a slot. The copy keeps no other payload alive. */
+  Message message(int slot) {
     int index = index(slot);
     byte[] source = dictionary == null ? bytes : inflated(dictionary);
     int first = dictionary == null ? entry(count) : 0;
@@ -248,21 +252,19 @@ final class PackedMessages implements CopiedMessages {
     return payloads;
   }
 
-  @Override
-  public long createdMillis(int slot) {
+  long createdMillis(int slot) {
     return earliestMillis + PackedNumbers.read(bytes, entry(index(slot)) + END_BYTES, timeBytes);
   }
 
-  @Override
-  public int memoryBytes(int slot) {
+  /** Returns {@link Message#memoryBytes} of the message that was in a slot. */
+  int memoryBytes(int slot) {
     int index = index(slot);
     return headers == null
         ? (int) PackedNumbers.read(bytes, entry(index + 1) - MEMORY_BYTES, MEMORY_BYTES)
         : overheadBytes + start(index + 1) - start(index);
   }
 
-  @Override
-  public QoS qos(int slot) {
+  QoS qos() {
     return qos;
   }
 

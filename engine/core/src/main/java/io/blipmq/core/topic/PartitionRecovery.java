@@ -249,7 +249,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
           Message message = chunk.message(at);
           if (message != null && chunk.deadline(at) != 0 && topic.expires(message)) {
             long derived = topic.recoveredDeadlineNanos(message);
-            chunk.putDeadline(at, choose.applyAsLong(chunk.deadline(at), derived));
+            chunk.put(at, message, choose.applyAsLong(chunk.deadline(at), derived));
           }
         }
       }

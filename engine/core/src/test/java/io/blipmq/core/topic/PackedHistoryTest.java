@@ -188,16 +188,14 @@ final class PackedHistoryTest {
   }
 
   @Test
-  void publishersCopyTheUnreadMessagesOfABusyTopicWholeAndNoneOfALoneOne() {
+  void publishersPackNeitherUnreadMessagesNorALoneTopic() {
     Engine engine = packing(false);
     var reader = engine.reader("t", LATE);
     List<Message> sent = numbered(100);
     publishAmongOthers(engine, sent);
     sent.forEach(message -> engine.publish("lone", message));
 
-    assertThat(readAll(reader))
-        .map(PackedHistoryTest::fields)
-        .isEqualTo(sent.stream().map(PackedHistoryTest::fields).toList());
+    assertThat(readAll(reader)).isEqualTo(sent);
     assertThat(readAll(engine.reader("lone", LATE))).isEqualTo(sent);
   }
 
