@@ -113,8 +113,8 @@ final class TlsFailures extends ChannelInboundHandlerAdapter {
     String text = String.valueOf(root.getMessage());
     if (text.endsWith("no cipher suites in common")) {
       return text
-          + "; add one of the client's suites to tls.ciphers. It must fit the certificate's key,"
-          + " RSA or ECDSA";
+          + "; list one of the client's suites in tls.ciphers, beside those of your other clients."
+          + " It must fit the certificate's key, RSA or ECDSA";
     }
     if (text.endsWith(": unknown_ca") && sentNoChain) {
       return text
