@@ -29,7 +29,7 @@ public final class ChannelExecutor implements Executor {
   private final Channel channel;
 
   /** The registration with the current event loop; null before the first one. */
-  FairIoHandler.@Nullable Socket socket;
+  LoopScheduler.@Nullable Source socket;
 
   // Used on the event loop, to measure the activity of each connection.
   boolean moving;
@@ -102,7 +102,7 @@ public final class ChannelExecutor implements Executor {
    * first answer, as those of a crowd do.
    */
   public void deferInCrowd(Runnable step) {
-    if (delayNanos() < FairIoHandler.SLICE_NANOS) {
+    if (delayNanos() < LoopScheduler.SLICE_NANOS) {
       step.run();
     } else {
       defer(step);

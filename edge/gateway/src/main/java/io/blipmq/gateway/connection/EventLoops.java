@@ -28,24 +28,6 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
   /** With more deferred handshakes than this, a loop is busy before its measured load shows it. */
   private static final int SMALL_BACKLOG = 16;
 
-  /**
-   * A loop returns to its sockets after this much time in tasks. Netty alone allows a second, which
-   * connections that yield by posting their next task would use up.
-   */
-  static final long TASKS_NANOS = 50_000_000;
-
-  /**
-   * Each byte that a turn has read adds this much, up to Netty's second. A burst then waits in its
-   * socket while it is delivered, instead of overflowing the subscribers' queues.
-   */
-  private static final long TASKS_NANOS_PER_BYTE = 4_000;
-
-  /**
-   * Each task that a turn's input has caused adds this much, until those tasks have run. A few
-   * bytes can wake thousands of subscribers.
-   */
-  private static final long TASKS_NANOS_PER_TASK = 1_000_000;
-
   private final List<Loop> loops = new ArrayList<>();
   private final LoopBalance balance;
 
@@ -92,21 +74,6 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     private Loop next = this;
     private int leaving;
 
-    /** Whether this turn has asked for a task, and when it first did. */
-    private boolean inTasks;
-
-    private long tasksBeganNanos;
-    private long tasksLimitNanos = TASKS_NANOS;
-    private boolean tasksCutOff;
-
-    /** The tasks that input has caused. Those that a turn could not run count again. */
-    private int causedTasks;
-
-    /** The queue's length after this turn's input, and the number of tasks run since. */
-    private int dueTasks;
-
-    private int doneTasks;
-
     private Loop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers) {
       super(
           group,
@@ -118,12 +85,12 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       return ((FairIoHandler) ioHandler()).heartbeat;
     }
 
-    void countRead(int bytes) {
-      tasksLimitNanos += bytes * TASKS_NANOS_PER_BYTE;
+    LoopScheduler scheduler() {
+      return ((FairIoHandler) ioHandler()).scheduler;
     }
 
     private int backlog() {
-      return ((FairIoHandler) ioHandler()).backlog;
+      return scheduler().backlog;
     }
 
     private EventLoops group() {
@@ -136,31 +103,16 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       if (now - sinceNanos >= group().balance.windowNanos()) {
         measure(now, now - sinceNanos);
       }
-      ((FairIoHandler) ioHandler()).afterLongTasks = tasksCutOff;
-      tasksCutOff = false;
-      inTasks = false;
-      tasksLimitNanos = TASKS_NANOS;
       int earlierTasks = pendingTasks();
       int events = super.runIo();
-      dueTasks = pendingTasks();
-      causedTasks = Math.max(0, causedTasks - doneTasks) + dueTasks - earlierTasks;
-      doneTasks = 0;
+      scheduler().countTasks(earlierTasks, pendingTasks());
       return events;
     }
 
     @Override
     protected @Nullable Runnable pollTask() {
       heartbeat().working();
-      if (!hasTasks()) {
-        return null;
-      }
-      long now = System.nanoTime();
-      tasksBeganNanos = inTasks ? tasksBeganNanos : now;
-      inTasks = true;
-      long extraNanos = doneTasks < dueTasks ? causedTasks * TASKS_NANOS_PER_TASK : 0;
-      tasksCutOff = now - tasksBeganNanos >= tasksLimitNanos + extraNanos;
-      doneTasks += tasksCutOff ? 0 : 1;
-      return tasksCutOff ? null : super.pollTask();
+      return hasTasks() && scheduler().admitsTask() ? super.pollTask() : null;
     }
 
     @Override

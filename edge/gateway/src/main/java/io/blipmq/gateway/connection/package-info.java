@@ -25,7 +25,7 @@
  * <p>A connection belongs to one event loop at a time, which never blocks: all of a connection's
  * code runs there, except {@link io.blipmq.gateway.connection.Mailbox#post}. It may move to another
  * loop between two tasks, so nothing here keeps an event loop; {@code ChannelExecutor} finds the
- * current one. {@code FairIoHandler} decides which sockets a loop serves in each turn.
+ * current one. {@code LoopScheduler} decides which sockets a loop serves in each turn.
  *
  * <pre>
  *   EventLoops ── load ──▶ balance.LoopBalance ── moves ──▶ ChannelExecutor

@@ -87,7 +87,7 @@ abstract class FairIoFixture {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
       served.add(ctx.channel());
-      clock.advance(2 * FairIoHandler.SLICE_NANOS, NANOSECONDS);
+      clock.advance(2 * LoopScheduler.SLICE_NANOS, NANOSECONDS);
     }
   }
 
@@ -145,7 +145,7 @@ abstract class FairIoFixture {
 
   Client busyClient() throws IOException {
     Client client = connect();
-    for (int i = 0; i < FairIoHandler.NEW_EVENTS; i++) {
+    for (int i = 0; i < LoopScheduler.NEW_EVENTS; i++) {
       served.clear();
       client.send();
       turnUntil(() -> !served.isEmpty());

@@ -45,7 +45,9 @@ final class FairIoHandlerTest extends FairIoFixture {
     send(crowd());
     assertThat(turn()).hasSize(1);
 
-    handler.afterLongTasks = true;
+    assertThat(handler.scheduler.admitsTask()).isTrue();
+    clock.advance(LoopScheduler.TASKS_NANOS, NANOSECONDS);
+    assertThat(handler.scheduler.admitsTask()).isFalse();
 
     assertThat(turn()).hasSize(7);
   }
@@ -68,7 +70,7 @@ final class FairIoHandlerTest extends FairIoFixture {
   void quietConnectionsThatWakeUpDoNotHoldUpABusyOne(String transport) throws IOException {
     listen(transport);
     List<Client> crowd = crowd();
-    clock.advance(FairIoHandler.NEW_NANOS, NANOSECONDS);
+    clock.advance(LoopScheduler.NEW_NANOS, NANOSECONDS);
     Client busy = busyClient();
 
     send(crowd);
@@ -81,7 +83,7 @@ final class FairIoHandlerTest extends FairIoFixture {
   void newConnectionsDoNotHoldUpAQuietOne(String transport) throws IOException {
     listen(transport);
     Client quiet = connect();
-    clock.advance(FairIoHandler.NEW_NANOS, NANOSECONDS);
+    clock.advance(LoopScheduler.NEW_NANOS, NANOSECONDS);
     send(crowd());
     turn();
 
@@ -97,7 +99,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     List<Client> crowd = crowd();
     // Only epoll can tell a close from other input, which protects quiet connections too.
     Client quiet = connect();
-    clock.advance(FairIoHandler.NEW_NANOS, NANOSECONDS);
+    clock.advance(LoopScheduler.NEW_NANOS, NANOSECONDS);
     Client other = transport.equals("epoll") ? quiet : busyClient();
     for (Client client : crowd) {
       client.socket().close();
@@ -211,7 +213,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     List<Channel> crowd = channels(deferredCrowd());
     assertThat(turns(3)).isEqualTo(crowd.subList(0, 3));
 
-    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+    clock.advance(LoopScheduler.LONG_WAIT_NANOS, NANOSECONDS);
 
     assertThat(turns(CROWD))
         .map(crowd::indexOf)
@@ -224,7 +226,22 @@ final class FairIoHandlerTest extends FairIoFixture {
     listen(transport);
     List<Channel> crowd = channels(deferredCrowd());
     turn();
-    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+    clock.advance(LoopScheduler.LONG_WAIT_NANOS, NANOSECONDS);
+
+    giveUp(crowd.subList(1, 3));
+
+    assertThat(turns(5)).map(crowd::indexOf).containsExactly(19, 18, 3, 4, 5);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aLaterCrowdAlsoLeavesStepsToTheNewest(String transport) throws IOException {
+    listen(transport);
+    deferredCrowd();
+    turns(CROWD + 1);
+    List<Channel> crowd = channels(deferredCrowd());
+    turn();
+    clock.advance(LoopScheduler.LONG_WAIT_NANOS, NANOSECONDS);
 
     giveUp(crowd.subList(1, 3));
 
@@ -242,7 +259,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     List<Channel> crowd = channels(later);
     assertThat(turns(3)).isEqualTo(crowd.subList(0, 3));
 
-    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+    clock.advance(LoopScheduler.LONG_WAIT_NANOS, NANOSECONDS);
 
     assertThat(turns(CROWD))
         .map(crowd::indexOf)
@@ -257,7 +274,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     List<Channel> crowd = channels(deferredCrowd());
     defer(impatient);
     turn();
-    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+    clock.advance(LoopScheduler.LONG_WAIT_NANOS, NANOSECONDS);
 
     giveUp(channels(impatient));
 
@@ -272,7 +289,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     List<Channel> crowd = channels(deferredCrowd());
     turn();
 
-    clock.advance(FairIoHandler.LONG_WAIT_NANOS, NANOSECONDS);
+    clock.advance(LoopScheduler.LONG_WAIT_NANOS, NANOSECONDS);
 
     assertThat(turns(3)).isEqualTo(crowd.subList(1, 4));
   }
