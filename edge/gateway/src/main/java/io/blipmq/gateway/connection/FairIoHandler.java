@@ -16,7 +16,10 @@ import io.netty.channel.unix.FileDescriptor;
 import io.netty.util.concurrent.Ticker;
 import java.nio.channels.SelectableChannel;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Lets a {@link LoopScheduler} decide which events of a transport are handled. The others are
@@ -24,24 +27,40 @@ import org.jspecify.annotations.Nullable;
  * transports are level-triggered. Used on the event loop, except for {@link #wakeup}.
  */
 final class FairIoHandler implements IoHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(FairIoHandler.class);
+
   /** Idle only while the loop waits for its sockets. */
   final Heartbeat heartbeat = new Heartbeat();
 
   final LoopScheduler scheduler;
   private final IoHandler transport;
+  private final Executor loop;
 
-  FairIoHandler(IoHandler transport, Ticker clock) {
+  FairIoHandler(IoHandler transport, Executor loop, Ticker clock) {
     this.transport = transport;
+    this.loop = loop;
     this.scheduler = new LoopScheduler(clock);
   }
 
   @Override
   public int run(IoHandlerContext context) {
     scheduler.beginTurn();
+    if (scheduler.backlog > 0 && context.canBlock()) {
+      // A task keeps the poll from blocking.
+      loop.execute(() -> {});
+    }
     heartbeat.idle();
     int events = transport.run(context);
     heartbeat.working();
-    scheduler.endPoll();
+    try {
+      long nanos = scheduler.endPoll();
+      if (nanos > 0 && context.shouldReportActiveIoTime()) {
+        context.reportActiveIoTime(nanos);
+      }
+    } catch (RuntimeException | Error e) {
+      // The transport does the same for the events that it passes on. The loop must not end.
+      LOG.warn("event=loop_work_failed", e);
+    }
     return events;
   }
 
@@ -93,7 +112,10 @@ final class FairIoHandler implements IoHandler {
     private @Nullable IoEvent event;
 
     Socket(Channel channel, IoHandle handle) {
-      scheduler.super(channel instanceof ServerChannel, ChannelExecutor.of(channel).socket);
+      scheduler.super(
+          channel instanceof ServerChannel ? channel : channel.parent(),
+          channel instanceof ServerChannel,
+          ChannelExecutor.of(channel).socket);
       this.handle = handle;
       this.channel = channel;
     }
@@ -102,7 +124,6 @@ final class FairIoHandler implements IoHandler {
 
     @Override
     public final void handle(IoRegistration registration, IoEvent event) {
-      heartbeat.working();
       this.registration = registration;
       this.event = event;
       ready(isHangUp(event));
@@ -110,19 +131,25 @@ final class FairIoHandler implements IoHandler {
 
     @Override
     final void handleEvent() {
-      handle.handle(Objects.requireNonNull(registration), Objects.requireNonNull(event));
-    }
-
-    @Override
-    final void run(Runnable due) {
-      if (channel.isOpen()) {
-        due.run();
+      heartbeat.working();
+      // Other work of this turn may have closed the socket since the poll.
+      if (Objects.requireNonNull(registration).isValid()) {
+        handle.handle(registration, Objects.requireNonNull(event));
       }
     }
 
     @Override
-    final void submit(Runnable task) {
-      ChannelExecutor.of(channel).submit(task);
+    final boolean run(Runnable work) {
+      heartbeat.working();
+      if (!channel.isOpen()) {
+        return false;
+      }
+      try {
+        work.run();
+      } catch (RuntimeException e) {
+        channel.pipeline().fireExceptionCaught(e);
+      }
+      return true;
     }
 
     @Override

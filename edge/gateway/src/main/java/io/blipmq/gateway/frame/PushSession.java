@@ -11,7 +11,6 @@ import io.blipmq.gateway.connection.FeedScheduler;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
-import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ClientFrameDecoder;
 import io.blipmq.wire.FrameDescriptor;
@@ -33,7 +32,7 @@ final class PushSession implements FrameSession {
   private static final long ADVANCE_SECONDS = 10;
 
   private final GatewayServices services;
-  private final StreamConnection connection;
+  private final FrameConnection connection;
   private final OutboundBuffer outbound;
   private final Mailbox mailbox;
   private final PublishRequests publishes;
@@ -55,7 +54,7 @@ final class PushSession implements FrameSession {
         }
       };
 
-  PushSession(StreamConnection connection) {
+  PushSession(FrameConnection connection) {
     this.connection = connection;
     this.services = connection.services();
     this.outbound = connection.outbound();
@@ -90,6 +89,8 @@ final class PushSession implements FrameSession {
         recorded(correlationId, subscription, missing);
       }
       case ClientFrame.Progress f -> progress(correlationId, f);
+      case ClientFrame.Subscribe f when !f.bookmark().orElse("").isEmpty() ->
+          connection.deferResume(correlationId, () -> subscribe(correlationId, f));
       case ClientFrame.Subscribe f -> subscribe(correlationId, f);
       case ClientFrame.Unsubscribe f -> unsubscribe(correlationId, f.subscription());
       case ClientFrame.Seek f -> {

@@ -40,29 +40,17 @@ final class FairIoHandlerTest extends FairIoFixture {
 
   @ParameterizedTest
   @MethodSource("transports")
-  void newConnectionsGetAsMuchTimeAsLongTasksHad(String transport) throws IOException {
+  void waitingConnectionsGetAsMuchTimeAsLongTasksHad(String transport) throws IOException {
     listen(transport);
-    send(crowd());
+    send(begunCrowd());
+    turn();
     assertThat(turn()).hasSize(1);
 
-    assertThat(handler.scheduler.admitsTask()).isTrue();
+    assertThat(handler.scheduler.admitsTask(1)).isTrue();
     clock.advance(LoopScheduler.TASKS_NANOS, NANOSECONDS);
-    assertThat(handler.scheduler.admitsTask()).isFalse();
+    assertThat(handler.scheduler.admitsTask(1)).isFalse();
 
-    assertThat(turn()).hasSize(7);
-  }
-
-  @ParameterizedTest
-  @MethodSource("transports")
-  void onlyConnectionsThatHaveWaitedDeferInACrowd(String transport) throws IOException {
-    listen(transport);
-    for (Channel channel : channels(begunCrowd())) {
-      ChannelExecutor.of(channel).deferInCrowd(() -> steps++);
-    }
-    assertThat(steps).isOne();
-
-    turn();
-    assertThat(steps).isEqualTo(CROWD);
+    assertThat(turn()).hasSize(3);
   }
 
   @ParameterizedTest
@@ -173,7 +161,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     List<Channel> order = turns(16);
 
     assertThat(order).filteredOn(channels(begun)::contains).hasSize(16);
-    assertThat(order).filteredOn(channels(arrivals)::contains).hasSize(2);
+    assertThat(order).filteredOn(channels(arrivals)::contains).hasSize(4);
   }
 
   @ParameterizedTest
@@ -303,7 +291,7 @@ final class FairIoHandlerTest extends FairIoFixture {
 
     send(begun);
 
-    assertThat(turns(16)).hasSize(18).filteredOn(channels(deferred)::contains).hasSize(2);
+    assertThat(turns(16)).hasSize(20).filteredOn(channels(deferred)::contains).hasSize(4);
   }
 
   @ParameterizedTest
@@ -342,7 +330,7 @@ final class FairIoHandlerTest extends FairIoFixture {
   private void defer(List<Client> crowd) {
     for (Channel channel : channels(crowd)) {
       ChannelExecutor.of(channel)
-          .defer(() -> {
+          .deferHello(() -> {
             steps++;
             channel.pipeline().fireChannelReadComplete();
           });
@@ -370,18 +358,6 @@ final class FairIoHandlerTest extends FairIoFixture {
     clock.advanceMillis(1_000);
     turn();
     assertThat(waiting).noneMatch(Channel::isOpen);
-  }
-
-  @ParameterizedTest
-  @MethodSource("transports")
-  void aLongRoundGetsLongerSlices(String transport) throws IOException {
-    listen(transport);
-    send(crowd());
-    assertThat(turn()).hasSize(1);
-
-    clock.advance(Duration.ofSeconds(3).toNanos(), NANOSECONDS);
-
-    assertThat(turn()).hasSize(4);
   }
 
   @ParameterizedTest
@@ -445,7 +421,8 @@ final class FairIoHandlerTest extends FairIoFixture {
 
   @ParameterizedTest
   @MethodSource("transports")
-  void deferredStepsGetOneSliceBehindALongQueueOfTasks(String transport) throws IOException {
+  void deferredStepsGetOneSliceInEachTurnBesideALongQueueOfTasks(String transport)
+      throws IOException {
     listen(transport);
     deferredCrowd();
     for (int i = 0; i < 1_000; i++) {
@@ -454,9 +431,35 @@ final class FairIoHandlerTest extends FairIoFixture {
     for (int i = 0; i < 10; i++) {
       loop.runNow(1);
     }
-    assertThat(steps).isZero();
+    assertThat(steps).isEqualTo(10);
 
     turn();
-    assertThat(steps).isOne();
+    assertThat(steps).isEqualTo(11);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aStepThatFailsHarmsOnlyItsConnection(String transport) throws IOException {
+    listen(transport);
+    Channel failing = connect().channel();
+    List<Throwable> caught = new ArrayList<>();
+    failing
+        .pipeline()
+        .addLast(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                caught.add(cause);
+              }
+            });
+    var failure = new IllegalStateException();
+    ChannelExecutor.of(failing)
+        .deferHello(() -> {
+          throw failure;
+        });
+
+    turn();
+
+    assertThat(caught).containsExactly(failure);
   }
 }
