@@ -31,8 +31,9 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
 from broker_process import HOST, LAUNCHER, Process, check
 from mqtt_load import connect_packet, packet, text
 
-NAMES = ("ping", "publisher", "backend", "traffic")
-DEVICES = 8
+# Several clients take turns, so that one long wait does not hide what would happen to the next request.
+CLIENTS = {"ping": 8, "publisher": 1, "backend": 16, "traffic": 1}
+NAMES = tuple(CLIENTS)
 PING, PONG = b"\xc0\x00", b"\xd0\x00"
 # After so many requests, the broker regards a connection as established.
 WARM_UP_PINGS = 20
@@ -215,7 +216,7 @@ class Clients:
             time.sleep(0.02)
             watch.start()
 
-    def backend(self, _: ExitStack, watch: Stopwatch, __: float) -> None:
+    def backend(self, _: ExitStack, watch: Stopwatch, phase: float) -> None:
         login = f"Authorization: Bearer {self.target.key}\r\n" if self.target.key else ""
         head = f"POST /api/v1/topics/bystanders%2Forders/messages HTTP/1.1\r\nHost: {HOST}\r\n{login}"
         while True:
@@ -226,7 +227,7 @@ class Clients:
                 with suppress(OSError):
                     link.setblocking(False)
                     link.recv(1 << 16)
-            time.sleep(0.25)
+            time.sleep((4 * phase - time.monotonic()) % 4)
             watch.start()
 
     def traffic(self, stack: ExitStack, watch: Stopwatch, _: float) -> None:
@@ -267,10 +268,12 @@ def summarize(watches: list[Stopwatch]) -> Waits:
 def main() -> None:
     """Answers each line of input with the waits since the previous line, once all clients have connected."""
     clients = Clients(Target(*json.loads(sys.argv[1])))
-    watches = [Stopwatch(name) for name in (*["ping"] * (DEVICES - 1), *NAMES)]
-    for index, watch in enumerate(watches):
-        arguments = getattr(clients, watch.name), watch, index / DEVICES
-        threading.Thread(target=keep_running, args=arguments, daemon=True).start()
+    watches: list[Stopwatch] = []
+    for name, count in CLIENTS.items():
+        for index in range(count):
+            watches.append(Stopwatch(name))
+            arguments = getattr(clients, name), watches[-1], index / count
+            threading.Thread(target=keep_running, args=arguments, daemon=True).start()
     deadline = time.monotonic() + 120
     while absent := {watch.name for watch in watches if not watch.waits}:
         check(time.monotonic() < deadline, f"these bystanders cannot connect: {absent}")

@@ -76,6 +76,8 @@ class Rows:
         servers.nodes[0].settings["BLIPMQ_LISTENER"] = f"mqtt+tls://{HOST}:{port}"
         servers.start()
         network = stack.enter_context(closing(Network([port], servers.tls)))
+        # All send their hellos before any reads an answer, as separate devices would.
+        network.dials_per_turn, network.attempt_seconds = len(servers.names), PATIENCE_SECONDS
         with self.conditions.bystanders(servers.target()._replace(ports=[port], backend_ports=servers.ports)) as waits:
             began = time.monotonic()
             for name in servers.names:

@@ -38,6 +38,7 @@ class Network:
     def __init__(self, ports: list[int], tls: ssl.SSLContext | None) -> None:
         self.ports, self.tls = ports, tls
         self.attempt_seconds = 30.0
+        self.dials_per_turn = 32
         self.clients: list[Client] = []
         self.absent: set[Client] = set()
         self.counts: Counter[str] = Counter()
@@ -65,11 +66,11 @@ class Network:
         while not done():
             if time.monotonic() > deadline:
                 return False
-            events = self.talking.poll(0 if busy else 0.005) + self.dialing.poll(0, 32)
+            events = self.talking.poll(0 if busy else 0.005) + self.dialing.poll(0, self.dials_per_turn)
             for descriptor, _ in events:
                 self.handlers[descriptor]()
             busy = bool(events)
-            for _ in range(64):
+            for _ in range(2 * self.dials_per_turn):
                 if not self._timers or self._timers[0][0] > time.monotonic():
                     break
                 heapq.heappop(self._timers)[2]()
