@@ -113,7 +113,7 @@ final class CountedTlsHandler extends SslHandler {
     if (hello == Hello.EXPECTED) {
       hello = Hello.DEFERRED;
       ChannelExecutor.of(ctx.channel())
-          .deferHello(() -> {
+          .defer(() -> {
             hello = Hello.ADMITTED;
             ctx.pipeline().fireChannelRead(Unpooled.EMPTY_BUFFER).fireChannelReadComplete();
           });

@@ -86,23 +86,26 @@ public final class ChannelExecutor implements Executor {
   }
 
   /**
-   * Answers a TLS hello when the event loop has time for it, or never if the connection closes
-   * first. Call it on the event loop.
+   * Runs the expensive first step of a handshake when the event loop has time for it, or never if
+   * the connection closes first. Call it on the event loop, while no other step waits.
    */
-  public void deferHello(Runnable work) {
-    defer(LoopScheduler.Step.HELLO, work);
-  }
-
-  /** Like {@link #deferHello}, for a subscription from a bookmark. It replaces one that waits. */
-  public void deferResume(Runnable work) {
-    defer(LoopScheduler.Step.RESUME, work);
-  }
-
-  private void defer(LoopScheduler.Step step, Runnable work) {
+  public void defer(Runnable step) {
     if (socket == null) {
-      execute(work);
+      execute(step);
     } else {
-      socket.defer(step, work);
+      socket.defer(step);
+    }
+  }
+
+  /**
+   * Like {@link #defer}, but runs the step at once unless the connection has had to wait for its
+   * first answer, as those of a crowd do.
+   */
+  public void deferInCrowd(Runnable step) {
+    if (delayNanos() < LoopScheduler.SLICE_NANOS) {
+      step.run();
+    } else {
+      defer(step);
     }
   }
 

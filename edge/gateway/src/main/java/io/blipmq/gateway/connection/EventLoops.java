@@ -78,7 +78,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       super(
           group,
           executor,
-          own -> new FairIoHandler(handlers.newHandler(own), own, Ticker.systemTicker()));
+          own -> new FairIoHandler(handlers.newHandler(own), Ticker.systemTicker()));
     }
 
     private Heartbeat heartbeat() {
@@ -100,19 +100,19 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     @Override
     protected int runIo() {
       long now = System.nanoTime();
-      // A window that ends within a burst shows an idle processor too easily. The publisher would
-      // then move away from its subscribers, and outrun them.
-      long leastNanos = scheduler().isInputAhead() ? LoopScheduler.QUIET_NANOS : 0;
-      if (now - sinceNanos >= Math.max(leastNanos, group().balance.windowNanos())) {
+      if (now - sinceNanos >= group().balance.windowNanos()) {
         measure(now, now - sinceNanos);
       }
-      return super.runIo();
+      int earlierTasks = pendingTasks();
+      int events = super.runIo();
+      scheduler().countTasks(earlierTasks, pendingTasks());
+      return events;
     }
 
     @Override
     protected @Nullable Runnable pollTask() {
       heartbeat().working();
-      return scheduler().admitsTask(pendingTasks()) ? super.pollTask() : null;
+      return hasTasks() && scheduler().admitsTask() ? super.pollTask() : null;
     }
 
     @Override

@@ -16,10 +16,7 @@ import io.netty.channel.unix.FileDescriptor;
 import io.netty.util.concurrent.Ticker;
 import java.nio.channels.SelectableChannel;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Lets a {@link LoopScheduler} decide which events of a transport are handled. The others are
@@ -27,40 +24,24 @@ import org.slf4j.LoggerFactory;
  * transports are level-triggered. Used on the event loop, except for {@link #wakeup}.
  */
 final class FairIoHandler implements IoHandler {
-  private static final Logger LOG = LoggerFactory.getLogger(FairIoHandler.class);
-
   /** Idle only while the loop waits for its sockets. */
   final Heartbeat heartbeat = new Heartbeat();
 
   final LoopScheduler scheduler;
   private final IoHandler transport;
-  private final Executor loop;
 
-  FairIoHandler(IoHandler transport, Executor loop, Ticker clock) {
+  FairIoHandler(IoHandler transport, Ticker clock) {
     this.transport = transport;
-    this.loop = loop;
     this.scheduler = new LoopScheduler(clock);
   }
 
   @Override
   public int run(IoHandlerContext context) {
     scheduler.beginTurn();
-    if (scheduler.backlog > 0 && context.canBlock()) {
-      // A task keeps the poll from blocking.
-      loop.execute(() -> {});
-    }
     heartbeat.idle();
     int events = transport.run(context);
     heartbeat.working();
-    try {
-      long nanos = scheduler.endPoll();
-      if (nanos > 0 && context.shouldReportActiveIoTime()) {
-        context.reportActiveIoTime(nanos);
-      }
-    } catch (RuntimeException | Error e) {
-      // The transport does the same for the events that it passes on. The loop must not end.
-      LOG.warn("event=loop_work_failed", e);
-    }
+    scheduler.endPoll();
     return events;
   }
 
@@ -112,10 +93,7 @@ final class FairIoHandler implements IoHandler {
     private @Nullable IoEvent event;
 
     Socket(Channel channel, IoHandle handle) {
-      scheduler.super(
-          channel instanceof ServerChannel ? channel : channel.parent(),
-          channel instanceof ServerChannel,
-          ChannelExecutor.of(channel).socket);
+      scheduler.super(channel instanceof ServerChannel, ChannelExecutor.of(channel).socket);
       this.handle = handle;
       this.channel = channel;
     }
@@ -124,6 +102,7 @@ final class FairIoHandler implements IoHandler {
 
     @Override
     public final void handle(IoRegistration registration, IoEvent event) {
+      heartbeat.working();
       this.registration = registration;
       this.event = event;
       ready(isHangUp(event));
@@ -131,25 +110,19 @@ final class FairIoHandler implements IoHandler {
 
     @Override
     final void handleEvent() {
-      heartbeat.working();
-      // Other work of this turn may have closed the socket since the poll.
-      if (Objects.requireNonNull(registration).isValid()) {
-        handle.handle(registration, Objects.requireNonNull(event));
+      handle.handle(Objects.requireNonNull(registration), Objects.requireNonNull(event));
+    }
+
+    @Override
+    final void run(Runnable due) {
+      if (channel.isOpen()) {
+        due.run();
       }
     }
 
     @Override
-    final boolean run(Runnable work) {
-      heartbeat.working();
-      if (!channel.isOpen()) {
-        return false;
-      }
-      try {
-        work.run();
-      } catch (RuntimeException e) {
-        channel.pipeline().fireExceptionCaught(e);
-      }
-      return true;
+    final void submit(Runnable task) {
+      ChannelExecutor.of(channel).submit(task);
     }
 
     @Override

@@ -65,9 +65,9 @@ public record GatewayServices(
   }
 
   /**
-   * Returns whether a new connection may {@linkplain ChannelExecutor#deferHello defer} its
-   * handshake. Near a limit it may not, which slows accepting, so that the crowd waits in the
-   * kernel instead of being refused.
+   * Returns whether a new connection may {@linkplain ChannelExecutor#defer defer} its handshake.
+   * Near a limit it may not, which slows accepting, so that the crowd waits in the kernel instead
+   * of being refused.
    */
   public boolean hasRoomToWait() {
     return !connections.isNearlyFull() && !buffers.isShort();

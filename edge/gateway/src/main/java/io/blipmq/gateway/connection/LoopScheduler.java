@@ -1,56 +1,46 @@
 package io.blipmq.gateway.connection;
 
 import io.netty.util.concurrent.Ticker;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares an event loop's time while thousands of clients connect, catch up or leave. It knows no
+ * Keeps the turns of an event loop short while thousands of clients connect, subscribe or leave at
+ * once. Netty alone serves every ready socket before it runs a task or polls again. It knows no
  * sockets, and reads only the given clock. Used on the event loop.
  *
- * <p>A turn is a poll, the input that it reports, and then tasks. Recently active connections are
- * served in every turn, and tasks run for up to {@link #TASKS_NANOS}. All other work belongs to a
- * {@link Lane}: one for quiet connections, and four for each {@link Listener}. <b>Every lane gets
- * the same credit in each turn, and pays for the measured time of its work.</b> It cannot save
- * credit, but it carries a debt into the next turn. Work that admits more clients pays {@link
- * #ADMISSION_PRICE} times as much, so that begun work finishes first.
+ * <p>A connection that was recently active is always served. The others are in three lanes, and
+ * each lane gets a slice of a turn:
  *
- * <p>Input that has to wait stays in the kernel, and each poll reports it again. Within a lane, a
- * socket waits in proportion to what it has cost lately, so a ping passes expensive requests, and
- * nobody starves. Without a crowd, all input is served in the order of the poll.
+ * <ul>
+ *   <li>{@code joining}: new connections whose handshake has begun.
+ *   <li>{@code arriving}: listeners, a connection's first input, and hang-ups. While the first lane
+ *       is behind, this one gets only some turns, so that begun handshakes finish in time.
+ *   <li>{@code quiet}: established connections that were quiet.
+ * </ul>
  *
- * <p>Short turns alone would let a publisher outrun its deliveries. So active connections also wait
- * while their input is more than {@link #BYTES_PER_PASS} ahead of the tasks. That lasts at most a
- * second, because they then count as quiet.
+ * <p>An event that does not fit is ignored. Its bytes stay in the kernel, and the next poll reports
+ * it again, because both transports are level-triggered. A lane works in rounds: a socket that
+ * becomes ready while others wait is served after all of them. So no socket starves, and a socket
+ * without input holds no place.
+ *
+ * <p>A handshake with an expensive first step, as in TLS, defers that step. Its socket is still
+ * read, so a client that gives up costs little. Deferred steps get a slice of the same turns as
+ * arrivals. A step is due after as many steps as were waiting when it was deferred. If the oldest
+ * has waited long and is not due yet, clients ahead of it have given up. It may be about to give up
+ * too, which would waste the work, so the newest mostly go first until it is due.
  */
 final class LoopScheduler {
-  /** The time that the first of the waiting lanes gets in a turn. */
   static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
-  /** A slice is this much longer for each socket that waits, because polling it takes time too. */
-  private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(2);
-
   /**
-   * The limit of a turn's tasks, and of a lane's debt. Netty alone allows tasks a second, which
-   * connections that yield by posting their next task would use up.
+   * The slice grows by this fraction of a round's age, so that a round ends even if the turns are
+   * long, or if polling the waiting sockets is expensive.
    */
-  static final long TASKS_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
-  static final int ADMISSION_PRICE = 4;
-
-  /**
-   * A pass through the queue of tasks lets each subscriber send at least the messages of this much
-   * input. An empty queue has sent them all.
-   */
-  static final int BYTES_PER_PASS = 128 * 1024;
+  private static final int GROWTH_DIVISOR = 128;
 
   /**
    * A connection is new until it has had this many events, or has reached {@link #NEW_NANOS}, not
@@ -60,6 +50,9 @@ final class LoopScheduler {
 
   static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(5);
   static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Arrivals get at least one of this many turns. */
+  private static final int ARRIVAL_SHARE = 8;
 
   /** After this wait, deferred steps may run out of order. */
   static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -71,13 +64,42 @@ final class LoopScheduler {
    */
   private static final int END_SHARE = 16;
 
+  /**
+   * A loop returns to its sockets after this much time in tasks. Netty alone allows a second, which
+   * connections that yield by posting their next task would use up.
+   */
+  static final long TASKS_NANOS = 50_000_000;
+
+  /**
+   * Each byte that a turn has read adds this much, up to Netty's second. A burst then waits in its
+   * socket while it is delivered, instead of overflowing the subscribers' queues.
+   */
+  private static final long TASKS_NANOS_PER_BYTE = 4_000;
+
+  /**
+   * Each task that a turn's input has caused adds this much, until those tasks have run. A few
+   * bytes can wake thousands of subscribers.
+   */
+  private static final long TASKS_NANOS_PER_TASK = 1_000_000;
+
   /** The number of deferred steps at the start of the last turn. Any thread may read it. */
   volatile int backlog;
 
+  /** Whether tasks have used up their time in the last turn. New connections then get as much. */
+  private boolean afterLongTasks;
+
   private final Ticker clock;
-  private final List<Lane> lanes = new ArrayList<>();
-  private final Map<@Nullable Object, Listener> listeners = new HashMap<>();
-  private final Lane quiet = new Lane(1);
+  private final Lane joining = new Lane();
+  private final Lane arriving = new Lane();
+  private final Lane quiet = new Lane();
+
+  /** The sockets with a deferred step, oldest first. */
+  private final SequencedSet<Source> deferred = new LinkedHashSet<>();
+
+  /** Whether the task that runs them is queued, which can last for several turns. */
+  private boolean stepsQueued;
+
+  private long deferredSteps;
   private long turn;
 
   /** Whether this turn has had an event, and when its first one was. */
@@ -85,211 +107,151 @@ final class LoopScheduler {
 
   private long nowNanos;
 
-  /** The time that active connections have taken in this turn, and the input of all. */
-  private long activeNanos;
-
-  private long readBytes;
-
-  /** Whether this turn has run a task, when it first did, and whether it has left some. */
+  /** Whether this turn has asked for a task, and when it first did. */
   private boolean inTasks;
 
   private long tasksBeganNanos;
+  private long tasksLimitNanos = TASKS_NANOS;
   private boolean tasksCutOff;
 
-  /** The input whose deliveries may still be queued, and whether this turn waits for them. */
-  private long undeliveredBytes;
+  /** The tasks that input has caused. Those that a turn could not run count again. */
+  private int causedTasks;
 
-  private boolean inputAhead;
-  private int tasksLeftInPass;
+  /** The queue's length after this turn's input, and the number of tasks run since. */
+  private int dueTasks;
+
+  private int doneTasks;
 
   LoopScheduler(Ticker clock) {
     this.clock = clock;
   }
 
-  /** Gives each lane its credit, before the poll. The poll must not block if steps are deferred. */
+  /** Begins a turn, before the poll. */
   void beginTurn() {
-    long creditNanos = Long.MAX_VALUE;
-    int steps = 0;
-    for (int i = 0; i < lanes.size(); i++) {
-      Lane lane = lanes.get(i);
-      creditNanos = Math.min(creditNanos, lane.neededNanos());
-      steps += lane.deferred.size();
-    }
-    // The lanes also get as much time as the work outside them has taken.
-    creditNanos =
-        Math.max(
-            creditNanos == Long.MAX_VALUE ? ADMISSION_PRICE * SLICE_NANOS : creditNanos,
-            tasksCutOff ? TASKS_NANOS : Math.min(activeNanos, TASKS_NANOS));
-    for (int i = 0; i < lanes.size(); i++) {
-      lanes.get(i).beginTurn(creditNanos);
-    }
-    if (backlog != steps) {
-      backlog = steps;
-    }
     turn++;
-    activeNanos = 0;
-    readBytes = 0;
     begun = false;
-    inTasks = false;
+    afterLongTasks = tasksCutOff;
     tasksCutOff = false;
-    inputAhead = isInputAhead();
+    inTasks = false;
+    tasksLimitNanos = TASKS_NANOS;
+    if (backlog != deferred.size()) {
+      backlog = deferred.size();
+    }
+    if (!deferred.isEmpty() && !stepsQueued) {
+      stepsQueued = true;
+      // A task keeps the poll from blocking, and counts as the loop's load.
+      long beganNanos = clock.nanoTime();
+      deferred.getFirst().submit(() -> runDeferred(beganNanos));
+    }
   }
 
-  /** Lets the lanes spend their credit, after the poll. Returns the time that they have taken. */
-  long endPoll() {
-    long spentNanos = 0;
-    for (int i = 0; i < lanes.size(); i++) {
-      spentNanos += lanes.get(i).serveWaiting();
-    }
-    return spentNanos;
+  /** Ends the turn's input, after the poll has reported every ready socket. */
+  void endPoll() {
+    joining.endTurn();
+    arriving.endTurn();
+    quiet.endTurn();
   }
 
   void countRead(int bytes) {
-    readBytes += bytes;
-    // Input that has already waited does not add up, or a long catch-up would leave a long debt.
-    undeliveredBytes =
-        inputAhead ? Math.max(undeliveredBytes, readBytes) : undeliveredBytes + bytes;
+    tasksLimitNanos += bytes * TASKS_NANOS_PER_BYTE;
   }
 
-  /** Returns whether active connections would wait for deliveries, if a turn began now. */
-  boolean isInputAhead() {
-    return undeliveredBytes > BYTES_PER_PASS;
+  /** Notes the length of the queue of tasks before and after this turn's input. */
+  void countTasks(int before, int after) {
+    dueTasks = after;
+    causedTasks = Math.max(0, causedTasks - doneTasks) + after - before;
+    doneTasks = 0;
   }
 
-  /** Returns whether a task may run now, given the number of tasks in the queue. */
-  boolean admitsTask(int queued) {
-    if (queued == 0) {
-      undeliveredBytes = 0;
-      tasksLeftInPass = 0;
-      return false;
-    }
+  /** Returns whether the next task may run in this turn. */
+  boolean admitsTask() {
     long now = clock.nanoTime();
     tasksBeganNanos = inTasks ? tasksBeganNanos : now;
     inTasks = true;
-    tasksCutOff = now - tasksBeganNanos >= TASKS_NANOS;
-    if (tasksCutOff) {
-      return false;
-    }
-    tasksLeftInPass = (tasksLeftInPass == 0 ? queued : tasksLeftInPass) - 1;
-    if (tasksLeftInPass == 0) {
-      undeliveredBytes = Math.max(0, undeliveredBytes - BYTES_PER_PASS);
-    }
-    return true;
+    long extraNanos = doneTasks < dueTasks ? causedTasks * TASKS_NANOS_PER_TASK : 0;
+    tasksCutOff = now - tasksBeganNanos >= tasksLimitNanos + extraNanos;
+    doneTasks += tasksCutOff ? 0 : 1;
+    return !tasksCutOff;
   }
 
-  /** The lanes of one listener's clients, so that a crowd on one port does not delay another. */
-  private final class Listener {
-    /** New connections whose first input has been served. */
-    final Lane joining = new Lane(1);
-
-    /** Accepting, first input, hang-ups, and input behind a deferred step. */
-    final Lane arriving = new Lane(ADMISSION_PRICE);
-
-    final Lane hellos = new Lane(ADMISSION_PRICE);
-    final Lane resumes = new Lane(ADMISSION_PRICE);
+  private boolean arrivalsYield() {
+    return joining.behind && turn % ARRIVAL_SHARE != 0;
   }
 
-  /**
-   * One kind of work: events of sockets, or deferred steps.
-   *
-   * <p>A socket with a deferred step is still read, so a client that gives up costs little. A step
-   * is due after as many steps as were waiting when it was deferred. If the oldest has waited long
-   * and is not due yet, clients ahead of it have given up. It may be about to give up too, which
-   * would waste the work, so the newest mostly go first until it is due.
-   */
+  /** Runs deferred steps for a slice, which grows if other sockets have made the turn long. */
+  private void runDeferred(long turnBeganNanos) {
+    stepsQueued = false;
+    long beganNanos = clock.nanoTime();
+    long sliceNanos =
+        arrivalsYield() ? 0 : Math.max(SLICE_NANOS, (beganNanos - turnBeganNanos) / 4);
+    while (clock.nanoTime() - beganNanos < sliceNanos) {
+      Source next = nextDeferred();
+      if (next == null) {
+        return;
+      }
+      deferredSteps++;
+      next.runStep();
+    }
+  }
+
+  private @Nullable Source nextDeferred() {
+    boolean otherEnd = deferredSteps % END_SHARE == 0;
+    boolean newestFirst =
+        !deferred.isEmpty()
+            && deferred.getFirst().delayNanos() >= LONG_WAIT_NANOS
+            && (deferredSteps < deferred.getFirst().dueStep ? !otherEnd : otherEnd);
+    for (Source socket : newestFirst ? deferred.reversed() : deferred) {
+      // A step runs only after a poll without news of its socket, because that may be a hang-up.
+      if (socket.reportedTurn != turn) {
+        return socket;
+      }
+    }
+    return null;
+  }
+
   private final class Lane {
-    private final int price;
-    private long creditNanos;
+    private long round;
+    private long roundBeganNanos;
+    private long spentNanos;
 
-    /** The sockets that this turn has reported and not served. */
-    private final List<Source> waiting = new ArrayList<>();
-
-    /** Whether the last turn has left any. */
+    /** Whether the round began in an earlier turn. */
     private boolean behind;
 
-    /** The sockets with a deferred step, oldest first. */
-    private final SequencedSet<Source> deferred = new LinkedHashSet<>();
+    /** Whether this turn has left a socket of the round waiting. */
+    private boolean unfinished;
 
-    private long stepsRun;
-
-    Lane(int price) {
-      this.price = price;
-      creditNanos = price * SLICE_NANOS;
-      lanes.add(this);
+    long nextRound() {
+      return behind ? round + 1 : round;
     }
 
-    /** Returns the credit that would pay its debt and a slice, or the maximum if nothing waits. */
-    long neededNanos() {
-      return waiting.isEmpty() && deferred.isEmpty()
-          ? Long.MAX_VALUE
-          : price * (SLICE_NANOS + POLL_NANOS * waiting.size()) - Math.min(creditNanos, 0);
-    }
-
-    void beginTurn(long grantedNanos) {
-      creditNanos = Math.min(creditNanos, 0) + grantedNanos;
-      behind = !waiting.isEmpty();
-      waiting.clear();
-    }
-
-    void offer(Source source) {
-      if (behind || creditNanos <= 0) {
-        waiting.add(source);
-      } else {
-        pay(source.serve());
+    boolean admits(long socketRound) {
+      if (socketRound > round) {
+        return false;
       }
+      roundBeganNanos = behind ? roundBeganNanos : nowNanos;
+      // Begun handshakes never get a smaller slice than arrivals.
+      long ageNanos = this == joining ? Math.max(ageNanos(), arriving.ageNanos()) : ageNanos();
+      long sliceNanos = afterLongTasks && this != quiet ? TASKS_NANOS : SLICE_NANOS;
+      unfinished =
+          spentNanos >= sliceNanos + ageNanos / GROWTH_DIVISOR
+              || (this == arriving && arrivalsYield());
+      return !unfinished;
     }
 
-    long serveWaiting() {
-      long spentNanos = 0;
-      if (creditNanos > 0 && !waiting.isEmpty()) {
-        waiting.sort(Comparator.comparingDouble(Source::costPerWait));
-        int served = 0;
-        while (creditNanos > 0 && served < waiting.size()) {
-          spentNanos += pay(waiting.get(served++).serve());
-        }
-        waiting.subList(0, served).clear();
-      }
-      Source next;
-      while (creditNanos > 0 && !deferred.isEmpty() && (next = nextDeferred()) != null) {
-        spentNanos += pay(next.runStep());
-      }
-      return spentNanos;
+    private long ageNanos() {
+      return behind ? nowNanos - roundBeganNanos : 0;
     }
 
-    private long pay(long nanos) {
-      creditNanos = Math.max(creditNanos - price * nanos, -TASKS_NANOS);
-      return nanos;
-    }
-
-    private @Nullable Source nextDeferred() {
-      Source oldest = deferred.getFirst();
-      boolean otherEnd = stepsRun % END_SHARE == 0;
-      boolean newestFirst =
-          oldest.delayNanos() >= LONG_WAIT_NANOS
-              && (stepsRun < oldest.dueStep ? !otherEnd : otherEnd);
-      for (Source source : newestFirst ? deferred.reversed() : deferred) {
-        // A step runs only after a poll without news of its socket, because that may be a hang-up.
-        if (source.reportedTurn != turn) {
-          return source;
-        }
-      }
-      return null;
+    void endTurn() {
+      behind = unfinished;
+      round += unfinished ? 0 : 1;
+      unfinished = false;
+      spentNanos = 0;
     }
   }
-
-  /** An expensive step that a connection can defer. */
-  enum Step {
-    /** The answer to a TLS hello. */
-    HELLO,
-    /** A subscription from a bookmark, which visits each of its topics. */
-    RESUME
-  }
-
-  private record Deferral(Step step, Runnable work, long sinceNanos) {}
 
   /** A socket, as the scheduler sees it. */
   abstract class Source {
-    private final Listener listener;
     private final boolean listens;
     private long openedNanos = clock.nanoTime();
     private long servedNanos = openedNanos;
@@ -297,48 +259,68 @@ final class LoopScheduler {
     /** The number of events served, up to {@link #NEW_EVENTS}. */
     private int events;
 
-    /** A moving average of the time that its events and steps have taken. */
-    private long costNanos;
-
-    /** Whether an event waits, since when, in which lane, and the last turn that reported it. */
-    private boolean waits;
-
-    private long readyNanos;
+    /** The lane in which an event waits, its round there, and the last turn that reported it. */
     private @Nullable Lane lane;
-    private long reportedTurn;
-    private @Nullable Deferral deferral;
 
-    /** The number of steps of its lane after which the deferred one is due. */
+    private long round;
+    private long reportedTurn;
+
+    /** The deferred step, until it runs. */
+    private @Nullable Runnable step;
+
+    /** The value of {@code deferredSteps} at which the step is due. */
     private long dueStep;
 
-    /** How long its first input and its finished steps have waited. */
+    /** When the first input was reported, and how long it waited for its answer. */
+    private long arrivedNanos;
+
     private long delayNanos;
 
-    /**
-     * Creates a socket.
-     *
-     * @param listener identifies the listener that this is or came from; null if there is none
-     * @param beforeMove its state on the loop from which it moves, if any
-     */
-    Source(@Nullable Object listener, boolean listens, @Nullable Source beforeMove) {
-      this.listener = listeners.computeIfAbsent(listener, ignored -> new Listener());
+    /** Takes over the state that the socket had before it moved to this loop, if any. */
+    Source(boolean listens, @Nullable Source beforeMove) {
       this.listens = listens;
       if (beforeMove != null) {
         openedNanos = beforeMove.openedNanos;
         servedNanos = beforeMove.servedNanos;
         events = beforeMove.events;
-        costNanos = beforeMove.costNanos;
-        if (beforeMove.deferral != null) {
-          enqueue(beforeMove.deferral);
+        arrivedNanos = beforeMove.arrivedNanos;
+        if (beforeMove.step != null) {
+          defer(beforeMove.step);
         }
       }
+    }
+
+    final void defer(Runnable expensive) {
+      step = expensive;
+      dueStep = deferredSteps + deferred.size();
+      deferred.add(this);
+    }
+
+    private void runStep() {
+      Runnable due = Objects.requireNonNull(step);
+      delayNanos = delayNanos();
+      step = null;
+      deferred.remove(this);
+      run(due);
+    }
+
+    final long delayNanos() {
+      return step == null ? delayNanos : clock.nanoTime() - arrivedNanos;
+    }
+
+    /** Returns whether the last turn has left an event of this socket waiting. */
+    final boolean isWaiting() {
+      return lane != null && reportedTurn == turn;
     }
 
     /** Handles the event that was reported last. */
     abstract void handleEvent();
 
-    /** Runs a deferred step; false if the socket has closed. */
-    abstract boolean run(Runnable work);
+    /** Runs a deferred step, unless the socket has closed. */
+    abstract void run(Runnable due);
+
+    /** Queues a task on the event loop. */
+    abstract void submit(Runnable task);
 
     /** Reports an event of this turn's poll. */
     final void ready(boolean hangUp) {
@@ -347,93 +329,46 @@ final class LoopScheduler {
         nowNanos = clock.nanoTime();
       }
       reportedTurn = turn;
-      readyNanos = waits ? readyNanos : nowNanos;
-      waits = true;
       if (events == 0) {
-        delayNanos = nowNanos - readyNanos;
+        arrivedNanos = lane == null ? nowNanos : arrivedNanos;
+        delayNanos = nowNanos - arrivedNanos;
       }
-      lane = lane == null ? laneFor(hangUp) : lane;
-      if (lane != null) {
-        lane.offer(this);
-      } else if (!inputAhead) {
-        activeNanos += serve();
+      Lane own = lane == null ? join(hangUp) : lane;
+      if (own == null) {
+        serve();
+      } else if (own.admits(round)) {
+        lane = null;
+        long beganNanos = clock.nanoTime();
+        serve();
+        own.spentNanos += clock.nanoTime() - beganNanos;
       }
     }
 
-    /** Returns null for an active connection. */
-    private @Nullable Lane laneFor(boolean hangUp) {
+    /** Enters the lane for an event, and returns it; null if the event need not wait. */
+    private @Nullable Lane join(boolean hangUp) {
       boolean isNew = events < NEW_EVENTS && nowNanos - openedNanos < NEW_NANOS + delayNanos;
-      if (listens || (isNew && events == 0) || deferral != null || hangUp) {
-        return listener.arriving;
+      if (listens || (isNew && events == 0) || step != null || hangUp) {
+        lane = arriving;
+      } else if (isNew) {
+        lane = joining;
+      } else if (nowNanos - servedNanos >= QUIET_NANOS) {
+        lane = quiet;
+      } else {
+        return null;
       }
-      return isNew ? listener.joining : nowNanos - servedNanos >= QUIET_NANOS ? quiet : null;
+      round = lane.nextRound();
+      return lane;
     }
 
-    private double costPerWait() {
-      return (costNanos + 1.0) / (nowNanos - readyNanos + SLICE_NANOS);
-    }
-
-    private long serve() {
-      long beganNanos = clock.nanoTime();
-      long bytesBefore = readBytes;
-      waits = false;
-      lane = null;
+    private void serve() {
       servedNanos = nowNanos;
       events = Math.min(events + 1, NEW_EVENTS);
       handleEvent();
-      // So much input is no handshake, and must wait for its deliveries like any other.
-      events = readBytes - bytesBefore >= BYTES_PER_PASS ? NEW_EVENTS : events;
-      return measure(beganNanos);
     }
 
-    private long measure(long beganNanos) {
-      long nanos = clock.nanoTime() - beganNanos;
-      costNanos += (nanos - costNanos) / 4;
-      return nanos;
-    }
-
-    /** Defers a step. It replaces one that still waits. */
-    final void defer(Step step, Runnable work) {
-      leave();
-      enqueue(new Deferral(step, work, clock.nanoTime()));
-    }
-
-    private void enqueue(Deferral next) {
-      Lane own = laneOf(next);
-      deferral = next;
-      dueStep = own.stepsRun + own.deferred.size();
-      own.deferred.add(this);
-    }
-
-    private Lane laneOf(Deferral some) {
-      return some.step() == Step.HELLO ? listener.hellos : listener.resumes;
-    }
-
-    private long runStep() {
-      long beganNanos = clock.nanoTime();
-      Deferral due = Objects.requireNonNull(deferral);
-      delayNanos = delayNanos();
-      leave();
-      deferral = null;
-      laneOf(due).stepsRun += run(due.work()) ? 1 : 0;
-      return measure(beganNanos);
-    }
-
-    /** Returns how long its first input and its steps have waited so far. */
-    final long delayNanos() {
-      return delayNanos + (deferral == null ? 0 : clock.nanoTime() - deferral.sinceNanos());
-    }
-
-    /** Returns whether the last turn has left an event of this socket waiting. */
-    final boolean isWaiting() {
-      return waits && reportedTurn == turn;
-    }
-
-    /** Gives up its step's place, because the socket has closed or moves to another loop. */
+    /** Called when the socket has closed, or moves to another loop. */
     final void leave() {
-      if (deferral != null) {
-        laneOf(deferral).deferred.remove(this);
-      }
+      deferred.remove(this);
     }
   }
 }

@@ -27,10 +27,6 @@ final class FrameConnection extends StreamConnection {
   private @Nullable FrameSession session;
 
   /** Any number of publishes may be unanswered, as long as they do not hold too many bytes. */
-  private @Nullable Resume resume;
-
-  private record Resume(long correlationId, Runnable subscribe) {}
-
   FrameConnection(GatewayServices services) {
     super(services, "native", Integer.MAX_VALUE);
   }
@@ -59,9 +55,6 @@ final class FrameConnection extends StreamConnection {
   }
 
   private boolean frame(int type, long correlationId, ByteBuf payload) {
-    if (type != FrameDescriptor.PING) {
-      runResume();
-    }
     try {
       if (type == FrameDescriptor.HELLO) {
         hello(correlationId, payload);
@@ -85,31 +78,6 @@ final class FrameConnection extends StreamConnection {
       Nacks.write(outbound(), correlationId, e);
     }
     return mayTake();
-  }
-
-  /**
-   * Subscribes from a bookmark when the event loop has time for it. Meanwhile, PING is answered, so
-   * that a client in a crowd does not give up. Any other frame ends the wait, to keep the order.
-   */
-  void deferResume(long correlationId, Runnable subscribe) {
-    resume = new Resume(correlationId, subscribe);
-    executor()
-        .deferResume(() -> {
-          runResume();
-          mailRead();
-        });
-  }
-
-  private void runResume() {
-    Resume due = resume;
-    if (due != null && !isClosing()) {
-      resume = null;
-      try {
-        due.subscribe().run();
-      } catch (BlipException e) {
-        Nacks.write(outbound(), due.correlationId(), e);
-      }
-    }
   }
 
   private void refuse(long correlationId, int code, String text) {

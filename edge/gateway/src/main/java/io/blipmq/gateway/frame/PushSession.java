@@ -11,6 +11,7 @@ import io.blipmq.gateway.connection.FeedScheduler;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.OutboundBuffer;
+import io.blipmq.gateway.connection.StreamConnection;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ClientFrameDecoder;
 import io.blipmq.wire.FrameDescriptor;
@@ -32,7 +33,7 @@ final class PushSession implements FrameSession {
   private static final long ADVANCE_SECONDS = 10;
 
   private final GatewayServices services;
-  private final FrameConnection connection;
+  private final StreamConnection connection;
   private final OutboundBuffer outbound;
   private final Mailbox mailbox;
   private final PublishRequests publishes;
@@ -54,7 +55,7 @@ final class PushSession implements FrameSession {
         }
       };
 
-  PushSession(FrameConnection connection) {
+  PushSession(StreamConnection connection) {
     this.connection = connection;
     this.services = connection.services();
     this.outbound = connection.outbound();
@@ -89,8 +90,6 @@ final class PushSession implements FrameSession {
         recorded(correlationId, subscription, missing);
       }
       case ClientFrame.Progress f -> progress(correlationId, f);
-      case ClientFrame.Subscribe f when !f.bookmark().orElse("").isEmpty() ->
-          connection.deferResume(correlationId, () -> subscribe(correlationId, f));
       case ClientFrame.Subscribe f -> subscribe(correlationId, f);
       case ClientFrame.Unsubscribe f -> unsubscribe(correlationId, f.subscription());
       case ClientFrame.Seek f -> {

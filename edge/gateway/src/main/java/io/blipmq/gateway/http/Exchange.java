@@ -140,13 +140,13 @@ public final class Exchange {
   }
 
   /**
-   * Continues with a resume when the event loop has time for it, unless the peer has gone. So cheap
-   * requests pass a crowd of them.
+   * Continues with expensive work on the event loop, unless the peer has gone. In a crowd of new
+   * connections, those with cheap requests go first.
    */
-  public void deferResume(Endpoint rest) {
+  public void deferInCrowd(Endpoint rest) {
     connection
         .executor()
-        .deferResume(() -> {
+        .deferInCrowd(() -> {
           if (!over) {
             HttpConnection.handle(rest, this);
           }

@@ -29,7 +29,7 @@ final class EventLoopsTest {
       var chosen = new CompletableFuture<EventLoop>();
       Runnable step = () -> chosen.complete(loops.next());
 
-      first.execute(() -> crowd.forEach(channel -> ChannelExecutor.of(channel).deferHello(step)));
+      first.execute(() -> crowd.forEach(channel -> ChannelExecutor.of(channel).defer(step)));
 
       assertThat(chosen.get().equals(first)).isEqualTo(stays);
     } finally {

@@ -59,7 +59,7 @@ abstract class FairIoFixture {
         new ManualIoEventLoop(
             null,
             Thread.currentThread(),
-            own -> handler = new FairIoHandler(handlers.newHandler(own), own, clock),
+            own -> handler = new FairIoHandler(handlers.newHandler(own), clock),
             clock);
     ChannelFuture bound =
         new ServerBootstrap()
@@ -87,7 +87,7 @@ abstract class FairIoFixture {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
       served.add(ctx.channel());
-      clock.advance(LoopScheduler.ADMISSION_PRICE * LoopScheduler.SLICE_NANOS, NANOSECONDS);
+      clock.advance(2 * LoopScheduler.SLICE_NANOS, NANOSECONDS);
     }
   }
 

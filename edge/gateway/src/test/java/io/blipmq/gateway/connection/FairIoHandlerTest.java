@@ -40,17 +40,29 @@ final class FairIoHandlerTest extends FairIoFixture {
 
   @ParameterizedTest
   @MethodSource("transports")
-  void waitingConnectionsGetAsMuchTimeAsLongTasksHad(String transport) throws IOException {
+  void newConnectionsGetAsMuchTimeAsLongTasksHad(String transport) throws IOException {
     listen(transport);
-    send(begunCrowd());
-    turn();
+    send(crowd());
     assertThat(turn()).hasSize(1);
 
-    assertThat(handler.scheduler.admitsTask(1)).isTrue();
+    assertThat(handler.scheduler.admitsTask()).isTrue();
     clock.advance(LoopScheduler.TASKS_NANOS, NANOSECONDS);
-    assertThat(handler.scheduler.admitsTask(1)).isFalse();
+    assertThat(handler.scheduler.admitsTask()).isFalse();
 
-    assertThat(turn()).hasSize(3);
+    assertThat(turn()).hasSize(7);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void onlyConnectionsThatHaveWaitedDeferInACrowd(String transport) throws IOException {
+    listen(transport);
+    for (Channel channel : channels(begunCrowd())) {
+      ChannelExecutor.of(channel).deferInCrowd(() -> steps++);
+    }
+    assertThat(steps).isOne();
+
+    turn();
+    assertThat(steps).isEqualTo(CROWD);
   }
 
   @ParameterizedTest
@@ -161,7 +173,7 @@ final class FairIoHandlerTest extends FairIoFixture {
     List<Channel> order = turns(16);
 
     assertThat(order).filteredOn(channels(begun)::contains).hasSize(16);
-    assertThat(order).filteredOn(channels(arrivals)::contains).hasSize(4);
+    assertThat(order).filteredOn(channels(arrivals)::contains).hasSize(2);
   }
 
   @ParameterizedTest
@@ -291,7 +303,7 @@ final class FairIoHandlerTest extends FairIoFixture {
 
     send(begun);
 
-    assertThat(turns(16)).hasSize(20).filteredOn(channels(deferred)::contains).hasSize(4);
+    assertThat(turns(16)).hasSize(18).filteredOn(channels(deferred)::contains).hasSize(2);
   }
 
   @ParameterizedTest
@@ -330,7 +342,7 @@ final class FairIoHandlerTest extends FairIoFixture {
   private void defer(List<Client> crowd) {
     for (Channel channel : channels(crowd)) {
       ChannelExecutor.of(channel)
-          .deferHello(() -> {
+          .defer(() -> {
             steps++;
             channel.pipeline().fireChannelReadComplete();
           });
@@ -358,6 +370,18 @@ final class FairIoHandlerTest extends FairIoFixture {
     clock.advanceMillis(1_000);
     turn();
     assertThat(waiting).noneMatch(Channel::isOpen);
+  }
+
+  @ParameterizedTest
+  @MethodSource("transports")
+  void aLongRoundGetsLongerSlices(String transport) throws IOException {
+    listen(transport);
+    send(crowd());
+    assertThat(turn()).hasSize(1);
+
+    clock.advance(Duration.ofSeconds(3).toNanos(), NANOSECONDS);
+
+    assertThat(turn()).hasSize(4);
   }
 
   @ParameterizedTest
@@ -421,8 +445,7 @@ final class FairIoHandlerTest extends FairIoFixture {
 
   @ParameterizedTest
   @MethodSource("transports")
-  void deferredStepsGetOneSliceInEachTurnBesideALongQueueOfTasks(String transport)
-      throws IOException {
+  void deferredStepsGetOneSliceBehindALongQueueOfTasks(String transport) throws IOException {
     listen(transport);
     deferredCrowd();
     for (int i = 0; i < 1_000; i++) {
@@ -431,35 +454,9 @@ final class FairIoHandlerTest extends FairIoFixture {
     for (int i = 0; i < 10; i++) {
       loop.runNow(1);
     }
-    assertThat(steps).isEqualTo(10);
+    assertThat(steps).isZero();
 
     turn();
-    assertThat(steps).isEqualTo(11);
-  }
-
-  @ParameterizedTest
-  @MethodSource("transports")
-  void aStepThatFailsHarmsOnlyItsConnection(String transport) throws IOException {
-    listen(transport);
-    Channel failing = connect().channel();
-    List<Throwable> caught = new ArrayList<>();
-    failing
-        .pipeline()
-        .addLast(
-            new ChannelInboundHandlerAdapter() {
-              @Override
-              public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-                caught.add(cause);
-              }
-            });
-    var failure = new IllegalStateException();
-    ChannelExecutor.of(failing)
-        .deferHello(() -> {
-          throw failure;
-        });
-
-    turn();
-
-    assertThat(caught).containsExactly(failure);
+    assertThat(steps).isOne();
   }
 }

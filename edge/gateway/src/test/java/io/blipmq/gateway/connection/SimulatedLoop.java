@@ -39,13 +39,15 @@ final class SimulatedLoop {
 
   /** Polls in a random order, and then runs tasks. */
   void turn() {
+    int earlierTasks = tasks.size();
     scheduler.beginTurn();
     spend(100 * MICROS);
     List<Peer> ready = new ArrayList<>(peers.stream().filter(Peer::hasInput).toList());
     Collections.shuffle(ready, random);
     ready.forEach(peer -> peer.ready(false));
     scheduler.endPoll();
-    while (scheduler.admitsTask(tasks.size())) {
+    scheduler.countTasks(earlierTasks, tasks.size());
+    while (!tasks.isEmpty() && scheduler.admitsTask()) {
       tasks.remove().run();
     }
   }
@@ -63,16 +65,6 @@ final class SimulatedLoop {
     runUntil(() -> now() >= end);
   }
 
-  /** Queues tasks that post themselves again for ever, like subscribers that are far behind. */
-  void catchUp(int count, long costNanos) {
-    for (int i = 0; i < count; i++) {
-      tasks.add(() -> {
-        spend(costNanos);
-        catchUp(1, costNanos);
-      });
-    }
-  }
-
   /** Returns a client that has sent enough requests to count as established. */
   Peer established(long costNanos) {
     Peer peer = new Peer(costNanos);
@@ -88,7 +80,6 @@ final class SimulatedLoop {
   /** A client with at most one request, which takes the loop a fixed time. */
   final class Peer extends LoopScheduler.Source {
     long costNanos;
-    int requestBytes = 2;
     long longestNanos;
     long usedNanos;
     Runnable answered = () -> {};
@@ -97,11 +88,7 @@ final class SimulatedLoop {
     private long sentNanos = Long.MAX_VALUE;
 
     Peer(long costNanos) {
-      this("main", costNanos);
-    }
-
-    Peer(String listener, long costNanos) {
-      scheduler.super(listener, false, null);
+      scheduler.super(false, null);
       this.costNanos = costNanos;
       peers.add(this);
     }
@@ -133,16 +120,19 @@ final class SimulatedLoop {
       assertThat(hasInput()).isTrue();
       longestNanos = Math.max(longestNanos, now() - sentNanos);
       sentNanos = Long.MAX_VALUE;
-      scheduler.countRead(requestBytes);
       spend(costNanos);
       usedNanos += costNanos;
       answered.run();
     }
 
     @Override
-    boolean run(Runnable work) {
-      work.run();
-      return true;
+    void run(Runnable due) {
+      due.run();
+    }
+
+    @Override
+    void submit(Runnable task) {
+      tasks.add(task);
     }
   }
 }

@@ -79,7 +79,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     var stream = new EventStream(exchange, request, cache, heartbeat.toMillis());
     if (request.bookmark().isPresent()) {
       // A resume visits each topic.
-      exchange.deferResume(ignored -> stream.run());
+      exchange.deferInCrowd(ignored -> stream.run());
     } else {
       stream.run();
     }
