@@ -40,11 +40,11 @@
     <module>engine/simulation</module>
     <module>engine/cluster</module>
     <module>engine/ratis</module>
-    <module>edge/wire</module>
-    <module>edge/gateway</module>
-    <module>edge/connectors</module>
-    <module>edge/console</module>
-    <module>edge/server</module>
+    <module>daemon/wire</module>
+    <module>daemon/gateway</module>
+    <module>daemon/connectors</module>
+    <module>daemon/console</module>
+    <module>daemon/server</module>
     <module>clients/client</module>
     <module>clients/bench</module>
     <module>clients/codecs</module>

@@ -73,7 +73,7 @@
     <plugins>
       <!--
         The distribution is target/blipmq: blipmq.jar, in lib what it names in its manifest, and in cluster what
-        only a node of a cluster loads (ClusterLibraries in edge/server).
+        only a node of a cluster loads (ClusterLibraries in daemon/server).
       -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>

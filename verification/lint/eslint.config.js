@@ -2,7 +2,7 @@
 import js from '@eslint/js';
 import globals from 'globals';
 
-const pages = ['edge/console/**'];
+const pages = ['daemon/console/**'];
 
 export default [
   js.configs.recommended,

@@ -28,7 +28,7 @@ AREA_OF = {
 }
 MODULES = [
     *sorted(ROOT.glob("engine/*")),
-    *(ROOT / name for name in ["edge/gateway", "edge/connectors", "edge/server", "clients/client", "clients/cli"]),
+    *(ROOT / name for name in ["daemon/gateway", "daemon/connectors", "daemon/server", "clients/client", "clients/cli"]),
 ]
 QUICK_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=128m"]
 GOAL = 0.9

@@ -67,7 +67,9 @@ final class LogEvents {
 
   private static List<String> sources(Path tree) throws IOException {
     List<String> all = new ArrayList<>();
-    for (String folder : List.of("engine", "edge", "clients")) {
+    // Releases up to 1.5.0 keep the daemon in the folder "edge".
+    String daemon = Files.isDirectory(tree.resolve("daemon")) ? "daemon" : "edge";
+    for (String folder : List.of("engine", daemon, "clients")) {
       all.addAll(read(tree.resolve(folder), "[^/]+/src/main/java/.*\\.java"));
     }
     return all;

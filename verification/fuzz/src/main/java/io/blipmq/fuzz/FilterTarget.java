@@ -26,7 +26,7 @@ final class FilterTarget implements Target {
             repository.literals(
                 "engine/core/src/test/java/io/blipmq/core/delivery/GroupFilterTest.java",
                 "engine/core/src/test/java/io/blipmq/core/PublishAndSubscribeTest.java",
-                "edge/gateway/src/test/java/io/blipmq/gateway/mqtt/EngineFiltersTest.java"));
+                "daemon/gateway/src/test/java/io/blipmq/gateway/mqtt/EngineFiltersTest.java"));
     seeds.add("key != 'it''s' && header.kind ^= 'order.'".getBytes(UTF_8));
     return seeds;
   }

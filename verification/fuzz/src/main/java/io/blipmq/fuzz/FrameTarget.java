@@ -45,7 +45,7 @@ final class FrameTarget implements Target {
   public List<byte[]> seeds(Seeds repository) throws IOException {
     List<byte[]> seeds =
         new ArrayList<>(
-            repository.hexLines("edge/wire/src/test/resources/io/blipmq/wire/corpus.txt"));
+            repository.hexLines("daemon/wire/src/test/resources/io/blipmq/wire/corpus.txt"));
     ByteBuf stream = Unpooled.buffer();
     for (byte[] frame : seeds) {
       stream.writeInt(frame.length + Long.BYTES).writeByte(frame[0]).writeLong(1);

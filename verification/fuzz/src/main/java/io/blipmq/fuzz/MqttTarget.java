@@ -27,7 +27,7 @@ final class MqttTarget implements Target {
   @Override
   public List<byte[]> seeds(Seeds repository) throws IOException {
     return repository.hexLines(
-        "edge/gateway/src/test/resources/io/blipmq/gateway/mqtt/packet/corpus.txt");
+        "daemon/gateway/src/test/resources/io/blipmq/gateway/mqtt/packet/corpus.txt");
   }
 
   @Override

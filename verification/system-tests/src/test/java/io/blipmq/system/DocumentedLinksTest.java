@@ -25,9 +25,9 @@ final class DocumentedLinksTest {
           "CONTRIBUTING.md",
           "pom.xml",
           "clients",
+          "daemon",
           "distribution",
           "docs",
-          "edge",
           "engine",
           "examples",
           "verification");

@@ -33,7 +33,7 @@ final class LauncherSystemTest {
       Files.copy(Path.of("../..").resolve(file), folder.resolve(file));
     }
     file("pom.xml", "");
-    for (String module : List.of("engine/core", "edge/server", "clients/cli")) {
+    for (String module : List.of("engine/core", "daemon/server", "clients/cli")) {
       file(module + "/pom.xml", "");
       file(module + "/src/main/Some.java", "");
     }
