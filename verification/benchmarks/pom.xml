@@ -13,7 +13,7 @@
 
   <artifactId>blipmq-benchmarks</artifactId>
   <name>BlipMQ benchmarks</name>
-  <description>Figures beside other products and bare programs; run by verification/scripts, no part of the product.</description>
+  <description>Figures beside other products and bare programs; run by the scripts in this folder, no part of the product.</description>
 
   <properties>
     <main.release>${java.release}</main.release>

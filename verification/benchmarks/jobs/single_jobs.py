@@ -1,4 +1,4 @@
-"""Measures single jobs in turns. verification/scripts/bench-single-jobs.sh runs it, with redis-py and BullMQ."""
+"""Measures single jobs in turns. verification/benchmarks/bench-single-jobs.sh runs it, with redis-py and BullMQ."""
 
 from __future__ import annotations
 

@@ -12,7 +12,7 @@ from itertools import cycle
 from math import ceil, floor, log10
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 from network_chart import LINE, MARGIN, STYLE, WIDTH, text
 
 HEIGHT = 380

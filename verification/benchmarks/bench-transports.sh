@@ -4,7 +4,7 @@
 # MQTT, so socat adds TLS, on the same processors. The first round warms up. bench-network.sh measures
 # WebSocket.
 #
-#   verification/scripts/bench-transports.sh [rounds [seconds]]
+#   verification/benchmarks/bench-transports.sh [rounds [seconds]]
 #
 # Requires Debian's mosquitto, nginx, openssl, socat and wrk.
 set -euo pipefail

@@ -4,11 +4,11 @@
 # Prints their sizes on disk, and a Markdown table: medians, minimums and maximums. Brokers that are not
 # installed are left out (bench-network.sh installs them).
 #
-#   verification/scripts/footprint.sh [rounds]             5 rounds unless told otherwise
+#   verification/benchmarks/footprint.sh [rounds]             5 rounds unless told otherwise
 #
 # The archive is that of distribution/target/release, or made first from what is built.
 # shellcheck source=verification/scripts/programs.sh
-source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../scripts/programs.sh"
 build benchmarks
 
 work=$(mktemp -d "${FOLDER:-${TMPDIR:-/tmp}}/footprint.XXXXXX")

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures MQTT through a follower against MQTT at the leader, in turns, on a cluster that runs.
 #
-#   verification/scripts/relay-cost.sh LEADER_HOST:PORT FOLLOWER_HOST:PORT [rounds [duration]]
+#   verification/benchmarks/relay-cost.sh LEADER_HOST:PORT FOLLOWER_HOST:PORT [rounds [duration]]
 #
 # Publisher and subscriber both use the address, so a relayed message crosses the relay twice.
 set -euo pipefail

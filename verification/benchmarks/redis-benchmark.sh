@@ -3,7 +3,7 @@
 # requests per second. The first round warms both up. It fails if a server's pops leave values
 # behind, or if a last round with numbered values loses, doubles or reorders one.
 #
-#   verification/scripts/redis-benchmark.sh [always|everysec|no] [requests] [rounds]
+#   verification/benchmarks/redis-benchmark.sh [always|everysec|no] [requests] [rounds]
 set -euo pipefail
 
 policy=${1:-everysec}

@@ -3,7 +3,7 @@
 # and the broker's processor time for each message with the console open and closed. The broker has
 # 10,000 topics, 1,000 groups and 100,000 messages a second. Requires a quiet machine.
 #
-#   verification/scripts/console-figures.sh [rounds [seconds]]      5 rounds of 8 seconds unless told otherwise
+#   verification/benchmarks/console-figures.sh [rounds [seconds]]      5 rounds of 8 seconds unless told otherwise
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 

@@ -6,8 +6,8 @@
 # code is 1 if a broker lost, duplicated or reordered a message. If other processes used more than 0.2
 # cores, measure again.
 #
-#   verification/scripts/bench-network.sh [rounds [seconds [workloads [contenders]]]]
-#   verification/scripts/bench-network.sh quick [workloads [contenders]]      to see that it works
+#   verification/benchmarks/bench-network.sh [rounds [seconds [workloads [contenders]]]]
+#   verification/benchmarks/bench-network.sh quick [workloads [contenders]]      to see that it works
 #
 #   The default is 3 rounds of 1 second and the workloads throughput,fan-out: about eight minutes.
 #   The other groups are latency and fsync. Workload.java and Contender.java in
@@ -24,7 +24,7 @@
 #   OTHER_MQTT_NAME=…     its name in the results
 #   OTHER_MQTT_PID=…      its process, if that is not the one that listens on the port
 # shellcheck source=verification/scripts/programs.sh
-source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../scripts/programs.sh"
 
 as_root() {
   if [[ $(id -u) == 0 ]]; then "$@"; else sudo "$@"; fi

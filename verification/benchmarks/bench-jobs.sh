@@ -2,7 +2,7 @@
 # Empty jobs a second, in turns: the Python package against RQ, the Node.js package against BullMQ, and
 # Celery on BlipMQ against Celery on Valkey. Valkey writes its append-only file. The first round warms up.
 #
-#   verification/scripts/bench-jobs.sh [rounds]
+#   verification/benchmarks/bench-jobs.sh [rounds]
 #
 # Requires valkey-server, npm, and micromamba for the Python peers.
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)

@@ -3,7 +3,7 @@
 # write, sync and read: publishes a second and how long confirmations take, recovery, bytes on disk,
 # heap for a backlog. Prints Markdown tables at the end. Needs a quiet machine, and about 20 GB.
 #
-#   verification/scripts/journal-figures.sh [rounds [seconds [messages to recover [most backlog]]]]
+#   verification/benchmarks/journal-figures.sh [rounds [seconds [messages to recover [most backlog]]]]
 #
 #   5 rounds of 5 seconds each, 10000000 messages, 20000000 messages unless told otherwise; to see
 #   that it works: journal-figures.sh 1 0.3 100000 1000000. FOLDER=… for another disk than /tmp's.
@@ -13,7 +13,7 @@
 # records, and so shows the limit. Recovery starts a whole broker, beside a program that only reads the
 # same files, from the disk and from the page cache. The heap is measured after full collections.
 # shellcheck source=verification/scripts/programs.sh
-source "$(dirname "${BASH_SOURCE[0]}")/programs.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/../scripts/programs.sh"
 
 # What Chronicle Queue needs on a current JDK, and no calls home.
 opens=''

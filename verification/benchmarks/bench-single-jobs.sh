@@ -2,8 +2,8 @@
 # One job at a time, in turns: the Node.js package against BullMQ on Valkey, and the Python package against a
 # bare redis-py pair. Prints the milliseconds to the enqueue's return, to the handler and to the result.
 #
-#   verification/scripts/bench-single-jobs.sh [--other CHECKOUT] [--rounds N] [--languages node python]
-#   verification/scripts/bench-single-jobs.sh --rate SECONDS [--address HOST:PORT,...]    jobs a second
+#   verification/benchmarks/bench-single-jobs.sh [--other CHECKOUT] [--rounds N] [--languages node python]
+#   verification/benchmarks/bench-single-jobs.sh --rate SECONDS [--address HOST:PORT,...]    jobs a second
 #
 # Requires valkey-server, npm, and redis-py-python from verification/scripts/clients.sh.
 set -euo pipefail

@@ -2,7 +2,7 @@
 # Celery on BlipMQ, Valkey and RabbitMQ in turns: tasks sent and run per second, and the time from
 # delay() to get(). Valkey writes its append-only file, and RabbitMQ confirms. The first round warms up.
 #
-#   verification/scripts/bench-celery.sh [rounds [tasks]]
+#   verification/benchmarks/bench-celery.sh [rounds [tasks]]
 #
 # Requires valkey-server, and micromamba for Celery and RabbitMQ.
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
