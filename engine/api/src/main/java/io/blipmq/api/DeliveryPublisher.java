@@ -1,6 +1,7 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.LibraryThreads;
+import io.blipmq.api.internal.UncaughtExceptions;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;

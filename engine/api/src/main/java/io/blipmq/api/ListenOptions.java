@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.UncaughtExceptions;
 import java.util.function.BiConsumer;
 
 /**

@@ -4,6 +4,7 @@ import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.RefusedWaits;
+import io.blipmq.api.internal.UncaughtExceptions;
 import io.blipmq.api.internal.Warnings;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;

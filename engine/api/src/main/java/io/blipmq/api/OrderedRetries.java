@@ -1,6 +1,7 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.LeftUnsettledException;
+import io.blipmq.api.internal.UncaughtExceptions;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
 import java.util.List;

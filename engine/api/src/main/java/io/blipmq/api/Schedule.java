@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.CronExpression;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -72,11 +73,19 @@ public final class Schedule {
   public static Schedule of(String name, String cron, String topic, Message message) {
     return new Schedule(
         checkName(name),
-        CronExpression.parse(cron),
+        parseCron(cron),
         TopicName.check(topic),
         checkMessage(message),
         UTC,
         DEFAULT_CATCH_UP);
+  }
+
+  private static CronExpression parseCron(String cron) {
+    try {
+      return CronExpression.parse(cron);
+    } catch (IllegalArgumentException e) {
+      throw new BlipException.InvalidRequest(String.valueOf(e.getMessage()));
+    }
   }
 
   private static String checkName(String name) {

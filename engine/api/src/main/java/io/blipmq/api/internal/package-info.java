@@ -8,8 +8,8 @@
  *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
  *   brokers    Providers, BrokerFeatures, BrokerTables, FilterConflicts, RetainedSource
  *   bridges    BridgeHost, BridgeClient, Patterns
- *   jobs       IdMarks
- *   consumers  WorkTracker ──▶ CancelSignals
+ *   jobs       IdMarks; CronExpression ──▶ CronDays ──▶ CronField
+ *   consumers  WorkTracker ──▶ CancelSignals; UncaughtExceptions
  *   threads    LibraryThreads ──▶ Relay; GuardedBy, NonBlocking, WaitCheck
  * </pre>
  *

@@ -1,13 +1,13 @@
-package io.blipmq.api;
+package io.blipmq.api.internal;
 
 import java.util.Objects;
 
 /** Reports exceptions from application callbacks that have no caller to catch them. */
-final class UncaughtExceptions {
+public final class UncaughtExceptions {
   private UncaughtExceptions() {}
 
   /** Passes an exception to the thread's uncaught-exception handler, without ending the thread. */
-  static void report(Throwable thrown) {
+  public static void report(Throwable thrown) {
     Thread thread = Thread.currentThread();
     try {
       thread.getUncaughtExceptionHandler().uncaughtException(thread, thrown);
@@ -17,7 +17,7 @@ final class UncaughtExceptions {
   }
 
   /** Returns the text of an exception and its cause, even if their methods throw. */
-  static String describe(Throwable thrown) {
+  public static String describe(Throwable thrown) {
     try {
       Throwable cause = thrown.getCause();
       String text = Objects.requireNonNull(thrown.toString());

@@ -1,4 +1,4 @@
-package io.blipmq.api;
+package io.blipmq.api.internal;
 
 import java.time.LocalDate;
 import java.util.Locale;

@@ -1,4 +1,4 @@
-package io.blipmq.api;
+package io.blipmq.api.internal;
 
 import java.time.DayOfWeek;
 import java.time.Instant;
@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * Any other expression names times of day, and each is due once: a skipped time is shifted by the
  * length of the jump, and a repeated time is due at its first occurrence.
  */
-final class CronExpression {
+public final class CronExpression {
   private static final int MAX_LENGTH = 1_000;
   private static final long EVERY_HOUR = (1L << 24) - 1;
 
@@ -76,17 +76,17 @@ final class CronExpression {
     }
   }
 
-  /** Parses an expression; throws {@link BlipException.InvalidRequest} with the reason. */
-  static CronExpression parse(String expression) {
+  /** Parses an expression; throws {@link IllegalArgumentException} with the reason. */
+  public static CronExpression parse(String expression) {
     if (expression.length() > MAX_LENGTH) {
-      throw new BlipException.InvalidRequest(
+      throw new IllegalArgumentException(
           "a cron expression of " + expression.length() + " characters; use at most " + MAX_LENGTH);
     }
     String text = expression.replaceAll("[\\s\\p{Z}]+", " ").strip();
     try {
       return new CronExpression(usualSpelling(text));
     } catch (IllegalArgumentException e) {
-      throw new BlipException.InvalidRequest("cron expression \"" + text + "\": " + e.getMessage());
+      throw new IllegalArgumentException("cron expression \"" + text + "\": " + e.getMessage());
     }
   }
 
@@ -126,7 +126,7 @@ final class CronExpression {
    * Returns a warning if the expression looks as if it was written for Quartz, which numbers the
    * days of the week from 1 for Sunday.
    */
-  Optional<String> warning() {
+  public Optional<String> warning() {
     String[] fields = fields(text);
     Matcher number = WEEKDAY_NUMBER.matcher(fields[fields.length - 1]);
     if (!fields[fields.length - 3].equals("?") || !number.find()) {
@@ -143,12 +143,12 @@ final class CronExpression {
   }
 
   /** Returns the expression in its usual spelling. */
-  String text() {
+  public String text() {
     return text;
   }
 
   /** Returns the first due time after the given instant. */
-  Instant nextAfter(Instant after, ZoneId zone) {
+  public Instant nextAfter(Instant after, ZoneId zone) {
     ZoneRules rules = zone.getRules();
     Instant from = after.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
     while (true) {
