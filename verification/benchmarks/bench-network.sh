@@ -14,7 +14,7 @@
 #   verification/benchmarks/src/main/java/io/blipmq/benchmarks/network list the single names.
 #   For example: bench-network.sh 5 3 QOS0_1_TO_100,IDLE_CONNECTIONS BLIPMQ_MQTT,NATS
 #
-#   RESULTS=FILE          where to write the medians as tab-separated values, for network_chart.py;
+#   RESULTS=FILE          where to write the medians as tab-separated values;
 #                         by default verification/benchmarks/target/network.tsv
 #   FRESH=1               starts a broker for each run, and reports its peak memory
 #   FOLDER=…              another disk than /tmp's, for journals and append-only files

@@ -81,8 +81,8 @@ class Fleet:
         self.names = [text(topic(device)) for device in range(devices)]
         # Before the sockets, because select() accepts only small descriptors.
         self.poll = stack.enter_context(select.epoll())
-        self.publishers = [connect(stack, port, f"publisher {n}", mqtt5=traced) for n in range(connections)]
-        subscribers = [connect(stack, port, f"subscriber {n}") for n in range(connections)]
+        self.publishers = [connect(stack, port, f"publisher-{n}", mqtt5=traced) for n in range(connections)]
+        subscribers = [connect(stack, port, f"subscriber-{n}") for n in range(connections)]
         for device in range(devices):
             subscribe(subscribers[device // self.share], topic(device))
         self.subscribers = {subscriber.fileno(): subscriber for subscriber in subscribers}
@@ -95,11 +95,12 @@ class Fleet:
         self.sent = self.received = 0
         self.expected = [0] * devices
         self.delays = [0] * (MAX_DELAY_STEPS + 1)
-        self.began = 0.0
+        self.began = self.warm = 0.0
 
-    def run(self, seconds: int, each_second: Callable[[int], None]) -> None:
+    def run(self, seconds: int, each_second: Callable[[int], None], warm_up: int = WARM_UP_SECONDS) -> None:
         total, second = seconds * READINGS_A_SECOND * self.devices, 0
         self.began = heard = time.monotonic()
+        self.warm = self.began + warm_up
         while self.received < total and (now := time.monotonic()) < heard + DRAIN_SECONDS:
             wait = self.due(self.sent) - now if self.sent < total else 0.1
             if wait <= 0:
@@ -134,7 +135,7 @@ class Fleet:
         data = self.subscribers[descriptor].recv(1 << 16)
         check(data, "the broker has closed a connection")
         data, at, now = self.unread[descriptor] + data, 0, time.monotonic()
-        warm = now > self.began + WARM_UP_SECONDS
+        warm = now > self.warm
         while at + 3 <= len(data) and (end := at + 3 + (data[at + 1] & 0x7F | data[at + 2] << 7)) <= len(data):
             device, payload = int(data[at + PAYLOAD_START - 6 : at + PAYLOAD_START]), data[at + PAYLOAD_START : end]
             number = self.expected[device]

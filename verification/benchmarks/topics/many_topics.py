@@ -153,7 +153,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--seconds", type=float, default=1, help="the length of each turn")
     parser.add_argument("--warm-up", type=float, default=15, help="seconds for BlipMQ in each row")
     parser.add_argument("--steady-seconds", type=int, default=120, help="seconds for each broker in the row steady")
-    parser.add_argument("--results", type=Path, default=SPREAD.with_name("topics.tsv"), help="for topics_chart.py")
+    parser.add_argument("--results", type=Path, default=SPREAD.with_name("topics.tsv"), help="a file of the medians")
     options = parser.parse_args()
     if unknown := [row for row in options.rows if row not in ROWS]:
         parser.error(f"unknown row {unknown[0]}; use {' '.join(ROWS)}")
@@ -164,10 +164,14 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def main() -> None:
-    options = parse_options()
+def compile_spread() -> None:
     SPREAD.parent.mkdir(exist_ok=True)
     subprocess.run(["cc", "-O2", "-Wall", "-Wextra", "-o", SPREAD, HERE / "spread.c"], check=True)
+
+
+def main() -> None:
+    options = parse_options()
+    compile_spread()
     print("| Row | Broker | Deliveries a second, or delay | Range | BlipMQ ÷ this | Processor µs each | Peak MiB |")
     print("|---|---|--:|--:|--:|--:|--:|")
     failed = False

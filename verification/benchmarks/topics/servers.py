@@ -1,4 +1,4 @@
-"""Starts the brokers of many_topics.py on the loopback. Requires Linux."""
+"""Starts the brokers of many_topics.py and figures.py on the loopback. Requires Linux."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ PEERS = {
         "mqtt",
         ["flashmq", "-c"],
         "allow_anonymous true\nthread_count 1\nmax_qos_msg_pending_per_client 65535\n"
-        "max_qos_bytes_pending_per_client 100000000\n"
+        "max_qos_bytes_pending_per_client 100000000\nclient_max_write_buffer_size 67108864\n"
         "listen {{\nprotocol mqtt\ninet_protocol ip4\ninet4_bind_address {host}\nport {port}\ntcp_nodelay true\n}}\n",
     ),
     "nats": Peer("NATS", "nats", ["nats-server", "-c"], "listen: {host}:{port}\nping_interval: 1h\n"),
@@ -80,7 +80,7 @@ class Server:
         while not self.listens():
             starting = self.process.poll() is None and time.monotonic() < deadline
             check(starting, f"{source.title} did not start: {peer.log.read_text()[-500:]}")
-            time.sleep(0.02)
+            time.sleep(0.005)
 
     def listens(self) -> bool:
         with socket.socket() as client:
@@ -100,4 +100,10 @@ class Server:
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
     def peak_mebibytes(self) -> float:
-        return int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[0]) / 1024
+        return self._mebibytes("VmHWM")
+
+    def resident_mebibytes(self) -> float:
+        return self._mebibytes("VmRSS")
+
+    def _mebibytes(self, name: str) -> float:
+        return int(re.findall(rf"{name}:\s*(\d+)", Path(f"/proc/{self.process.pid}/status").read_text())[0]) / 1024
