@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import io.blipmq.api.internal.PemFiles;
 import io.netty.buffer.ByteBuf;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -178,8 +179,11 @@ final class CertificateSelector extends X509ExtendedKeyManager {
     return misplaced ? null : usual;
   }
 
+  /** Some clients send an IP address as the name. It is no host name, so the JDK chooses. */
   private List<Candidate> named(String name) {
-    return candidates.stream().filter(one -> one.matches(name)).toList();
+    return NetUtil.isValidIpV4Address(name)
+        ? List.of()
+        : candidates.stream().filter(one -> one.matches(name)).toList();
   }
 
   private static boolean isVersion13(ExtendedSSLSession session) {

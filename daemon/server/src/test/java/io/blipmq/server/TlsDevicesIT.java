@@ -116,6 +116,17 @@ final class TlsDevicesIT {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"-tls1_2", "-tls1_3"})
+  void anIpAddressAsServerNameGetsTheUsualCertificate(String version) throws Exception {
+    openssl.issue("127.0.0.1", RSA, "");
+    openssl.issue("listed", EC, "-addext subjectAltName=DNS:listed.example,IP:127.0.0.1");
+    try (BlipServer server = start(serving("127.0.0.1", "listed"))) {
+      assertThat(openssl.connect(server.port(), version + " -servername 127.0.0.1"))
+          .isEqualTo("listed");
+    }
+  }
+
   @Test
   void aMatchOnACurveOrWithAPaddingThatTheClientLacksIsNotOffered() throws Exception {
     String signs = "-addext keyUsage=digitalSignature -CA root.pem -CAkey root.key";
