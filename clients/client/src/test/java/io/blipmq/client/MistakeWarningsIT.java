@@ -192,6 +192,19 @@ final class MistakeWarningsIT {
     assertWarnedOfNine("topic=game group=score");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void expiredMessagesAreNoBacklog(boolean inGroup) throws InterruptedException {
+    Consumer events = inGroup ? embedded.subscribe("game", "score") : embedded.subscribe("game");
+    fallBehind(embedded, events, QoS.AT_LEAST_ONCE);
+    for (int i = 0; i < 5; i++) {
+      embedded.publish("game", Message.builder("position").ttl(Duration.ofSeconds(1)).build());
+    }
+    nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+    embedded.close();
+    assertWarnedOfNine(inGroup ? "topic=game group=score" : "topic=game");
+  }
+
   @Test
   void aProgramThatEndsWhenItsLastCallSaysSoGetsNoWarning() throws InterruptedException {
     var done = new CompletableFuture<Void>();

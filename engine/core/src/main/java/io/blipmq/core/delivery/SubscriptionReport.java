@@ -55,8 +55,9 @@ public record SubscriptionReport(Subscription subscription) {
       if (subscription.durable()) {
         return subscription.cursors().stream().mapToLong(SubscriptionReport::unreadQos0).sum();
       }
-      Progress all = progressWithoutExpired();
-      return Math.max(0, all.lag() - all.inFlight() - returned);
+      Progress all = subscription.progress();
+      long waiting = all.lag() - all.inFlight() - returned;
+      return waiting <= 0 ? 0 : Math.max(0, waiting - new ExpiredMessages().count(subscription));
     });
   }
 
