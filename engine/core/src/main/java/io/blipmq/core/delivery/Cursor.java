@@ -629,7 +629,7 @@ public final class Cursor extends PartitionReader
   protected void wake() {
     subscription.lock.run(() -> {
       if (isAsleepAtEnd()) {
-        // The partition also wakes its readers when others leave.
+        // The partition may also wake its readers when others leave.
         visit(subscription::checkReady);
       } else {
         subscription.checkReady(this);
