@@ -105,14 +105,14 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
       }
       int earlierTasks = pendingTasks();
       int events = super.runIo();
-      scheduler().countTasks(earlierTasks, pendingTasks());
+      scheduler().tasks.countTasks(earlierTasks, pendingTasks());
       return events;
     }
 
     @Override
     protected @Nullable Runnable pollTask() {
       heartbeat().working();
-      return hasTasks() && scheduler().admitsTask() ? super.pollTask() : null;
+      return hasTasks() && scheduler().tasks.admitsTask() ? super.pollTask() : null;
     }
 
     @Override

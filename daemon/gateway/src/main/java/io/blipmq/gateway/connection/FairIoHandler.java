@@ -93,7 +93,10 @@ final class FairIoHandler implements IoHandler {
     private @Nullable IoEvent event;
 
     Socket(Channel channel, IoHandle handle) {
-      scheduler.super(channel instanceof ServerChannel, ChannelExecutor.of(channel).socket);
+      scheduler.super(
+          channel instanceof ServerChannel ? channel : channel.parent(),
+          channel instanceof ServerChannel,
+          ChannelExecutor.of(channel).socket);
       this.handle = handle;
       this.channel = channel;
     }

@@ -1,7 +1,11 @@
 package io.blipmq.gateway.connection;
 
 import io.netty.util.concurrent.Ticker;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
@@ -12,14 +16,15 @@ import org.jspecify.annotations.Nullable;
  * once. Netty alone serves every ready socket before it runs a task or polls again. It knows no
  * sockets, and reads only the given clock. Used on the event loop.
  *
- * <p>A connection that was recently active is always served. The others are in three lanes, and
- * each lane gets a slice of a turn:
+ * <p>A connection that was recently active is always served. The others are in lanes, and each lane
+ * gets a slice of a turn. Every {@link Listener} has the first two of its own:
  *
  * <ul>
  *   <li>{@code joining}: new connections whose handshake has begun.
  *   <li>{@code arriving}: listeners, a connection's first input, and hang-ups. While the first lane
  *       is behind, this one gets only some turns, so that begun handshakes finish in time.
- *   <li>{@code quiet}: established connections that were quiet.
+ *   <li>{@code quiet}: established connections that were quiet. While it is behind, it gets as much
+ *       time as the rest of the last turn took.
  * </ul>
  *
  * <p>An event that does not fit is ignored. Its bytes stay in the kernel, and the next poll reports
@@ -64,42 +69,19 @@ final class LoopScheduler {
    */
   private static final int END_SHARE = 16;
 
-  /**
-   * A loop returns to its sockets after this much time in tasks. Netty alone allows a second, which
-   * connections that yield by posting their next task would use up.
-   */
-  static final long TASKS_NANOS = 50_000_000;
-
-  /**
-   * Each byte that a turn has read adds this much, up to Netty's second. A burst then waits in its
-   * socket while it is delivered, instead of overflowing the subscribers' queues.
-   */
-  private static final long TASKS_NANOS_PER_BYTE = 4_000;
-
-  /**
-   * Each task that a turn's input has caused adds this much, until those tasks have run. A few
-   * bytes can wake thousands of subscribers.
-   */
-  private static final long TASKS_NANOS_PER_TASK = 1_000_000;
-
   /** The number of deferred steps at the start of the last turn. Any thread may read it. */
   volatile int backlog;
 
-  /** Whether tasks have used up their time in the last turn. New connections then get as much. */
-  private boolean afterLongTasks;
+  final TaskBudget tasks;
 
   private final Ticker clock;
-  private final Lane joining = new Lane();
-  private final Lane arriving = new Lane();
+  private final Map<@Nullable Object, Listener> listenersByKey = new HashMap<>();
+  private final List<Listener> listeners = new ArrayList<>();
   private final Lane quiet = new Lane();
 
-  /** The sockets with a deferred step, oldest first. */
-  private final SequencedSet<Source> deferred = new LinkedHashSet<>();
+  /** If the quiet lane is behind, the time that all other work took in the last turn. */
+  private long restNanos;
 
-  /** Whether the task that runs them is queued, which can last for several turns. */
-  private boolean stepsQueued;
-
-  private long deferredSteps;
   private long turn;
 
   /** Whether this turn has had an event, and when its first one was. */
@@ -107,112 +89,119 @@ final class LoopScheduler {
 
   private long nowNanos;
 
-  /** Whether this turn has asked for a task, and when it first did. */
-  private boolean inTasks;
-
-  private long tasksBeganNanos;
-  private long tasksLimitNanos = TASKS_NANOS;
-  private boolean tasksCutOff;
-
-  /** The tasks that input has caused. Those that a turn could not run count again. */
-  private int causedTasks;
-
-  /** The queue's length after this turn's input, and the number of tasks run since. */
-  private int dueTasks;
-
-  private int doneTasks;
-
   LoopScheduler(Ticker clock) {
     this.clock = clock;
+    this.tasks = new TaskBudget(clock);
   }
 
   /** Begins a turn, before the poll. */
   void beginTurn() {
+    restNanos = quiet.behind ? clock.nanoTime() - nowNanos - quiet.lastSpentNanos : 0;
     turn++;
     begun = false;
-    afterLongTasks = tasksCutOff;
-    tasksCutOff = false;
-    inTasks = false;
-    tasksLimitNanos = TASKS_NANOS;
-    if (backlog != deferred.size()) {
-      backlog = deferred.size();
+    tasks.beginTurn();
+    int steps = 0;
+    for (int i = 0; i < listeners.size(); i++) {
+      steps += listeners.get(i).queueSteps();
     }
-    if (!deferred.isEmpty() && !stepsQueued) {
-      stepsQueued = true;
-      // A task keeps the poll from blocking, and counts as the loop's load.
-      long beganNanos = clock.nanoTime();
-      deferred.getFirst().submit(() -> runDeferred(beganNanos));
+    if (backlog != steps) {
+      backlog = steps;
     }
   }
 
   /** Ends the turn's input, after the poll has reported every ready socket. */
   void endPoll() {
-    joining.endTurn();
-    arriving.endTurn();
+    for (int i = 0; i < listeners.size(); i++) {
+      listeners.get(i).joining.endTurn();
+      listeners.get(i).arriving.endTurn();
+    }
     quiet.endTurn();
   }
 
-  void countRead(int bytes) {
-    tasksLimitNanos += bytes * TASKS_NANOS_PER_BYTE;
-  }
+  /** The new clients of one listener, so that a crowd on one port does not delay another. */
+  private final class Listener {
+    private final Lane joining = new Lane();
+    private final Lane arriving = new Lane();
 
-  /** Notes the length of the queue of tasks before and after this turn's input. */
-  void countTasks(int before, int after) {
-    dueTasks = after;
-    causedTasks = Math.max(0, causedTasks - doneTasks) + after - before;
-    doneTasks = 0;
-  }
+    /** The sockets with a deferred step, oldest first. */
+    private final SequencedSet<Source> deferred = new LinkedHashSet<>();
 
-  /** Returns whether the next task may run in this turn. */
-  boolean admitsTask() {
-    long now = clock.nanoTime();
-    tasksBeganNanos = inTasks ? tasksBeganNanos : now;
-    inTasks = true;
-    long extraNanos = doneTasks < dueTasks ? causedTasks * TASKS_NANOS_PER_TASK : 0;
-    tasksCutOff = now - tasksBeganNanos >= tasksLimitNanos + extraNanos;
-    doneTasks += tasksCutOff ? 0 : 1;
-    return !tasksCutOff;
-  }
+    /** Whether the task that runs them is queued, which can last for several turns. */
+    private boolean stepsQueued;
 
-  private boolean arrivalsYield() {
-    return joining.behind && turn % ARRIVAL_SHARE != 0;
-  }
+    private long deferredSteps;
 
-  /** Runs deferred steps for a slice, which grows if other sockets have made the turn long. */
-  private void runDeferred(long turnBeganNanos) {
-    stepsQueued = false;
-    long beganNanos = clock.nanoTime();
-    long sliceNanos =
-        arrivalsYield() ? 0 : Math.max(SLICE_NANOS, (beganNanos - turnBeganNanos) / 4);
-    while (clock.nanoTime() - beganNanos < sliceNanos) {
-      Source next = nextDeferred();
-      if (next == null) {
-        return;
-      }
-      deferredSteps++;
-      next.runStep();
+    Listener() {
+      listeners.add(this);
     }
-  }
 
-  private @Nullable Source nextDeferred() {
-    boolean otherEnd = deferredSteps % END_SHARE == 0;
-    boolean newestFirst =
-        !deferred.isEmpty()
-            && deferred.getFirst().delayNanos() >= LONG_WAIT_NANOS
-            && (deferredSteps < deferred.getFirst().dueStep ? !otherEnd : otherEnd);
-    for (Source socket : newestFirst ? deferred.reversed() : deferred) {
-      // A step runs only after a poll without news of its socket, because that may be a hang-up.
-      if (socket.reportedTurn != turn) {
-        return socket;
+    /** Queues the task that runs deferred steps, and returns their number. */
+    int queueSteps() {
+      if (!deferred.isEmpty() && !stepsQueued) {
+        stepsQueued = true;
+        // A task keeps the poll from blocking, and counts as the loop's load.
+        long beganNanos = clock.nanoTime();
+        deferred.getFirst().submit(() -> runDeferred(beganNanos));
+      }
+      return deferred.size();
+    }
+
+    /** Returns a lane's slice of this turn for the listener's clients. */
+    long sliceNanos(Lane lane) {
+      if (lane == quiet) {
+        return Math.max(restNanos, SLICE_NANOS + quiet.ageNanos() / GROWTH_DIVISOR);
+      }
+      if (lane == arriving && arrivalsYield()) {
+        return 0;
+      }
+      // Begun handshakes never get a smaller slice than arrivals.
+      long ageNanos = Math.max(lane.ageNanos(), arriving.ageNanos());
+      // After long tasks, new connections get as much time.
+      long nanos = tasks.hasLeftOver() ? TaskBudget.TURN_NANOS : SLICE_NANOS;
+      return nanos + ageNanos / GROWTH_DIVISOR;
+    }
+
+    private boolean arrivalsYield() {
+      return joining.behind && turn % ARRIVAL_SHARE != 0;
+    }
+
+    /** Runs deferred steps for a slice, which grows if other sockets have made the turn long. */
+    private void runDeferred(long turnBeganNanos) {
+      stepsQueued = false;
+      long beganNanos = clock.nanoTime();
+      long sliceNanos =
+          arrivalsYield() ? 0 : Math.max(SLICE_NANOS, (beganNanos - turnBeganNanos) / 4);
+      while (clock.nanoTime() - beganNanos < sliceNanos) {
+        Source next = nextDeferred();
+        if (next == null) {
+          return;
+        }
+        deferredSteps++;
+        next.runStep();
       }
     }
-    return null;
+
+    private @Nullable Source nextDeferred() {
+      boolean otherEnd = deferredSteps % END_SHARE == 0;
+      boolean newestFirst =
+          !deferred.isEmpty()
+              && deferred.getFirst().delayNanos() >= LONG_WAIT_NANOS
+              && (deferredSteps < deferred.getFirst().dueStep ? !otherEnd : otherEnd);
+      for (Source socket : newestFirst ? deferred.reversed() : deferred) {
+        // A step runs only after a poll without news of its socket, because that may be a hang-up.
+        if (socket.reportedTurn != turn) {
+          return socket;
+        }
+      }
+      return null;
+    }
   }
 
   private final class Lane {
     private long round;
     private long roundBeganNanos;
     private long spentNanos;
+    private long lastSpentNanos;
 
     /** Whether the round began in an earlier turn. */
     private boolean behind;
@@ -224,17 +213,12 @@ final class LoopScheduler {
       return behind ? round + 1 : round;
     }
 
-    boolean admits(long socketRound) {
+    boolean admits(long socketRound, long sliceNanos) {
       if (socketRound > round) {
         return false;
       }
       roundBeganNanos = behind ? roundBeganNanos : nowNanos;
-      // Begun handshakes never get a smaller slice than arrivals.
-      long ageNanos = this == joining ? Math.max(ageNanos(), arriving.ageNanos()) : ageNanos();
-      long sliceNanos = afterLongTasks && this != quiet ? TASKS_NANOS : SLICE_NANOS;
-      unfinished =
-          spentNanos >= sliceNanos + ageNanos / GROWTH_DIVISOR
-              || (this == arriving && arrivalsYield());
+      unfinished = spentNanos >= sliceNanos;
       return !unfinished;
     }
 
@@ -246,12 +230,14 @@ final class LoopScheduler {
       behind = unfinished;
       round += unfinished ? 0 : 1;
       unfinished = false;
+      lastSpentNanos = spentNanos;
       spentNanos = 0;
     }
   }
 
   /** A socket, as the scheduler sees it. */
   abstract class Source {
+    private final Listener listener;
     private final boolean listens;
     private long openedNanos = clock.nanoTime();
     private long servedNanos = openedNanos;
@@ -276,8 +262,14 @@ final class LoopScheduler {
 
     private long delayNanos;
 
-    /** Takes over the state that the socket had before it moved to this loop, if any. */
-    Source(boolean listens, @Nullable Source beforeMove) {
+    /**
+     * Creates a socket.
+     *
+     * @param listener identifies the listener that this is or came from; null if there is none
+     * @param beforeMove its state on the loop from which it moves, if any
+     */
+    Source(@Nullable Object listener, boolean listens, @Nullable Source beforeMove) {
+      this.listener = listenersByKey.computeIfAbsent(listener, ignored -> new Listener());
       this.listens = listens;
       if (beforeMove != null) {
         openedNanos = beforeMove.openedNanos;
@@ -292,15 +284,15 @@ final class LoopScheduler {
 
     final void defer(Runnable expensive) {
       step = expensive;
-      dueStep = deferredSteps + deferred.size();
-      deferred.add(this);
+      dueStep = listener.deferredSteps + listener.deferred.size();
+      listener.deferred.add(this);
     }
 
     private void runStep() {
       Runnable due = Objects.requireNonNull(step);
       delayNanos = delayNanos();
       step = null;
-      deferred.remove(this);
+      listener.deferred.remove(this);
       run(due);
     }
 
@@ -336,7 +328,7 @@ final class LoopScheduler {
       Lane own = lane == null ? join(hangUp) : lane;
       if (own == null) {
         serve();
-      } else if (own.admits(round)) {
+      } else if (own.admits(round, listener.sliceNanos(own))) {
         lane = null;
         long beganNanos = clock.nanoTime();
         serve();
@@ -348,9 +340,9 @@ final class LoopScheduler {
     private @Nullable Lane join(boolean hangUp) {
       boolean isNew = events < NEW_EVENTS && nowNanos - openedNanos < NEW_NANOS + delayNanos;
       if (listens || (isNew && events == 0) || step != null || hangUp) {
-        lane = arriving;
+        lane = listener.arriving;
       } else if (isNew) {
-        lane = joining;
+        lane = listener.joining;
       } else if (nowNanos - servedNanos >= QUIET_NANOS) {
         lane = quiet;
       } else {
@@ -368,7 +360,7 @@ final class LoopScheduler {
 
     /** Called when the socket has closed, or moves to another loop. */
     final void leave() {
-      deferred.remove(this);
+      listener.deferred.remove(this);
     }
   }
 }

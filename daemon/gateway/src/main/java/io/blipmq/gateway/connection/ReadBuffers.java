@@ -92,7 +92,7 @@ final class ReadBuffers extends AdaptiveRecvByteBufAllocator {
       super.lastBytesRead(bytes);
       if (bytes > 0) {
         if (channel.eventLoop() instanceof EventLoops.Loop loop) {
-          loop.scheduler().countRead(bytes);
+          loop.scheduler().tasks.countRead(bytes);
         }
         lastBytes = bytes;
         incidentsBefore = connection.incidentCount();

@@ -45,9 +45,9 @@ final class FairIoHandlerTest extends FairIoFixture {
     send(crowd());
     assertThat(turn()).hasSize(1);
 
-    assertThat(handler.scheduler.admitsTask()).isTrue();
-    clock.advance(LoopScheduler.TASKS_NANOS, NANOSECONDS);
-    assertThat(handler.scheduler.admitsTask()).isFalse();
+    assertThat(handler.scheduler.tasks.admitsTask()).isTrue();
+    clock.advance(TaskBudget.TURN_NANOS, NANOSECONDS);
+    assertThat(handler.scheduler.tasks.admitsTask()).isFalse();
 
     assertThat(turn()).hasSize(7);
   }

@@ -79,4 +79,142 @@ final class LoopSchedulerPropertyTest {
 
     assertThat(busy.longestNanos).isLessThan(SECONDS / 2);
   }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aCrowdDoesNotHoldUpANewClientOfAnotherListener(long seed) {
+    var loop = new SimulatedLoop(seed);
+    List<Peer> waiting = new ArrayList<>();
+    for (int i = 0; i <= 1_000; i++) {
+      boolean device = i < 1_000;
+      Peer peer = loop.new Peer(device ? "devices" : "main", 2 * MILLIS);
+      peer.answered = () -> peer.defer(() -> finishStep(loop, peer, waiting));
+      peer.sendAfter(device ? 0 : SECONDS);
+      waiting.add(peer);
+    }
+    Peer backend = waiting.getLast();
+
+    loop.runUntil(() -> !waiting.contains(backend) && backend.isAnswered());
+
+    assertThat(loop.now()).isLessThan(SECONDS + SECONDS / 2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void quietClientsGetHalfOfABusyLoop(long seed) {
+    var loop = new SimulatedLoop(seed);
+    List<Peer> crowd =
+        Stream.generate(() -> loop.established(loop.random.nextLong(CHEAP, 10 * MILLIS)))
+            .limit(150)
+            .toList();
+    loop.spend(LoopScheduler.QUIET_NANOS);
+    loop.catchUp(30, 5 * MILLIS);
+
+    crowd.forEach(Peer::send);
+    loop.runUntil(() -> crowd.stream().allMatch(Peer::isAnswered));
+
+    long workNanos = crowd.stream().mapToLong(peer -> peer.usedNanos).sum();
+    assertThat(crowd).allMatch(peer -> peer.longestNanos < 2 * workNanos + 100 * MILLIS);
+  }
+
+  /** Sends 400 kB a second. Each read takes all that has arrived. */
+  private static void stream(SimulatedLoop loop, Peer camera) {
+    camera.answered =
+        new Runnable() {
+          private long readNanos = loop.now();
+
+          @Override
+          public void run() {
+            camera.requestBytes = (int) (400_000 * (loop.now() - readNanos) / SECONDS);
+            readNanos = loop.now();
+            camera.send();
+          }
+        };
+    camera.send();
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void steadyTrafficDoesNotLengthenTheTurnsOfCatchingUp(long seed) {
+    var loop = new SimulatedLoop(seed);
+    Peer device = loop.established(CHEAP);
+    stream(loop, loop.established(CHEAP));
+    loop.catchUp(30, loop.random.nextLong(MILLIS, 8 * MILLIS));
+
+    device.keepSending(20 * MILLIS);
+    loop.runFor(10 * SECONDS);
+
+    assertThat(device.longestNanos).isLessThan(100 * MILLIS);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void tasksEndAfterASecondHoweverMuchWasRead(long seed) {
+    var loop = new SimulatedLoop(seed);
+    Peer device = loop.established(CHEAP);
+    Peer publisher = loop.established(CHEAP);
+    publisher.requestBytes = 2 << 20;
+    loop.catchUp(30, loop.random.nextLong(MILLIS, 40 * MILLIS));
+
+    publisher.keepSending(0);
+    device.keepSending(0);
+    loop.runFor(10 * SECONDS);
+
+    assertThat(device.longestNanos).isBetween(SECONDS, SECONDS + 50 * MILLIS);
+  }
+
+  /** Sends a limited part of its backlog in a task, and then yields. */
+  private static final class Subscriber implements Runnable {
+    private static final int TASK_BYTES = 128 * 1024;
+
+    private final SimulatedLoop loop;
+    private long lagBytes;
+    private long mostLagBytes;
+
+    Subscriber(SimulatedLoop loop) {
+      this.loop = loop;
+    }
+
+    void offer(int bytes) {
+      if (lagBytes == 0) {
+        loop.tasks.add(this);
+      }
+      lagBytes += bytes;
+      mostLagBytes = Math.max(mostLagBytes, lagBytes);
+    }
+
+    @Override
+    public void run() {
+      long bytes = Math.min(lagBytes, TASK_BYTES);
+      loop.spend(CHEAP + 4 * bytes);
+      lagBytes -= bytes;
+      if (lagBytes > 0) {
+        loop.tasks.add(this);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void publishersDoNotOutrunTheirDeliveries(long seed) {
+    var loop = new SimulatedLoop(seed);
+    List<Subscriber> all = Stream.generate(() -> new Subscriber(loop)).limit(400).toList();
+    int count = seed % 2 == 0 ? 1 : loop.random.nextInt(2, 100);
+    int bytesPerTurn = 1024 << (seed % 10);
+    List<Peer> publishers = Stream.generate(() -> loop.established(CHEAP)).limit(count).toList();
+    for (Peer publisher : publishers) {
+      publisher.requestBytes = bytesPerTurn / count;
+      publisher.answered =
+          () -> {
+            all.forEach(one -> one.offer(publisher.requestBytes));
+            publisher.send();
+          };
+      publisher.send();
+    }
+
+    loop.runFor(10 * SECONDS);
+
+    assertThat(all).allMatch(one -> one.mostLagBytes <= bytesPerTurn + Subscriber.TASK_BYTES);
+    assertThat(publishers).allMatch(one -> one.usedNanos >= 10 * CHEAP);
+  }
 }

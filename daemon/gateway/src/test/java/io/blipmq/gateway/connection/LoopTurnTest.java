@@ -98,7 +98,7 @@ final class LoopTurnTest {
     loop.execute(() -> order.add("next task"));
     loop.executeAfterEventLoopIteration(() -> order.add("end of turn"));
     long began = System.nanoTime();
-    while (System.nanoTime() - began <= LoopScheduler.TASKS_NANOS) {
+    while (System.nanoTime() - began <= TaskBudget.TURN_NANOS) {
       Thread.onSpinWait();
     }
   }

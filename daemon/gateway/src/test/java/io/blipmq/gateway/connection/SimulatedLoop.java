@@ -46,8 +46,8 @@ final class SimulatedLoop {
     Collections.shuffle(ready, random);
     ready.forEach(peer -> peer.ready(false));
     scheduler.endPoll();
-    scheduler.countTasks(earlierTasks, tasks.size());
-    while (!tasks.isEmpty() && scheduler.admitsTask()) {
+    scheduler.tasks.countTasks(earlierTasks, tasks.size());
+    while (!tasks.isEmpty() && scheduler.tasks.admitsTask()) {
       tasks.remove().run();
     }
   }
@@ -65,6 +65,16 @@ final class SimulatedLoop {
     runUntil(() -> now() >= end);
   }
 
+  /** Queues tasks that post themselves again for ever, like subscribers that are far behind. */
+  void catchUp(int count, long costNanos) {
+    for (int i = 0; i < count; i++) {
+      tasks.add(() -> {
+        spend(costNanos);
+        catchUp(1, costNanos);
+      });
+    }
+  }
+
   /** Returns a client that has sent enough requests to count as established. */
   Peer established(long costNanos) {
     Peer peer = new Peer(costNanos);
@@ -80,6 +90,7 @@ final class SimulatedLoop {
   /** A client with at most one request, which takes the loop a fixed time. */
   final class Peer extends LoopScheduler.Source {
     long costNanos;
+    int requestBytes = 2;
     long longestNanos;
     long usedNanos;
     Runnable answered = () -> {};
@@ -88,7 +99,11 @@ final class SimulatedLoop {
     private long sentNanos = Long.MAX_VALUE;
 
     Peer(long costNanos) {
-      scheduler.super(false, null);
+      this("main", costNanos);
+    }
+
+    Peer(String listener, long costNanos) {
+      scheduler.super(listener, false, null);
       this.costNanos = costNanos;
       peers.add(this);
     }
@@ -120,6 +135,7 @@ final class SimulatedLoop {
       assertThat(hasInput()).isTrue();
       longestNanos = Math.max(longestNanos, now() - sentNanos);
       sentNanos = Long.MAX_VALUE;
+      scheduler.tasks.countRead(requestBytes);
       spend(costNanos);
       usedNanos += costNanos;
       answered.run();
