@@ -81,7 +81,7 @@ final class TlsCostIT {
   }
 
   /** Keeps a new connection from its event loop until there is a permit. */
-  private record HeldBalance(Semaphore places) implements LoopBalance {
+  record HeldBalance(Semaphore places) implements LoopBalance {
     @Override
     public long windowNanos() {
       return Long.MAX_VALUE;
