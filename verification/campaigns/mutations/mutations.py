@@ -28,7 +28,8 @@ AREA_OF = {
 }
 MODULES = [
     *sorted(ROOT.glob("engine/*")),
-    *(ROOT / name for name in ["daemon/gateway", "daemon/connectors", "daemon/server", "clients/client", "clients/cli"]),
+    *(ROOT / "daemon" / name for name in ["gateway", "connectors", "server"]),
+    *(ROOT / "clients" / name for name in ["client", "cli"]),
 ]
 QUICK_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=128m"]
 GOAL = 0.9
