@@ -138,6 +138,10 @@ final class RunningGateway implements AutoCloseable {
     return new RunningGateway(Optional.empty(), authenticator, configure);
   }
 
+  static RunningGateway with(Transport transport, Authenticator authenticator) {
+    return new RunningGateway(Optional.empty(), authenticator, config -> config, transport);
+  }
+
   static RunningGateway with(
       DeliveryPath path, Authenticator authenticator, UnaryOperator<GatewayConfig> configure) {
     BrokerConfig engine = BrokerConfig.defaults(64 << 20);

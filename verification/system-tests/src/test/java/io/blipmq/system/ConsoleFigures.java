@@ -27,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * What the console costs a browser and the broker, with many topics and many messages a second. No
- * test: {@code verification/benchmarks/console-figures.sh} runs it, and nothing fails for being slow.
+ * test: {@code verification/benchmarks/console-figures.sh} runs it, and nothing fails for being
+ * slow.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class ConsoleFigures {
