@@ -5,9 +5,8 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * The index of a growing segment: where each partition's messages are. It uses primitive arrays, so
- * a message costs a few stores and no object. There is at most one entry per block and partition,
- * linked to the partition's previous entry.
+ * The index of a growing segment: where each partition's messages are. A message costs a few stores
+ * and no object. There is at most one entry per block and partition.
  *
  * <p>One thread stages entries without a lock, and publishes them once their records are written.
  * Any thread may look up published entries.
@@ -24,26 +23,17 @@ public final class IndexBuilder {
   private final Columns staged = new Columns(MIN_CAPACITY);
   private int stagedCount;
 
-  /**
-   * For each partition: its key, first and last offset, newest entry, and number of entries.
-   * Guarded by this.
-   */
+  /** For each partition: its key, first and last offset, and entries. Guarded by this. */
   private long[] keys;
 
   private long[] firstOffsets;
   private long[] lastOffsets;
-  private int[] newest;
-  private int[] counts;
+  private PackedEntries[] packed;
   private int partitions;
 
   /** A hash table from a key to its index in those arrays, plus 1; 0 marks a free slot. */
   private int[] table;
 
-  /** For each entry: its offset, its position, and the previous entry of its partition. */
-  private long[] offsets;
-
-  private long[] positions;
-  private int[] older;
   private int entries;
 
   /** The staged entries. */
@@ -69,25 +59,21 @@ public final class IndexBuilder {
   }
 
   public IndexBuilder() {
-    this(MIN_CAPACITY, MIN_CAPACITY);
+    this(MIN_CAPACITY);
   }
 
-  private IndexBuilder(int partitionCount, int entryCount) {
+  private IndexBuilder(int partitionCount) {
     int slots = Math.max(MIN_CAPACITY, Integer.highestOneBit(partitionCount) << 1);
     keys = new long[slots];
     firstOffsets = new long[slots];
     lastOffsets = new long[slots];
-    newest = new int[slots];
-    counts = new int[slots];
+    packed = new PackedEntries[slots];
     table = new int[2 * slots];
-    offsets = new long[Math.max(MIN_CAPACITY, entryCount)];
-    positions = new long[offsets.length];
-    older = new int[offsets.length];
   }
 
-  /** Returns an empty builder with the capacity that this one needed. */
+  /** Returns an empty builder with room for as many partitions as this one has. */
   public synchronized IndexBuilder next() {
-    return new IndexBuilder(partitions, entries);
+    return new IndexBuilder(partitions);
   }
 
   /** Stages the record at a position, which holds a partition's offsets from first to last. */
@@ -125,26 +111,10 @@ public final class IndexBuilder {
       at = insert(key);
       firstOffsets[at] = first;
     }
-    int entry = newest[at];
-    if (entry == NONE
-        || positions[entry] >> IndexDescriptor.BLOCK_BITS
-            != position >> IndexDescriptor.BLOCK_BITS) {
-      newest[at] = addEntry(first, position, entry);
-      counts[at]++;
+    if (packed[at].add(first, position)) {
+      entries++;
     }
     lastOffsets[at] = Math.max(lastOffsets[at], last);
-  }
-
-  private int addEntry(long offset, long position, int before) {
-    if (entries == offsets.length) {
-      offsets = Arrays.copyOf(offsets, 2 * entries);
-      positions = Arrays.copyOf(positions, 2 * entries);
-      older = Arrays.copyOf(older, 2 * entries);
-    }
-    offsets[entries] = offset;
-    positions[entries] = position;
-    older[entries] = before;
-    return entries++;
   }
 
   private int find(long key) {
@@ -162,8 +132,7 @@ public final class IndexBuilder {
       keys = Arrays.copyOf(keys, 2 * partitions);
       firstOffsets = Arrays.copyOf(firstOffsets, 2 * partitions);
       lastOffsets = Arrays.copyOf(lastOffsets, 2 * partitions);
-      newest = Arrays.copyOf(newest, 2 * partitions);
-      counts = Arrays.copyOf(counts, 2 * partitions);
+      packed = Arrays.copyOf(packed, 2 * partitions);
       table = new int[4 * partitions];
       for (int i = 0; i < partitions; i++) {
         enter(keys[i], i);
@@ -172,7 +141,7 @@ public final class IndexBuilder {
     int at = partitions++;
     keys[at] = key;
     lastOffsets[at] = Long.MIN_VALUE;
-    newest[at] = NONE;
+    packed[at] = new PackedEntries();
     enter(key, at);
     return at;
   }
@@ -200,21 +169,7 @@ public final class IndexBuilder {
     if (lastOffsets[at] < from) {
       return IndexEntries.endedAt(lastOffsets[at]);
     }
-    int count = 1;
-    int entry = newest[at];
-    while (older[entry] != NONE && offsets[entry] > from) {
-      entry = older[entry];
-      count++;
-    }
-    long[] found = new long[count];
-    long[] places = new long[count];
-    entry = newest[at];
-    for (int i = count - 1; i >= 0; i--) {
-      found[i] = offsets[entry];
-      places[i] = positions[entry];
-      entry = older[entry];
-    }
-    return new IndexEntries(found, places, lastOffsets[at], false);
+    return packed[at].from(from, lastOffsets[at]);
   }
 
   /** Visits each partition's entries. The visitor runs without the lock, so it may read files. */
@@ -238,7 +193,7 @@ public final class IndexBuilder {
     for (long key : sortedKeys()) {
       int at = find(key);
       visitor.partition(
-          (int) (key >> 32), (int) key, firstOffsets[at], lastOffsets[at], counts[at]);
+          (int) (key >> 32), (int) key, firstOffsets[at], lastOffsets[at], packed[at].count());
     }
   }
 
@@ -252,14 +207,9 @@ public final class IndexBuilder {
   synchronized void entries(EntryVisitor visitor) {
     for (long key : sortedKeys()) {
       int at = find(key);
-      int[] chain = new int[counts[at]];
-      int entry = newest[at];
-      for (int i = chain.length - 1; i >= 0; i--) {
-        chain[i] = entry;
-        entry = older[entry];
-      }
-      for (int one : chain) {
-        visitor.entry(offsets[one], positions[one]);
+      IndexEntries all = packed[at].from(Long.MIN_VALUE, lastOffsets[at]);
+      for (int i = 0; i < all.offsets().length; i++) {
+        visitor.entry(all.offsets()[i], all.positions()[i]);
       }
     }
   }
