@@ -205,6 +205,20 @@ final class MistakeWarningsIT {
     assertWarnedOfNine(inGroup ? "topic=game group=score" : "topic=game");
   }
 
+  @ParameterizedTest
+  @CsvSource({"300,1", "1,11000"})
+  void aWideOrLongBacklogOfExpiredMessagesIsNoLoss(int topics, int each)
+      throws InterruptedException {
+    fallBehind(embedded, embedded.subscribe("game/#"), QoS.AT_LEAST_ONCE);
+    for (int i = 0; i < topics * each; i++) {
+      Message position = Message.builder("position").ttl(Duration.ofSeconds(1)).build();
+      embedded.publish("game/" + i % topics, position);
+    }
+    nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+    embedded.close();
+    assertWarnedOfNine("topic=game/#");
+  }
+
   @Test
   void aProgramThatEndsWhenItsLastCallSaysSoGetsNoWarning() throws InterruptedException {
     var done = new CompletableFuture<Void>();

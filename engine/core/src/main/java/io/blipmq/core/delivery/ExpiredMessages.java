@@ -5,8 +5,8 @@ import java.util.stream.Stream;
 
 /**
  * Counts the messages of a lag whose TTL has ended; a group drops most of them only when their turn
- * comes. It checks a bounded number of messages in memory, so the count can be too low. Use an
- * instance once, under the subscription's lock.
+ * comes. It checks only messages in memory, so the count can be too low. Use an instance once,
+ * under the subscription's lock.
  */
 final class ExpiredMessages {
   private static final int MAX_MESSAGES = 10_000;
@@ -16,10 +16,23 @@ final class ExpiredMessages {
 
   private long left = MAX_MESSAGES;
 
+  /** Checks a bounded number of messages, for a report that is repeated. */
   long count(Subscription subscription) {
+    return inCursors(subscription, MAX_CURSORS);
+  }
+
+  /** Checks every message, also in shared tails. */
+  long countAll(Subscription subscription) {
+    left = Long.MAX_VALUE;
+    long now = subscription.services().nanos();
+    return inCursors(subscription, Long.MAX_VALUE)
+        + subscription.members().stream().mapToLong(member -> member.countExpired(now)).sum();
+  }
+
+  private long inCursors(Subscription subscription, long maxCursors) {
     return subscription.cursors().stream()
         .filter(cursor -> cursor.lag() > 0)
-        .limit(MAX_CURSORS)
+        .limit(maxCursors)
         .mapToLong(cursor -> cursor.inspect(awake -> read(awake.taken()) + unread(awake)))
         .sum();
   }

@@ -57,7 +57,7 @@ public record SubscriptionReport(Subscription subscription) {
       }
       Progress all = subscription.progress();
       long waiting = all.lag() - all.inFlight() - returned;
-      return waiting <= 0 ? 0 : Math.max(0, waiting - new ExpiredMessages().count(subscription));
+      return waiting <= 0 ? 0 : Math.max(0, waiting - new ExpiredMessages().countAll(subscription));
     });
   }
 
