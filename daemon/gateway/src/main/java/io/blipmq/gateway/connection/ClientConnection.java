@@ -52,6 +52,9 @@ public final class ClientConnection {
   private volatile boolean announced;
   private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
 
+  /** Counts attempts to publish, and may wrap around. Only its event loop uses it. */
+  int publishes;
+
   private record Ending(Cause cause, String detail) {}
 
   /**

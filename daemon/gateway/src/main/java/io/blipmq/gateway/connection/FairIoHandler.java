@@ -89,6 +89,7 @@ final class FairIoHandler implements IoHandler {
   private abstract class Socket extends LoopScheduler.Source implements IoHandle {
     final IoHandle handle;
     private final Channel channel;
+    private final ClientConnection client;
     private @Nullable IoRegistration registration;
     private @Nullable IoEvent event;
 
@@ -99,6 +100,7 @@ final class FairIoHandler implements IoHandler {
           ChannelExecutor.of(channel).socket);
       this.handle = handle;
       this.channel = channel;
+      this.client = ClientConnection.of(channel);
     }
 
     abstract boolean isHangUp(IoEvent event);
@@ -112,8 +114,11 @@ final class FairIoHandler implements IoHandler {
     }
 
     @Override
-    final void handleEvent() {
+    final boolean handleEvent() {
+      int before = client.publishes;
       handle.handle(Objects.requireNonNull(registration), Objects.requireNonNull(event));
+      // The end of a connection can publish its will.
+      return client.publishes != before || !channel.isOpen();
     }
 
     @Override

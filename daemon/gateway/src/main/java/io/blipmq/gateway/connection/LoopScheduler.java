@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the turns of an event loop short while thousands of clients connect, subscribe or leave at
- * once. Netty alone serves every ready socket before it runs a task or polls again. It knows no
- * sockets, and reads only the given clock. Used on the event loop.
+ * once. Netty alone serves every ready socket before it runs a task or polls again. This class
+ * knows no sockets, and reads only the given clock. Used on the event loop.
  *
  * <p>A connection that was recently active is always served. The others are in lanes, and each lane
  * gets a slice of a turn. Every {@link Listener} has the first two of its own:
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code arriving}: listeners, a connection's first input, and hang-ups. While the first lane
  *       is behind, this one gets only some turns, so that begun handshakes finish in time.
  *   <li>{@code quiet}: established connections that were quiet. While it is behind, it gets as much
- *       time as the rest of the last turn took.
+ *       time as the rest of the last turn took, but only the usual slice for publishing.
  * </ul>
  *
  * <p>An event that does not fit is ignored. Its bytes stay in the kernel, and the next poll reports
@@ -149,7 +149,9 @@ final class LoopScheduler {
     /** Returns a lane's slice of this turn for the listener's clients. */
     long sliceNanos(Lane lane) {
       if (lane == quiet) {
-        return Math.max(restNanos, SLICE_NANOS + quiet.ageNanos() / GROWTH_DIVISOR);
+        // Publishers get no more, or long deliveries would let the next turn read even more.
+        long nanos = SLICE_NANOS + quiet.ageNanos() / GROWTH_DIVISOR;
+        return quiet.publishingNanos < nanos ? Math.max(nanos, restNanos) : nanos;
       }
       if (lane == arriving && arrivalsYield()) {
         return 0;
@@ -203,6 +205,9 @@ final class LoopScheduler {
     private long spentNanos;
     private long lastSpentNanos;
 
+    /** The part of {@code spentNanos} in which messages may have been published. */
+    private long publishingNanos;
+
     /** Whether the round began in an earlier turn. */
     private boolean behind;
 
@@ -222,6 +227,11 @@ final class LoopScheduler {
       return !unfinished;
     }
 
+    void spend(long nanos, boolean published) {
+      spentNanos += nanos;
+      publishingNanos += published ? nanos : 0;
+    }
+
     private long ageNanos() {
       return behind ? nowNanos - roundBeganNanos : 0;
     }
@@ -232,6 +242,7 @@ final class LoopScheduler {
       unfinished = false;
       lastSpentNanos = spentNanos;
       spentNanos = 0;
+      publishingNanos = 0;
     }
   }
 
@@ -305,8 +316,8 @@ final class LoopScheduler {
       return lane != null && reportedTurn == turn;
     }
 
-    /** Handles the event that was reported last. */
-    abstract void handleEvent();
+    /** Handles the event that was reported last. Returns whether that may have published. */
+    abstract boolean handleEvent();
 
     /** Runs a deferred step, unless the socket has closed. */
     abstract void run(Runnable due);
@@ -331,8 +342,8 @@ final class LoopScheduler {
       } else if (own.admits(round, listener.sliceNanos(own))) {
         lane = null;
         long beganNanos = clock.nanoTime();
-        serve();
-        own.spentNanos += clock.nanoTime() - beganNanos;
+        boolean published = serve();
+        own.spend(clock.nanoTime() - beganNanos, published);
       }
     }
 
@@ -352,10 +363,10 @@ final class LoopScheduler {
       return lane;
     }
 
-    private void serve() {
+    private boolean serve() {
       servedNanos = nowNanos;
       events = Math.min(events + 1, NEW_EVENTS);
-      handleEvent();
+      return handleEvent();
     }
 
     /** Called when the socket has closed, or moves to another loop. */

@@ -48,6 +48,7 @@ public final class PublishedTopics {
 
   /** Like {@link #topic}, for a protocol whose clients never resend a refused publish. */
   public BrokerTopic topicEvenInShutdown(String name, Access access) {
+    client.publishes++;
     BrokerTopic known = last;
     if (!access.equals(lastAccess)) {
       known = null;

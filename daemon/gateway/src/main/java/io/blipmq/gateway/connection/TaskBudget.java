@@ -28,9 +28,9 @@ final class TaskBudget {
   private static final long NANOS_PER_TASK = 1_000_000;
 
   /**
-   * A pass through the queue of tasks lets each subscriber send the messages of this much input. So
-   * while tasks are left over anyway, that much earns nothing in each pass. Otherwise subscribers
-   * that catch up would spend the time, and each longer turn would find more input.
+   * A pass through the queue of tasks usually lets each subscriber send the messages of this much
+   * input. So while tasks are left over anyway, that much earns nothing in each pass. Otherwise
+   * subscribers that catch up would spend the time, and each longer turn would find more input.
    */
   private static final int BYTES_PER_PASS = 128 * 1024;
 

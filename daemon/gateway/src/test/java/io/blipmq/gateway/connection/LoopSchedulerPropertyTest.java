@@ -217,4 +217,25 @@ final class LoopSchedulerPropertyTest {
     assertThat(all).allMatch(one -> one.mostLagBytes <= bytesPerTurn + Subscriber.TASK_BYTES);
     assertThat(publishers).allMatch(one -> one.usedNanos >= 10 * CHEAP);
   }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void quietPublishersDoNotReadAheadForTheTimeOfTheirDeliveries(long seed) {
+    var loop = new SimulatedLoop(seed);
+    int count = loop.random.nextInt(200, 2_000);
+    List<Subscriber> all = Stream.generate(() -> new Subscriber(loop)).limit(count).toList();
+    List<Peer> devices = Stream.generate(() -> loop.new Peer(CHEAP)).limit(1_000).toList();
+    loop.spend(LoopScheduler.NEW_NANOS);
+    for (Peer device : devices) {
+      device.publishes = true;
+      device.requestBytes = 50;
+      device.answered = () -> all.forEach(one -> one.offer(device.requestBytes));
+      device.send();
+    }
+
+    loop.runUntil(() -> devices.stream().allMatch(Peer::isAnswered));
+
+    // A slice reads 80 messages, and grows slowly.
+    assertThat(all).allMatch(one -> one.mostLagBytes <= 200 * 50);
+  }
 }

@@ -91,6 +91,7 @@ final class SimulatedLoop {
   final class Peer extends LoopScheduler.Source {
     long costNanos;
     int requestBytes = 2;
+    boolean publishes;
     long longestNanos;
     long usedNanos;
     Runnable answered = () -> {};
@@ -131,7 +132,7 @@ final class SimulatedLoop {
     }
 
     @Override
-    void handleEvent() {
+    boolean handleEvent() {
       assertThat(hasInput()).isTrue();
       longestNanos = Math.max(longestNanos, now() - sentNanos);
       sentNanos = Long.MAX_VALUE;
@@ -139,6 +140,7 @@ final class SimulatedLoop {
       spend(costNanos);
       usedNanos += costNanos;
       answered.run();
+      return publishes;
     }
 
     @Override
