@@ -110,6 +110,21 @@ final class CleanStopTest {
   }
 
   @Test
+  void aTopicThatNoLongerBlocksDoesNotUseItsOffsetsAgain() throws InterruptedException {
+    try (BlipMQ blip = open()) {
+      blip.topics()
+          .create(
+              "t", TopicOptions.defaults().withRetention(Retention.ofMessages(9), WhenFull.BLOCK));
+      blip.subscribe("t", SubscribeOptions.unnamed()).close();
+      blip.topics().alter("t", TopicOptions.defaults());
+      blip.publish("t", brief());
+    }
+    try (BlipMQ blip = open()) {
+      assertThat(blip.admin().describe("t").partitions().getFirst().nextOffset()).isOne();
+    }
+  }
+
+  @Test
   void aRetentionByAgeKeepsCheckpointedMessagesBeforeLostOnes() throws InterruptedException {
     try (BlipMQ blip = open()) {
       create(blip, new Retention(0, 0, Duration.ofDays(7)));

@@ -27,6 +27,7 @@ final class Backpressure {
   private final PartitionMemory memory;
   private final List<PartitionReader> readers;
   private boolean limited;
+  private boolean limitedByReader;
 
   /** The number of readers that are not passive. */
   private int activeReaders;
@@ -56,6 +57,11 @@ final class Backpressure {
   /** Whether the topic or any reader limits publishers, or ever did. */
   boolean isLimited() {
     return limited;
+  }
+
+  /** Whether the topic limits publishers now, or a reader ever did. */
+  boolean mayHoldBack() {
+    return topicHoldsBack() || limitedByReader;
   }
 
   boolean topicHoldsBack() {
@@ -235,6 +241,7 @@ final class Backpressure {
    */
   void changed(boolean limits) {
     limited |= limits;
+    limitedByReader |= limits;
     roomBelow = 0;
   }
 
