@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 // style: lists every event of a history in one place, like the simulation of one broker
@@ -455,18 +456,21 @@ final class ClusterSimulation implements SimulationWorld {
   private void readLate(String topic) {
     SubscribeOptions earliest =
         SubscribeOptions.unnamed().withQos(QoS.AT_MOST_ONCE).from(new StartPosition.Earliest());
-    ConsumerState reader = broker().subscribe(topic, earliest, () -> {});
+    var woken = new AtomicBoolean();
+    ConsumerState reader = broker().subscribe(topic, earliest, () -> woken.set(true));
     List<Got> all = new ArrayList<>();
     reader.addCredit(Integer.MAX_VALUE, 0);
-    for (int empty = 0; empty < 2; ) {
-      int got =
+    int got;
+    // A page may have only expired messages, so an empty poll is the last only if nothing wakes it.
+    do {
+      woken.set(false);
+      got =
           reader.poll(
               (cursor, offset, attempt, qos, message) ->
                   all.add(new Got(topic, cursor.partitionIndex(), offset, attempt, message.text())),
               1_000);
       settle(MAX_ROUNDS);
-      empty = got == 0 ? empty + 1 : 0;
-    }
+    } while (got > 0 || woken.get());
     broker().unsubscribe(reader);
     promises.readLate(topic, all, true);
   }
