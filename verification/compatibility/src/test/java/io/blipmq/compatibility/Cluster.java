@@ -70,12 +70,19 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Waits for a leader. Its session has the name and address of a follower as variables. */
+  /**
+   * Waits for a leader that reports no problem. Its session has the name and address of a follower
+   * as variables.
+   */
   Session leader() throws Exception {
     int[] index = {0};
     await("no node leads", () -> isUp(nodes.get(++index[0] % SIZE), "/leaderz"));
     Session leader = nodes.get(index[0] % SIZE);
     await("the leader hears nobody", () -> metrics(leader).contains("blipmq_cluster_lag_entries{"));
+    // Nodes poll each other every second, so the last answers may be from before the election.
+    await(
+        "the cluster reports a problem",
+        () -> !leader.run("GET /api/v1/cluster").facts().contains(".problems[] string"));
     leader.set("followerName", name((index[0] + 1) % SIZE));
     leader.set("followerAddress", addresses.get((index[0] + 1) % SIZE));
     return leader;

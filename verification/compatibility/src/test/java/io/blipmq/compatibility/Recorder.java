@@ -170,12 +170,7 @@ final class Recorder {
     Archives.pack(folder, archive);
     List<Facts> steps;
     try (Cluster cluster = Cluster.start(Archives.unpack(archive, scratch()))) {
-      Session leader = cluster.leader();
-      // A problem that passes after the start must not become a fact that later releases repeat.
-      Cluster.await(
-          "the cluster reports a problem",
-          () -> !leader.run("GET /api/v1/cluster").facts().contains(".problems[] string"));
-      steps = understood(leader, scenario("cluster.txt"));
+      steps = understood(cluster.leader(), scenario("cluster.txt"));
     }
     for (int run = 1; run < RUNS; run++) {
       try (Cluster cluster = Cluster.start(Archives.unpack(archive, scratch()))) {
