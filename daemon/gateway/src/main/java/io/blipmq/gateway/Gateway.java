@@ -42,6 +42,7 @@ import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -77,10 +78,11 @@ public final class Gateway implements AutoCloseable {
   private final EventLoops loops;
   private final Connections connections;
   final SilentRelays silentRelays;
+  final ExpiryCheck expiry = new ExpiryCheck(InstantSource.system());
   private final List<Channel> listeners = new ArrayList<>();
   private final List<InetSocketAddress> addresses = new ArrayList<>();
   private final List<ConnectionInitializer> entrances = new ArrayList<>();
-  private volatile @Nullable Tls tls;
+  private volatile ListenerTls tls = ListenerTls.NONE;
 
   /** The event loops for relayed JDK sockets, which epoll loops cannot serve. */
   private @Nullable EventLoops relayLoops;
@@ -113,7 +115,7 @@ public final class Gateway implements AutoCloseable {
 
   /** The part of {@link #check} that concerns certificates. */
   public static void checkTls(GatewayConfig config) throws IOException {
-    var ignored = tls(config, Protocols.all(config, List.of()));
+    var ignored = ListenerTls.open(config, Protocols.all(config, List.of()));
   }
 
   /** The part of {@link #check} that concerns one address. */
@@ -174,6 +176,7 @@ public final class Gateway implements AutoCloseable {
       throw e;
     }
     gateway.addresses.addAll(front.addresses());
+    gateway.expiry.watch(front::certificates);
     return gateway.explaining(broker.explainer());
   }
 
@@ -188,11 +191,13 @@ public final class Gateway implements AutoCloseable {
   /** Adds the checks of connections to the broker's explainer. */
   private Gateway explaining(Explainer explainer) {
     List<Check> checks =
-        List.of(
-            new ConnectionCheck(services.buffers(), READING_PATIENCE),
-            new LoginCheck(services.stats()),
-            new IncidentCheck(services.stats()),
-            services.connections().bridgeNames());
+        new ArrayList<>(
+            List.of(
+                new ConnectionCheck(services.buffers(), READING_PATIENCE),
+                new LoginCheck(services.stats()),
+                new IncidentCheck(services.stats()),
+                services.connections().bridgeNames()));
+    config.tls().ifPresent(any -> checks.add(expiry));
     checks.forEach(explainer::add);
     atEnd = () -> checks.forEach(explainer::remove);
     return this;
@@ -264,6 +269,9 @@ public final class Gateway implements AutoCloseable {
       for (int i = 0; i < entrances.size(); i++) {
         bind(i, diverted);
       }
+      if (config.tls().isPresent()) {
+        expiry.start(listeners.getFirst().eventLoop());
+      }
     } catch (IOException | RuntimeException e) {
       close();
       throw e;
@@ -271,11 +279,17 @@ public final class Gateway implements AutoCloseable {
   }
 
   private void openEntrances(Function<Listener, List<Protocol>> spoken) throws IOException {
-    tls = tls(config, protocols);
+    tls = ListenerTls.open(config, protocols);
+    expiry.watch(tls::expiries);
     for (Listener listener : config.listeners()) {
       entrances.add(
           ConnectionInitializer.of(
-              config, services, listener, spoken.apply(listener), tls, protocols.servesProbes()));
+              config,
+              services,
+              listener,
+              spoken.apply(listener),
+              tls.common(),
+              protocols.servesProbes()));
     }
   }
 
@@ -294,19 +308,6 @@ public final class Gateway implements AutoCloseable {
   /** Returns all protocols, so that their names and properties can be inspected. */
   public static List<Protocol> protocols() {
     return Protocols.all(HttpConfig.defaults(), MqttConfig.defaults(), List.of()).all();
-  }
-
-  private static @Nullable Tls tls(GatewayConfig config, Protocols protocols) throws IOException {
-    if (config.tls().isPresent()) {
-      return Tls.open(config.tls().get(), protocols.alpn(), config.helloDeadline());
-    }
-    for (Listener listener : config.listeners()) {
-      if (listener.encryption() == Listener.Encryption.TLS) {
-        throw new IllegalArgumentException(
-            "TLS on " + listener.bind() + " needs a certificate, and there is none");
-      }
-    }
-    return null;
   }
 
   private void bind(int listener, BiPredicate<Integer, Channel> diverted) throws IOException {
@@ -373,7 +374,7 @@ public final class Gateway implements AutoCloseable {
    */
   void adoptRelayed(SocketChannel socket, RelayTls relayTls, boolean fromNode) {
     Predicate<Claim> credible =
-        claim -> fromNode || config.listeners().stream().anyMatch(own -> allows(own, claim));
+        claim -> fromNode || config.listeners().stream().anyMatch(own -> own.allows(claim));
     Channel channel = new NioSocketChannel(socket);
     channel
         .pipeline()
@@ -385,13 +386,6 @@ public final class Gateway implements AutoCloseable {
                     pipeline.addLast(
                         new RelayEntrance(services, protocols.all(), relayTls, credible))));
     var ignored = Objects.requireNonNull(relayLoops).register(channel);
-  }
-
-  private static boolean allows(Listener listener, Claim claim) {
-    Claim.Admission asked = claim.admission();
-    return listener.protocol().orElse(claim.protocol()).equals(claim.protocol())
-        && (listener.anonymous() || !asked.anonymous())
-        && (listener.ignoresUnknownLogins() || !asked.ignoresUnknownLogins());
   }
 
   /** Sets the action to run when the gateway stops accepting connections. */
@@ -428,10 +422,12 @@ public final class Gateway implements AutoCloseable {
    * Reloads the TLS files if they have changed. If the new ones are invalid, keeps the old ones.
    */
   public void reloadCertificates() {
-    Tls current = tls;
-    if (current != null) {
-      current.reloadIfChanged();
-    }
+    tls.reloadIfChanged();
+  }
+
+  /** Returns when the TLS files that are in use expire. */
+  public List<CertificateExpiry> certificates() {
+    return expiry.all();
   }
 
   public GatewayStats stats() {

@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.gateway.relay.Claim;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.util.Optional;
@@ -51,6 +52,14 @@ public record Listener(
         && port == bind.getPort()
         && bind.getAddress() instanceof Inet6Address address
         && (address.isLoopbackAddress() || address.isAnyLocalAddress());
+  }
+
+  /** Returns whether a client of this listener could get what a relay claims for its own. */
+  boolean allows(Claim claim) {
+    Claim.Admission asked = claim.admission();
+    return protocol.orElse(claim.protocol()).equals(claim.protocol())
+        && (anonymous || !asked.anonymous())
+        && (ignoresUnknownLogins || !asked.ignoresUnknownLogins());
   }
 
   public Listener withEncryption(Encryption changed) {

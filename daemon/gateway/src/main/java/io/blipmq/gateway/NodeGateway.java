@@ -114,6 +114,7 @@ public final class NodeGateway implements AutoCloseable {
           throw new IllegalStateException("only the leader runs a broker");
         };
     Gateway following = Gateway.prepare(config, protocols, none, authenticator, false, transport);
+    following.expiry.watch(tls::expiries);
     Relays relays =
         Relays.open(
             new Relays.Config(cluster.node(), cluster.leaderNode(), cluster.hold()),
@@ -221,6 +222,11 @@ public final class NodeGateway implements AutoCloseable {
   /** How many connections this node relays or holds. */
   public int relayedConnections() {
     return relays.count();
+  }
+
+  /** Returns when the TLS files expire, including those for other nodes. */
+  public List<CertificateExpiry> certificates() {
+    return following.certificates();
   }
 
   /** Reloads the TLS files if they have changed. */

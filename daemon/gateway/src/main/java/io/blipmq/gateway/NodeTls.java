@@ -5,6 +5,7 @@ import io.blipmq.gateway.relay.RelayTls;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,10 @@ record NodeTls(@Nullable Tls tls, boolean isRequired, GatewayStats stats) implem
         .pipeline()
         .addBefore(handler, null, present().handler(channel.alloc()))
         .addBefore(handler, null, new TlsFailures(stats));
+  }
+
+  List<CertificateExpiry> expiries() {
+    return tls == null ? List.of() : tls.expiries();
   }
 
   void reloadIfChanged() {

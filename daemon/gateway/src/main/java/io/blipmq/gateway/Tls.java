@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +55,8 @@ final class Tls {
       SslContext context,
       CertificateSelector selector,
       @Nullable SslContext client,
-      List<FileTime> times) {}
+      List<FileTime> times,
+      List<CertificateExpiry> expiries) {}
 
   private Tls(TlsConfig config, List<String> protocols, Duration handshakeLimit, Loaded loaded) {
     this.config = config;
@@ -115,6 +117,12 @@ final class Tls {
     return handler;
   }
 
+  /** Returns when the certificates expire that the next connection would use. */
+  List<CertificateExpiry> expiries() {
+    checkForChanges();
+    return loaded.expiries();
+  }
+
   private void checkForChanges() {
     List<FileTime> times = times(config);
     if (!times.equals(loaded.times())) {
@@ -156,6 +164,11 @@ final class Tls {
     List<FileTime> times = times(config);
     List<PemFiles.Identity> identities = identities(config);
     checkSuites(config.ciphers(), identities);
+    List<CertificateExpiry> expiries = new ArrayList<>();
+    for (int i = 0; i < certificates; i++) {
+      expiries.add(
+          CertificateExpiry.ofChain(config.certificates().get(i), identities.get(i).chain()));
+    }
     try {
       CertificateSelector selector = new CertificateSelector(identities);
       SslContextBuilder builder =
@@ -172,15 +185,16 @@ final class Tls {
                       ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
                       protocols));
       if (config.clientCa().isPresent()) {
-        builder
-            .clientAuth(ClientAuth.REQUIRE)
-            .trustManager(PemFiles.certificates(config.clientCa().get()));
+        List<X509Certificate> authorities = PemFiles.certificates(config.clientCa().get());
+        builder.clientAuth(ClientAuth.REQUIRE).trustManager(authorities);
+        expiries.add(CertificateExpiry.ofAuthorities(config.clientCa().get(), authorities));
       }
       return new Loaded(
           builder.build(),
           selector,
           protocols.equals(BETWEEN_NODES) ? client(config) : null,
-          times);
+          times,
+          List.copyOf(expiries));
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new IOException("TLS can't be set up: " + e.getMessage(), e);
     }

@@ -116,6 +116,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     }
     started.run();
     pages.nodeLoops(member.ports.heartbeats());
+    pages.nodeCertificates(member.ports::certificates);
     pages.cluster(member::view);
     StartReport.writeMember(
         config, cluster, statusPort, (System.nanoTime() - beforeNanos) / NANOS_PER_MILLI);

@@ -1,5 +1,7 @@
 package io.blipmq.server.metrics;
 
+import io.blipmq.gateway.CertificateExpiry;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -7,5 +9,12 @@ import java.util.Map;
  *
  * @param stalls the stalled parts, with their seconds without progress
  * @param droppedLogLines the lines that nobody read from standard output
+ * @param certificates the TLS files in use
  */
-record ProcessFigures(Map<Watchdog.Part, Long> stalls, long droppedLogLines) {}
+record ProcessFigures(
+    Map<Watchdog.Part, Long> stalls, long droppedLogLines, List<CertificateExpiry> certificates) {
+  /** Creates the figures of a server without TLS. */
+  ProcessFigures(Map<Watchdog.Part, Long> stalls, long droppedLogLines) {
+    this(stalls, droppedLogLines, List.of());
+  }
+}

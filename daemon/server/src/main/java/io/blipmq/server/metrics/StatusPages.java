@@ -3,6 +3,7 @@ package io.blipmq.server.metrics;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.Heartbeat;
 import io.blipmq.core.port.MessageLog;
+import io.blipmq.gateway.CertificateExpiry;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Response;
@@ -38,6 +39,7 @@ public final class StatusPages implements AutoCloseable {
   private volatile @Nullable ConsoleAddress console;
   private volatile boolean stopping;
   private volatile List<Heartbeat> nodeLoops = List.of();
+  private volatile Supplier<List<CertificateExpiry>> nodeCertificates = List::of;
   private volatile LongSupplier droppedLogLines = () -> 0;
 
   /** Where the console is served. */
@@ -130,6 +132,11 @@ public final class StatusPages implements AutoCloseable {
   /** Also watches the event loops that a cluster node runs whether it leads or not. */
   public void nodeLoops(List<Heartbeat> loops) {
     nodeLoops = loops;
+  }
+
+  /** Reports on these TLS files while a cluster node has no broker. */
+  public void nodeCertificates(Supplier<List<CertificateExpiry>> files) {
+    nodeCertificates = files;
   }
 
   /** Reports this count of the lines that the daemon's log has dropped. */
@@ -231,7 +238,11 @@ public final class StatusPages implements AutoCloseable {
   public Response metrics() {
     Running now = running;
     Optional<ClusterView> view = view();
-    var process = new ProcessFigures(watchdog.stalls(), droppedLogLines.getAsLong());
+    var process =
+        new ProcessFigures(
+            watchdog.stalls(),
+            droppedLogLines.getAsLong(),
+            now == null ? nodeCertificates.get() : now.gateway().certificates());
     if (now != null) {
       return figures(metrics.text(now.figures(), view, process));
     } else if (view.isPresent()) {
