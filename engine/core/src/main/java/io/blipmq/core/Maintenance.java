@@ -14,6 +14,7 @@ import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.HistoryPacker;
 import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.StretchScans;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,7 @@ final class Maintenance extends Timeout {
   private final long historyAgeMillis;
   private final AtomicBoolean started = new AtomicBoolean();
   private final TopicRounds rounds = new TopicRounds();
+  private final StretchScans scans = new StretchScans();
   private final BusyLog busyLog = new BusyLog();
   private volatile @Nullable HistoryPacker packer;
   private volatile long startedNanos;
@@ -84,6 +86,7 @@ final class Maintenance extends Timeout {
       attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), topic -> attempt(() -> maintain(topic, pressure)));
+      attempt(scans::round);
       HistoryPacker packing = packer;
       if (packing != null) {
         packing.endRound();
@@ -165,6 +168,7 @@ final class Maintenance extends Timeout {
     if (mayWrite()) {
       topic.evictOlderThan(historyAgeMillis);
     }
+    scans.visit(topic, mayWrite() ? historyAgeMillis : 0);
     topic.note();
     topic.partitions().forEach(partition -> partition.unloggedTail().round());
     HistoryPacker packing = packer;

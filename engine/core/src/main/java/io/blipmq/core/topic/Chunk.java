@@ -54,6 +54,9 @@ public final class Chunk {
   /** Whether {@link #pack} has reached this chunk. */
   boolean packed;
 
+  /** The latest creation time of its messages, or a later one; 0 until the chunk has ended. */
+  long endedMillis;
+
   /** Each slot holds a {@link Message}, the {@link PackedMessages} that contain it, or null. */
   private final @Nullable Object[] messages;
 
@@ -255,6 +258,15 @@ public final class Chunk {
       }
     }
     return 0;
+  }
+
+  /** Returns the latest creation time of its messages, or a later one; 0 if there are none. */
+  long newestMillis() {
+    long newest = endedMillis;
+    for (long at = base; endedMillis == 0 && at < end; at++) {
+      newest = Math.max(newest, createdMillis(at));
+    }
+    return newest;
   }
 
   public long base() {

@@ -1,11 +1,13 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.Retention;
+import io.blipmq.core.runtime.EngineClock;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
+// style: one invariant ties the kept offset, the chunks and the index together
 /**
  * The oldest part of a partition: which messages are kept for late subscribers, and which of those
  * are in memory. Guarded by the partition's lock, except for {@link #firstKept}, which any thread
@@ -21,13 +23,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Without a log, all kept messages are in memory. With one, the history reaches back into it.
  *
  * <p>A configured retention is <em>exact</em>: it is enforced to the message. In the log, its bytes
- * and age are enforced only to the next index entry, but never keep less than requested.
+ * and age are enforced to the next index entry or by a {@link StretchScan}, and never keep less
+ * than requested.
  *
  * <p>Otherwise the broker's default decides what stays in memory, in whole chunks, so that
  * publishing need not look at old messages. The log keeps the messages from {@link #evicted} on,
  * until they are too old or space is short. Messages in memory stay readable, even if evicted.
  */
 final class History {
+  private final EngineClock clock;
   private final boolean logged;
   private final SparseIndex sparseIndex = new SparseIndex();
   private Chunk head;
@@ -48,10 +52,17 @@ final class History {
   /** The end offset of the last chunk that has left memory and whose messages are in the log. */
   private long logEnd;
 
-  /** When the last message before {@code logEnd} was created, or a later time. */
+  /** When the newest message before {@code logEnd} was created, or a later time. */
   private long logEndMillis;
 
-  History(Chunk head, Retention retention, boolean exact, boolean logged) {
+  /** Whether {@code logEndMillis} is the time of the start, because the checkpoint had none. */
+  private boolean undated;
+
+  /** The bytes of the first kept message in the log when a scan last saw it. */
+  private int firstMessageBytes;
+
+  History(Chunk head, Retention retention, boolean exact, boolean logged, EngineClock clock) {
+    this.clock = clock;
     this.head = head;
     this.linked = head;
     this.retention = retention;
@@ -99,14 +110,13 @@ final class History {
   }
 
   /** Restores a checkpoint's state; memory begins at the given chunk. */
-  void restore(Chunk first, long kept, List<Long> marks, long nowMillis) {
+  void restore(Chunk first, long kept, List<Long> marks) {
     head = first;
     headBytes = 0;
     logEnd = first.base;
-    sparseIndex.restore(marks);
-    int last = sparseIndex.size() - 1;
-    boolean dated = last >= 0 && sparseIndex.offset(last) == first.base - 1;
-    logEndMillis = dated ? sparseIndex.createdMillis(last) : nowMillis;
+    sparseIndex.restore(marks, first.base, first.bytesBefore);
+    undated = marks.size() < 3 || marks.get(marks.size() - 3) < first.base - 1;
+    logEndMillis = undated ? clock.millis() : marks.getLast();
     firstKept = 0;
     if (exact) {
       moveTo(Math.max(0, kept));
@@ -121,29 +131,65 @@ final class History {
   }
 
   /**
-   * Returns the index entries for a checkpoint, including those of chunks in memory. Without a
-   * configured retention, the last entry is at the last offset, so that recovery knows when the
-   * whole history has expired.
+   * Returns the index entries for a checkpoint, including those of chunks in memory. The last entry
+   * tells recovery when the whole history has expired. It is at the end with a configured
+   * retention, and otherwise at the last offset.
    */
-  List<Long> allLandmarks(long next) {
+  List<Long> allLandmarks(long next, long bytesAppended) {
     if (!exact && !logged) {
       return List.of();
     }
-    SparseIndex all = new SparseIndex();
-    all.restore(sparseIndex.toList());
+    SparseIndex all = sparseIndex.copy();
     long newestMillis = logEndMillis;
+    boolean guessed = undated;
     for (Chunk chunk = head; chunk != null; chunk = chunk.next) {
-      long firstMillis = isLogged(chunk) ? chunk.firstMillis(chunk.end) : 0;
-      if (firstMillis != 0) {
-        all.add(chunk.base, chunk.bytesBefore, firstMillis);
-        newestMillis = chunk.lastMillis();
+      if (isLogged(chunk) && chunk.firstMillis(chunk.end) != 0) {
+        newestMillis = index(chunk, all, newestMillis, guessed);
+        guessed = false;
       }
     }
     int last = all.size() - 1;
-    if (!exact && last >= 0 && all.offset(last) < next - 1) {
-      all.add(next - 1, all.bytesBefore(last), newestMillis);
+    if (last >= 0 && all.offset(last) < next - 1) {
+      all.add(exact ? next : next - 1, exact ? bytesAppended : all.bytesBefore(last), newestMillis);
     }
     return all.toList();
+  }
+
+  /**
+   * Adds the entry of a chunk that has messages, and returns the newest time up to its end.
+   *
+   * @param beforeMillis the newest time before the chunk
+   * @param guessed whether that time is only an upper bound
+   */
+  private long index(Chunk chunk, SparseIndex index, long beforeMillis, boolean guessed) {
+    long now = clock.millis();
+    int last = index.size() - 1;
+    long entryMillis = chunk.firstMillis(chunk.end);
+    if (last >= 0) {
+      entryMillis = newer(guessed ? index.createdMillis(last) : beforeMillis, entryMillis, now);
+    }
+    long endMillis = newer(newer(entryMillis, chunk.newestMillis(), now), chunk.lastMillis(), now);
+    if (last < 0 || index.offset(last) < chunk.base) {
+      index.add(chunk.base, chunk.bytesBefore, isAhead(entryMillis, now) ? endMillis : entryMillis);
+    }
+    return endMillis;
+  }
+
+  /**
+   * Returns the newer of two creation times, which are in the order of their messages. A time in
+   * the future counts as now if a plausible one follows it. Otherwise one message from a fast clock
+   * would keep all later ones.
+   */
+  private long newer(long first, long second, long now) {
+    if (isAhead(first, now)) {
+      return isAhead(second, now) ? Math.max(first, second) : now;
+    }
+    return clock.ageMillis(first, now) < clock.ageMillis(second, now) ? first : second;
+  }
+
+  /** Whether a time is in the future, and no jump of the clock explains that. */
+  private boolean isAhead(long millis, long now) {
+    return millis > now && clock.ageMillis(millis, now) == 0;
   }
 
   /** Whether the log keeps any message of a chunk. */
@@ -218,13 +264,11 @@ final class History {
         && following.base <= visible
         && (following.base <= offset || following.bytesBefore <= bytes)) {
       if (isLogged(head)) {
-        long firstMillis = head.firstMillis(head.end);
-        if (firstMillis != 0
-            && (sparseIndex.isEmpty() || sparseIndex.offset(sparseIndex.size() - 1) < head.base)) {
-          sparseIndex.add(head.base, head.bytesBefore, firstMillis);
+        if (head.firstMillis(head.end) != 0) {
+          logEndMillis = index(head, sparseIndex, logEndMillis, undated);
+          undated = false;
         }
         logEnd = head.end;
-        logEndMillis = firstMillis == 0 ? logEndMillis : head.lastMillis();
       }
       long gone = sparseIndex.isEmpty() ? following.base : exact ? 0 : evicted;
       firstKept = Math.max(firstKept, Math.min(gone, following.base));
@@ -265,8 +309,10 @@ final class History {
       last++;
     }
     Chunk chunk = withMessages(head);
-    if (last + 1 < sparseIndex.size() || !isOlder(chunk, visible, old)) {
-      if (last + 1 == sparseIndex.size() && old.test(logEndMillis)) {
+    boolean logIsOld =
+        sparseIndex.isEmpty() || (last + 1 == sparseIndex.size() && old.test(logEndMillis));
+    if (!logIsOld || !isOlder(chunk, visible, old)) {
+      if (logIsOld && !sparseIndex.isEmpty()) {
         return Math.max(evicted, logEnd);
       }
       return last == 0 ? evicted : Math.max(evicted, sparseIndex.offset(last));
@@ -480,13 +526,49 @@ final class History {
       }
       moveTo(sparseIndex.offset(1));
     }
-    if (firstKept < head.base && isOlder(withMessages(head), visible, old)) {
+    if (firstKept < head.base
+        && (sparseIndex.isEmpty()
+            ? isOlder(withMessages(head), visible, old)
+            : old.test(logEndMillis))) {
       moveTo(head.base);
     }
     while (firstKept >= head.base && firstKept < visible && olderThan(head, firstKept, old)) {
       // Lost QoS 0 messages may have left a hole after the chunk.
       Chunk next = firstKept + 1 == head.end ? head.next : null;
       moveTo(next == null ? firstKept + 1 : Math.min(withMessages(next).base, visible));
+    }
+  }
+
+  /** Returns the counted memory of the index. */
+  long indexBytes() {
+    return sparseIndex.memoryBytes();
+  }
+
+  /** Returns the oldest stretch of the history that is only in the log, or null. */
+  @Nullable Stretch firstStretch() {
+    if (!logged || sparseIndex.isEmpty()) {
+      return null;
+    }
+    boolean more = sparseIndex.size() > 1;
+    return new Stretch(
+        firstLogged(),
+        more ? sparseIndex.offset(1) : head.base,
+        sparseIndex.bytesBefore(0),
+        more ? sparseIndex.bytesBefore(1) : head.bytesBefore,
+        sparseIndex.createdMillis(0),
+        more ? sparseIndex.createdMillis(1) : logEndMillis,
+        firstMessageBytes);
+  }
+
+  /** Notes what a scan has found at the first message that stays, if it is in the first stretch. */
+  void beginsWith(long offset, long bytesBefore, long createdMillis, int messageBytes) {
+    Stretch first = firstStretch();
+    if (first != null && first.from() <= offset && offset < first.to()) {
+      // Without a configured retention, the history moves once the log has recorded that.
+      long at = exact ? Math.max(firstKept, sparseIndex.offset(0)) : sparseIndex.offset(0);
+      long bytes = Math.max(first.fromBytes(), Math.min(bytesBefore, first.toBytes() - 1));
+      sparseIndex.set(0, at, exact ? bytes : first.fromBytes(), createdMillis);
+      firstMessageBytes = messageBytes;
     }
   }
 

@@ -119,7 +119,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         chain.next(),
         firstKept,
         chain.bytes(),
-        history.allLandmarks(chain.next()),
+        history.allLandmarks(chain.next(), chain.bytes()),
         chain.earliestMillis(),
         chain.times().stored(),
         partition.arrivals().landmarks());
@@ -149,7 +149,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
   public Optional<DormantTopic> dormant() {
     return partition.locked(() -> {
       long end = partition.visible();
-      List<Long> marks = history.allLandmarks(end);
+      List<Long> marks = history.allLandmarks(end, chain.bytes());
       if (marks.isEmpty() || partition.hasLost() || partition.eviction().isEvicting()) {
         return Optional.empty();
       }
@@ -202,8 +202,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         chain.restore(state.nextOffset(), state.bytes());
         memory.restored();
         partition.show(chain.next());
-        history.restore(
-            chain.tail(), state.firstKept(), state.landmarks(), partition.services().millis());
+        history.restore(chain.tail(), state.firstKept(), state.landmarks());
         partition.markRead(0, state.firstKept());
       } else {
         partition.skipTo(state.nextOffset());

@@ -4,6 +4,7 @@
  * <pre>
  *   publish ─▶ BrokerTopic ─▶ PartitionAppender ─▶ Partition ─▶ Chunk ─▶ Chunk ─▶ …  ◀─ PartitionReader
  *                  │            │                    ├─▶ History, SparseIndex   how far back it reaches
+ *                  │            │                    ├─▶ StretchScan            a retention between index entries
  *                  │            │                    ├─▶ HistoryEviction        what the log may delete
  *                  │            │                    ├─▶ PartitionMemory        when memory is released
  *                  │            │                    ├─▶ UnloggedBacklog        the QoS 0 part of a queue on disk

@@ -1,0 +1,183 @@
+package io.blipmq.core.topic;
+
+import io.blipmq.api.Message;
+import io.blipmq.api.Retention;
+import io.blipmq.core.port.LogPage;
+import io.blipmq.core.port.MessageLog;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces a retention, or the history's age, within the oldest {@link Stretch} by reading it from
+ * the log. That is needed only where the index is too coarse: on a quiet topic, after a retention
+ * was lowered, or with the index of an earlier release. One thread at a time.
+ *
+ * <p>The scan removes only messages that it has read, and the offsets before them. For a retention
+ * by bytes, it first <em>measures</em> the stretch, because the index also counts messages that the
+ * log lacks. Counting forward from the index would therefore keep too little.
+ */
+final class StretchScan {
+  /** A retention may keep this fraction more than requested. */
+  private static final int STEP_DIVISOR = 16;
+
+  /** The same for the default history, which gives way anyway when space is short. */
+  private static final int HISTORY_STEP_DIVISOR = 4;
+
+  /** More than a chunk, so that a steady flow needs no scans. */
+  private static final int MIN_STEP_BYTES = 512 << 10;
+
+  private static final int FIRST_PAGE_BYTES = 16 << 10;
+  private static final int MAX_PAGE_BYTES = 512 << 10;
+
+  private final Partition partition;
+  private final ChunkChain chain;
+  private final History history;
+  private final Stretch stretch;
+  private final boolean exact;
+  private final Retention retention;
+
+  /** The age limit; 0 for none. */
+  private final long ageMillis;
+
+  /** The byte limit; 0 if the scan does not enforce one. */
+  private final long maxBytes;
+
+  private boolean measuring;
+  private long next;
+  private long place;
+  private int pageBytes = FIRST_PAGE_BYTES;
+
+  /** The offset after the last message that may go. */
+  private long cut;
+
+  /** The partition's bytes before the cut; never too few once the stretch is measured. */
+  private long cutBytes;
+
+  private StretchScan(
+      Partition partition,
+      ChunkChain chain,
+      History history,
+      Stretch stretch,
+      long ageMillis,
+      long maxBytes) {
+    this.partition = partition;
+    this.chain = chain;
+    this.history = history;
+    this.stretch = stretch;
+    this.exact = history.exact();
+    this.retention = partition.topic().retention();
+    this.ageMillis = ageMillis;
+    this.maxBytes = maxBytes;
+    this.measuring = maxBytes > 0;
+    this.next = stretch.from();
+    this.cut = stretch.from();
+    this.cutBytes = measuring ? stretch.toBytes() : stretch.fromBytes();
+  }
+
+  /**
+   * Returns a scan if the partition may keep more than a step too much, and otherwise null.
+   * Requires the partition's lock.
+   */
+  static @Nullable StretchScan ifDue(
+      Partition partition, ChunkChain chain, History history, long historyAgeMillis) {
+    Stretch first = history.firstStretch();
+    if (first == null || first.from() >= first.to() || partition.eviction().isEvicting()) {
+      return null;
+    }
+    BrokerTopic topic = partition.topic();
+    long age = history.exact() ? topic.retention().age().toMillis() : historyAgeMillis;
+    long most = history.exact() ? topic.retention().bytes() : 0;
+    long stepMillis = age / (history.exact() ? STEP_DIVISOR : HISTORY_STEP_DIVISOR);
+    long stepBytes =
+        Math.max(most / STEP_DIVISOR, partition.services().environment().limit(MIN_STEP_BYTES));
+    boolean tooOld =
+        age > 0
+            && topic.ageMillis(first.fromMillis(), partition.services().millis()) - age
+                > stepMillis;
+    boolean tooLarge =
+        most > 0 && chain.bytes() - first.fromBytes() - first.firstBytes() - most > stepBytes;
+    return tooOld || tooLarge
+        ? new StretchScan(partition, chain, history, first, age, tooLarge ? most : 0)
+        : null;
+  }
+
+  Partition partition() {
+    return partition;
+  }
+
+  /** Asks the log for the next page. */
+  void read(MessageLog.PageListener listener) {
+    int bytes = pageBytes;
+    pageBytes = Math.min(MAX_PAGE_BYTES, 4 * bytes);
+    partition.read(next, stretch.to(), place, bytes, listener);
+  }
+
+  /** Takes the page that {@link #read} has asked for; returns whether it needs another. */
+  boolean take(LogPage page) {
+    next = page.nextOffset();
+    place = page.place();
+    if (measuring) {
+      measure(page);
+    }
+    return partition.locked(() -> isCurrent() && (measuring ? endMeasuring() : remove(page)));
+  }
+
+  private void measure(LogPage page) {
+    for (int i = 0; i < page.size(); i++) {
+      cutBytes -= page.message(i).memoryBytes();
+    }
+  }
+
+  private boolean endMeasuring() {
+    if (next >= stretch.to()) {
+      measuring = false;
+      next = stretch.from();
+      place = 0;
+      // A size from the log can exceed the original one.
+      cutBytes = Math.max(cutBytes, stretch.fromBytes());
+    }
+    return true;
+  }
+
+  private boolean isCurrent() {
+    return !partition.isRemoved()
+        && history.exact() == exact
+        && history.firstLogged() < stretch.to()
+        && partition.topic().retention().equals(retention);
+  }
+
+  private boolean remove(LogPage page) {
+    LongPredicate old = partition.topic().olderThan(ageMillis == 0 ? Long.MAX_VALUE : ageMillis);
+    for (int i = 0; i < page.size(); i++) {
+      Message message = page.message(i);
+      long rest = chain.bytes() - cutBytes - message.memoryBytes();
+      if (!old.test(message.createdMillis()) && (maxBytes == 0 || rest < maxBytes)) {
+        return end(message.createdMillis(), message.memoryBytes());
+      }
+      cut = page.offset(i) + 1;
+      cutBytes += message.memoryBytes();
+    }
+    if (next >= stretch.to()) {
+      return end(stretch.toMillis(), 0);
+    }
+    if (exact) {
+      history.moveTo(cut);
+    }
+    return true;
+  }
+
+  private boolean end(long firstMillis, int firstBytes) {
+    if (exact) {
+      history.moveTo(cut);
+    }
+    history.beginsWith(cut, cutBytes, firstMillis, firstBytes);
+    return false;
+  }
+
+  /** Evicts the default history that the scan has found to be old. Takes the partition's lock. */
+  void finish() {
+    if (!exact && cut > stretch.from()) {
+      partition.evict(cut);
+    }
+  }
+}
