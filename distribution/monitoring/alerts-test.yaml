@@ -2,6 +2,26 @@
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
+  - name: a certificate near its end, and one that is renewed every few days
+    interval: 1m
+    input_series:
+      - series: 'blipmq_certificate_expiry_seconds{instance="a",file="year.pem"}'
+        values: '2000000x10'
+      - series: 'blipmq_certificate_notice_seconds{instance="a",file="year.pem"}'
+        values: '2592000x10'
+      - series: 'blipmq_certificate_expiry_seconds{instance="a",file="week.pem"}'
+        values: '200000x10'
+      - series: 'blipmq_certificate_notice_seconds{instance="a",file="week.pem"}'
+        values: '100800x10'
+    alert_rule_test:
+      - alertname: BlipMQCertificateExpires
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, file: year.pem}
+            exp_annotations:
+              summary: year.pem on a expires soon, or has expired
+              description: Renew it and replace the file. The broker needs no restart.
+
   - interval: 1m
     input_series:
       - series: 'blipmq_stalled_seconds{instance="a",part="journal"}'

@@ -184,6 +184,14 @@ groups:
           summary: "{{ $labels.instance }} cannot reach a leader, or is behind it"
           description: "See its /healthz for the cause. The cluster is unavailable without a majority of its nodes."
 
+      - alert: BlipMQCertificateExpires
+        expr: blipmq_certificate_expiry_seconds < blipmq_certificate_notice_seconds
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.file }} on {{ $labels.instance }} expires soon, or has expired"
+          description: "Renew it and replace the file. The broker needs no restart."
+
       - alert: BlipMQFollowerBehind
         expr: min_over_time(blipmq_cluster_lag_entries[10m]) > 1000
         labels: {severity: warning}

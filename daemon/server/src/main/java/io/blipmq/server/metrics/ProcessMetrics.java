@@ -5,6 +5,7 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 
 /** Writes the process's metrics; those of the JVM have the names that common dashboards use. */
@@ -28,6 +29,7 @@ final class ProcessMetrics {
         "blipmq_log_lines_dropped_total",
         "Log lines dropped because standard output was not read.",
         figures.droppedLogLines());
+    CertificateMetrics.write(out, figures.certificates(), Instant.now());
     Runtime runtime = Runtime.getRuntime();
     out.gauge(
             "process_start_time_seconds",
