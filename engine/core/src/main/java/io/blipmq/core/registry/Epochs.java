@@ -99,6 +99,13 @@ public final class Epochs {
     return services.log().map(log -> log.supports(ANY_ENTRY)).orElse(true);
   }
 
+  /**
+   * Returns the memory for state that the latest removals take, even in a broker without topics.
+   */
+  public synchronized long removalBytes() {
+    return removed.bytes();
+  }
+
   /** Returns this run's epoch, for a bookmark. It is never 0. */
   public long current() {
     long epoch = current;

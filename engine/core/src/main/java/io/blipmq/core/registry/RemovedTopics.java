@@ -143,6 +143,14 @@ final class RemovedTopics {
     return found;
   }
 
+  /** Returns the memory that the removals and losses take. */
+  long bytes() {
+    return entries.stream().mapToLong(Entry::bytes).sum()
+        + losses.keySet().stream()
+            .mapToLong(key -> ENTRY_BYTES + MemoryBudget.textBytes(key))
+            .sum();
+  }
+
   /** Returns the most that {@link #encode} writes. */
   int maxBytes() {
     int names = entries.stream().mapToInt(entry -> 3 * entry.topic().length()).sum();
