@@ -91,6 +91,7 @@ final class Maintenance extends Timeout {
       if (packing != null) {
         packing.endRound();
       }
+      attemptWriting(registry.services().pages().paced()::round);
       attemptWriting(registry.expiry()::round);
       attempt(registry.deadLetters()::round);
       attempt(() -> registry.services().unwritten().round(registry.services().nanos()));

@@ -164,11 +164,15 @@ public final class Backlog extends BacklogPosition {
     return visible - cursor.position + held <= cursor.subscription.settings().capacity();
   }
 
+  /** Returns the offset before which no message is kept for this cursor. */
+  long floor() {
+    // The log keeps nothing for a passive cursor.
+    return cursor.isPassive() && readsLog() ? partition.firstKept() : partition.retentionFloor();
+  }
+
   /** Applies the retention and the overflow policy. */
   void applyPolicies() {
-    // The log keeps nothing for a passive cursor.
-    long floor =
-        cursor.isPassive() && readsLog() ? partition.firstKept() : partition.retentionFloor();
+    long floor = floor();
     if (position() < floor) {
       // The retention does not end a running job.
       retire(Math.min(floor, cursor.recovery().nextAwaitingHolder()));
@@ -237,14 +241,51 @@ public final class Backlog extends BacklogPosition {
     while (standsBefore(visible)) {
       Message message = walker.message();
       long deadline = walker.deadlineNanos();
-      if (message != null
-          && (deadline == 0 || now < deadline || cursor.recovery().awaitsHolder(walker.offset))) {
+      if (message == null && readsLog()) {
+        cursor.passOverGap(walker.offset, ++walker.offset);
+        continue;
+      }
+      boolean ended = (deadline != 0 && now >= deadline) || isSettledAhead();
+      if (message != null && (!ended || cursor.recovery().awaitsHolder(walker.offset))) {
         break;
       }
       Outcome outcome = message == null ? Outcome.MEMORY : whyEnded(message);
       cursor.passOver(walker.offset++, outcome);
     }
     commit();
+  }
+
+  /**
+   * Like {@link #passOverExpired()}, on a page with all that the log has from the position up to
+   * {@code end}. Returns whether a message of the page remains unread.
+   */
+  boolean passOverExpired(Chunk page, long end) {
+    return walkOn(
+        page,
+        () -> {
+          passOverExpired();
+          if (!new ChunkWalker(page, walker.offset).before(end)) {
+            long from = walker.offset;
+            walker.offset = cursor.settled().firstUnsettled(Math.max(from, end));
+            if (walker.offset > from) {
+              cursor.passOverGap(from, walker.offset);
+            }
+            commit();
+          }
+        });
+  }
+
+  /** Leaves the log, because the first unread message is in memory, and skips expired ones. */
+  void enterMemory() {
+    long visible = partition.visible();
+    do {
+      passOverExpired();
+    } while (readsLog() && !standsBefore(visible) && before(visible));
+  }
+
+  /** Returns whether the unread message at the walker's offset is already settled. */
+  private boolean isSettledAhead() {
+    return walker.offset < cursor.parts().recoveredEnd && cursor.settled().contains(walker.offset);
   }
 
   /** Skips the messages that the retention no longer keeps. */

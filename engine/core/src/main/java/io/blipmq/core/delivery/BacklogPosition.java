@@ -9,6 +9,7 @@ import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
 import io.blipmq.core.topic.RequiredPrefix;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +41,10 @@ public abstract class BacklogPosition {
   private final Runnable roomMade;
   private @Nullable BacklogReader backlog;
 
-  /** The creation time of the first unread message, noted when the backlog switched to the log. */
-  private long leftCreatedMillis;
+  /**
+   * Whether the walker is on a page of {@link #walkOn}, which the reader's next does not follow.
+   */
+  private boolean onOtherPage;
 
   BacklogPosition(Cursor cursor) {
     this.cursor = cursor;
@@ -59,7 +62,6 @@ public abstract class BacklogPosition {
     packed.add(drops ? dropFrom : 0);
     packed.add(drops ? dropBelow : 0);
     packed.add(notBeforeMillis);
-    packed.add(backlog == null ? 0 : leftCreatedMillis);
     return backlog;
   }
 
@@ -67,7 +69,6 @@ public abstract class BacklogPosition {
     dropFrom = packed.next();
     dropBelow = packed.next();
     notBeforeMillis = packed.next();
-    leftCreatedMillis = packed.next();
     if (kept != null && kept.reader() != null) {
       backlog = kept.reader();
       walker.chunk = kept.page();
@@ -240,11 +241,56 @@ public abstract class BacklogPosition {
    * Returns when the first unread message was created, in milliseconds since 1970; 0 if unknown.
    */
   long firstCreatedMillis() {
-    Message message = standsBefore(partition.visible()) ? walker.message() : null;
+    long visible = partition.visible();
+    Message message = standsBefore(visible) ? walker.message() : null;
     if (message == null) {
-      return backlog == null ? 0 : leftCreatedMillis;
+      return backlog == null || walker.offset >= visible ? 0 : backlog.head.createdMillis();
     }
     return message.createdMillis();
+  }
+
+  /** Has the first unread message read from the log if that is due, and no page is expected. */
+  void watchHead() {
+    if (backlog != null && !noteHead(backlog.head) && !backlog.awaitsPage()) {
+      backlog.head.check();
+    }
+  }
+
+  boolean isWatchedBy(BacklogHead head) {
+    return backlog != null && backlog.head.equals(head);
+  }
+
+  /** Notes the first unread message if it is at hand; returns whether it is. */
+  private boolean noteHead(BacklogHead head) {
+    boolean atHand = isAtHand(walker.offset) && walker.chunk.has(walker.offset);
+    if (atHand) {
+      head.note(walker.chunk, walker.offset);
+    }
+    return atHand;
+  }
+
+  /**
+   * Runs an action that may advance along a page that is not the reader's. Returns whether the
+   * first unread message is on that page afterward.
+   */
+  boolean walkOn(Chunk page, Runnable action) {
+    BacklogReader reader = Objects.requireNonNull(backlog);
+    Chunk own = walker.chunk;
+    long from = walker.offset;
+    walker.chunk = page;
+    onOtherPage = true;
+    try {
+      action.run();
+      return noteHead(reader.head);
+    } finally {
+      onOtherPage = false;
+      if (!reader.isClosed()) {
+        walker.chunk = own;
+        if (walker.offset > from) {
+          reader.overtaken();
+        }
+      }
+    }
   }
 
   /**
@@ -254,7 +300,7 @@ public abstract class BacklogPosition {
     while (true) {
       boolean there = standsBefore(end);
       BacklogReader reader = backlog;
-      if (there || reader == null || walker.offset >= end) {
+      if (there || reader == null || walker.offset >= end || onOtherPage) {
         return there;
       }
       long from = walker.offset;
@@ -294,21 +340,26 @@ public abstract class BacklogPosition {
       return;
     }
     if (partition.isBehindMemory(walker.chunk, pressure)) {
-      Message message = walker.message();
-      leftCreatedMillis = message == null ? 0 : message.createdMillis();
-      moveTo(new ReadPosition(null, walker.offset, notBeforeMillis));
+      var head = new BacklogHead(cursor);
+      noteHead(head);
+      moveTo(new ReadPosition(null, walker.offset, notBeforeMillis), head);
     }
   }
 
   /** Moves to another position. The caller must then call {@link Subscription#checkReady}. */
   void moveTo(ReadPosition place) {
+    moveTo(place, null);
+  }
+
+  private void moveTo(ReadPosition place, @Nullable BacklogHead known) {
     close();
     cursor.limitChanged();
     dropBelow = 0;
     notBeforeMillis = place.notBeforeMillis();
     Chunk memory = place.chunk();
     if (memory == null) {
-      backlog = new BacklogReader(cursor, place.offset());
+      BacklogHead head = known == null ? new BacklogHead(cursor) : known;
+      backlog = new BacklogReader(cursor, place.offset(), head);
     }
     walker.jump(memory == null ? Chunk.none() : memory, place.offset());
     enter();
@@ -333,7 +384,7 @@ public abstract class BacklogPosition {
   /** Moves forward to at least this offset. */
   void skipTo(long offset) {
     if (backlog != null) {
-      moveTo(new ReadPosition(null, Math.max(walker.offset, offset), 0));
+      moveTo(new ReadPosition(null, Math.max(walker.offset, offset), 0), backlog.head);
       return;
     }
     while (standsBefore(offset)) {
@@ -345,6 +396,9 @@ public abstract class BacklogPosition {
 
   /** Releases the page read from the log, because there is no consumer to deliver to. */
   void rest() {
+    if (backlog != null) {
+      noteHead(backlog.head);
+    }
     walker.jump(Chunk.none(), walker.offset);
     commit();
   }

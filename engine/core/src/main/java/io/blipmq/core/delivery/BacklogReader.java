@@ -55,6 +55,8 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
   private final EngineServices services;
   private final Partition partition;
 
+  final BacklogHead head;
+
   /** Whether this reader is queued in {@link BacklogScheduler}, waiting to read. */
   boolean queued;
 
@@ -103,8 +105,9 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     }
   }
 
-  BacklogReader(Cursor cursor, long from) {
+  BacklogReader(Cursor cursor, long from, BacklogHead head) {
     this.cursor = cursor;
+    this.head = head;
     this.scheduler = cursor.subscription.backlogs();
     this.services = scheduler.services;
     this.partition = cursor.partition();
@@ -389,6 +392,17 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
   void rest() {
     dropPages();
     scheduler.want(this);
+  }
+
+  /** Continues at the cursor's position, which has advanced on a page of {@link BacklogHead}. */
+  void overtaken() {
+    shelvedArrival = UNREADABLE;
+    if (holdsPages() || asked > 0) {
+      rest();
+    } else {
+      cursor.backlog().rest();
+      next = Math.max(next, cursor.position());
+    }
   }
 
   /** Returns whether pages exceed their budget by far, or this subscription holds many of them. */

@@ -52,7 +52,8 @@ final class CursorParts {
 
     /** Returns the memory that its objects do not charge themselves. */
     int bytes() {
-      return (reader == null ? 0 : OBJECT_BYTES) + (outcomes == null ? 0 : OBJECT_BYTES);
+      return (reader == null ? 0 : OBJECT_BYTES + BacklogHead.BYTES)
+          + (outcomes == null ? 0 : OBJECT_BYTES);
     }
   }
 

@@ -94,6 +94,11 @@ final class CursorRecovery {
 
   /** Whether an offset has a lease from before the restart that is not restored yet. */
   boolean awaitsHolder(long offset) {
+    return awaitsHolder(cursor, offset);
+  }
+
+  /** Like {@link #awaitsHolder(long)}, without waking the cursor. */
+  static boolean awaitsHolder(Cursor cursor, long offset) {
     return cursor.attempts != null
         && !cursor.attempts.holders().isEmpty()
         && cursor.attempts.holders().containsKey(offset);

@@ -54,6 +54,7 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
     }
     if (!recovering) {
       subscription.checkReady(cursor);
+      cursor.backlog().watchHead();
     }
   }
 
@@ -72,11 +73,18 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
       cursor.chunk = walker.chunk;
       return true;
     }
+    BacklogReader reader = kept == null ? null : kept.reader();
     boolean needsNoRead =
         chunk != null
-            || (kept != null && kept.reader() != null && kept.reader().queued)
+            || (reader != null && reader.queued)
             || (kept != null && pressure == MemoryPressure.NONE && awaitsOtherCursors(kept.page()));
-    return needsNoRead && Backlog.isWithinLimits(cursor, pressure);
+    if (!needsNoRead || !Backlog.isWithinLimits(cursor, pressure)) {
+      return false;
+    }
+    if (reader != null) {
+      reader.head.check();
+    }
+    return true;
   }
 
   /** Returns whether a cursor of a merge has read its next message, and that has no TTL. */

@@ -11,7 +11,8 @@
  *   a subscription   Subscription, Cursors, Consumers, Positions, SubscriptionJournal, GroupFilter
  *   a cursor         Cursor, CursorParts, AwakeCursors, CursorUpkeep
  *   a consumer       ConsumerState, Poller, AckDeadlines, InFlightRuns; ConnectedConsumer, Pace
- *   unread messages  Backlog, BacklogPosition, BacklogReader, BacklogScheduler, ArrivalMerge
+ *   unread messages  Backlog, BacklogPosition, BacklogReader, BacklogScheduler, BacklogHead,
+ *                    ArrivalMerge
  *   without a group  SubscriberState, Bookmark, BookmarkSeek, GapDetector, RemovalQueue
  *   wide patterns    TailMemberships, TailMember, TailWindow, TailCursors, TailTurn, PairCounters
  *   read messages    UnackedMessage, EntryState, KeyLanes, UnackedMemory, OutOfTurnMessages

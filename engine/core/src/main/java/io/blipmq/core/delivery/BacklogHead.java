@@ -1,0 +1,217 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.core.port.LogPage;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.PacedReads;
+import io.blipmq.core.topic.Partition;
+import io.blipmq.core.topic.SharedPages;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Watches the first unread message of a cursor that reads from the log, so that expired messages
+ * leave and the backlog's age is known although no consumer polls. Guarded by the subscription's
+ * lock, which the methods of {@link PacedReads.Task} take.
+ *
+ * <p>It notes the message's creation time and deadline whenever the message is at hand. It reads
+ * from the log only if the cursor has moved since, or the deadline has passed. The notes only say
+ * when to read: {@link Backlog} judges each message on the page, as it does for a consumer.
+ *
+ * <p>It never moves the cursor past damage. Those messages may still be repaired, or be read from
+ * another node, before a consumer needs them.
+ */
+final class BacklogHead implements PacedReads.Task {
+  /** The memory of an instance and its place in the queue of reads. */
+  static final int BYTES = 56;
+
+  private static final long UNKNOWN = -1;
+
+  /** A page ends with a whole message, so this size reads exactly one. */
+  private static final int ONE_MESSAGE = 1;
+
+  private static final int SMALLEST_RUN_BYTES = 16 << 10;
+  private static final int RUN_GROWTH = 4;
+
+  /** A backlog of this many messages does not wait behind all the short ones after a start. */
+  private static final int LONG_BACKLOG = 256;
+
+  private static final long RETRY_NANOS = Duration.ofSeconds(30).toNanos();
+
+  /** The system clock may be set forward, so a message from the future is checked this often. */
+  private static final long MAX_AHEAD_MILLIS = Duration.ofMinutes(10).toMillis();
+
+  private final Cursor cursor;
+
+  /** The offset that the notes describe. */
+  private long offset = UNKNOWN;
+
+  private long createdMillis;
+
+  /** When to read the message again; 0 for never. */
+  private long dueNanos;
+
+  /** The topic's TTL when the notes were made. A new one also applies to messages in the log. */
+  private Duration topicTtl = Duration.ZERO;
+
+  private int pageBytes;
+
+  /** Whether a read is queued or under way. */
+  private boolean queued;
+
+  BacklogHead(Cursor cursor) {
+    this.cursor = cursor;
+  }
+
+  /**
+   * Returns when the message was created; 0 if unknown. After the cursor has moved, this is the
+   * time of an earlier message until the next read.
+   */
+  long createdMillis() {
+    return createdMillis;
+  }
+
+  /** Notes the first unread message, which is in this chunk. */
+  void note(Chunk chunk, long at) {
+    createdMillis = chunk.createdMillis(at);
+    long deadline = chunk.deadline(at);
+    // In the log, a message from a publisher whose clock is ahead does not age yet.
+    long aheadMillis =
+        deadline == 0 ? 0 : Math.clamp(createdMillis - services().millis(), 0, MAX_AHEAD_MILLIS);
+    readAgain(at, deadline + aheadMillis * 1_000_000);
+  }
+
+  private void readAgain(long at, long whenNanos) {
+    offset = at;
+    dueNanos = whenNanos;
+    topicTtl = cursor.brokerTopic().options().defaultTtl();
+  }
+
+  /** Queues a read if the message is unknown or has expired. Does not wake a sleeping cursor. */
+  void check() {
+    if (queued || !needsRead()) {
+      return;
+    }
+    boolean due = offset == cursor.position;
+    pageBytes = due ? SMALLEST_RUN_BYTES : ONE_MESSAGE;
+    queue(due || cursor.unread() >= LONG_BACKLOG);
+  }
+
+  private boolean needsRead() {
+    boolean outdated =
+        offset != cursor.position
+            || (dueNanos != 0 && services().nanos() >= dueNanos)
+            || !topicTtl.equals(cursor.brokerTopic().options().defaultTtl());
+    // The log keeps nothing for the group that tracks dead letters.
+    return outdated
+        && cursor.position < cursor.partition.visible()
+        && !cursor.isDeadLetterDesk()
+        && !(offset == cursor.position && CursorRecovery.awaitsHolder(cursor, offset));
+  }
+
+  private void queue(boolean urgent) {
+    services().pages().paced().add(this, urgent);
+    queued = true;
+  }
+
+  @Override
+  public SharedPages.@Nullable Request request(int maxBytes) {
+    return cursor.subscription.lock.call(() -> {
+      queued = false;
+      return cursor.hasEnded() ? null : cursor.inspect(awake -> prepare(maxBytes));
+    });
+  }
+
+  private SharedPages.@Nullable Request prepare(int maxBytes) {
+    if (!cursor.backlog().isWatchedBy(this) || !needsRead()) {
+      return null;
+    }
+    long from = cursor.position;
+    long to = cursor.partition.endInLog(from);
+    if (from == to) {
+      cursor.backlog().enterMemory();
+      cursor.subscription.checkReady(cursor);
+      return null;
+    }
+    pageBytes = Math.min(pageBytes, services().environment().limit(maxBytes));
+    queued = true;
+    return new SharedPages.Request(cursor.partition, from, to, 0, pageBytes);
+  }
+
+  @Override
+  public void read(long from, LogPage page) {
+    cursor.subscription.lock.run(() -> {
+      queued = false;
+      if (!cursor.hasEnded()) {
+        cursor.visit(awake -> apply(from, page));
+      }
+    });
+  }
+
+  private void apply(long from, LogPage page) {
+    long position = cursor.position;
+    if (!cursor.backlog().isWatchedBy(this) || position < from) {
+      return;
+    }
+    if (position >= page.nextOffset()) {
+      // A retention may overtake every read.
+      createdMillis = page.size() == 0 ? createdMillis : page.message(0).createdMillis();
+      return;
+    }
+    Partition partition = cursor.partition;
+    Chunk chunks = partition.chunks(page);
+    long end = Math.min(firstLost(position, page.nextOffset()), firstRetired(from, page));
+    if (end < page.nextOffset()) {
+      chunks = partition.chunks(page.slice(from, end, 0, Integer.MAX_VALUE));
+    }
+    boolean found = cursor.backlog().passOverExpired(chunks, end);
+    if (!found && end < page.nextOffset()) {
+      readAgain(cursor.position, 0);
+    } else if (!found && needsRead()) {
+      pageBytes = Math.max(SMALLEST_RUN_BYTES, RUN_GROWTH * pageBytes);
+      queue(true);
+    }
+    if (cursor.position > position) {
+      cursor.subscription.checkReady(cursor);
+    }
+  }
+
+  /** Returns the first offset of a range that damage has taken, or the range's end. */
+  private long firstLost(long from, long to) {
+    long whole = from;
+    long end = to;
+    while (whole < end && cursor.partition.countLost(whole, end) > 0) {
+      long middle = whole + (end - whole) / 2;
+      if (cursor.partition.countLost(whole, middle + 1) > 0) {
+        end = middle;
+      } else {
+        whole = middle + 1;
+      }
+    }
+    return end;
+  }
+
+  /**
+   * Returns the first offset that a page lacks if the retention has passed it, or else the page's
+   * end. The retention counts such messages itself.
+   */
+  private long firstRetired(long from, LogPage page) {
+    int run = 0;
+    while (run < page.size() && page.offset(run) == from + run) {
+      run++;
+    }
+    return from + run < cursor.backlog().floor() ? from + run : page.nextOffset();
+  }
+
+  @Override
+  public void failed() {
+    cursor.subscription.lock.run(() -> {
+      queued = false;
+      readAgain(cursor.position, services().nanos() + RETRY_NANOS);
+    });
+  }
+
+  private EngineServices services() {
+    return cursor.subscription.services();
+  }
+}
