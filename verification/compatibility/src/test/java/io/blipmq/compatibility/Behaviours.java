@@ -12,10 +12,12 @@ import io.blipmq.api.JobQuery;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.Retention;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.WhenFull;
 import java.io.DataInputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -117,6 +119,7 @@ final class Behaviours {
         "a command behind more broadcasts than a session holds",
         on(folder, Map.of("BLIPMQ_MQTT_MAX_QUEUED_MESSAGES", "5"), Behaviours::trimmedSession));
     programs.put("the offsets of QoS 0 messages after a clean stop", () -> cleanStop(folder));
+    programs.put("the offsets of a topic that no longer blocks", () -> noLongerBlocks(folder));
     SubscriberBehaviours.programs()
         .forEach((name, program) ->
             programs.put(
@@ -407,6 +410,21 @@ final class Behaviours {
       }
     }
     return "are " + offsets;
+  }
+
+  private static String noLongerBlocks(Path parent) throws Exception {
+    var options = EmbeddedOptions.journaled(Files.createTempDirectory(parent, "program"));
+    var blocking = TopicOptions.defaults().withRetention(Retention.ofMessages(9), WhenFull.BLOCK);
+    try (BlipMQ embedded = BlipMQ.open(options)) {
+      embedded.topics().create("readings", blocking);
+      embedded.subscribe("readings").close();
+      embedded.topics().alter("readings", TopicOptions.defaults());
+      embedded.publish("readings", Message.builder("21").qos(QoS.AT_MOST_ONCE).build());
+    }
+    try (BlipMQ embedded = BlipMQ.open(options)) {
+      long next = embedded.topics().describe("readings").partitions().getFirst().nextOffset();
+      return "continue at " + next + " after a clean stop";
+    }
   }
 
   private MqttClient mqtt(BlockingQueue<String> received) throws MqttException {

@@ -20,10 +20,11 @@ record Release(String name) {
     return sample(recorded());
   }
 
-  /** The API only grows, so the newest release has the longest description of it. */
+  /** The API and the configuration only grow, so the newest release has the longest lists. */
   private static List<Release> sample(List<Release> releases) {
     Comparator<Release> byAge =
-        Comparator.comparingLong(it -> it.file("api.txt").toFile().length());
+        Comparator.comparingLong((Release it) -> it.file("api.txt").toFile().length())
+            .thenComparingLong(it -> it.file("configuration.txt").toFile().length());
     return Boolean.getBoolean("blipmq.quick")
         ? List.of(Collections.max(releases, byAge))
         : releases;

@@ -13,9 +13,9 @@ import java.util.List;
  * @param source a commit, or the path of a built checkout
  */
 record EarlierRelease(String source) {
-  /** Releases 1.0.0, 1.1.0, 1.2.0, 1.3.0, 1.4.0 and 1.5.0. */
+  /** Releases 1.0.0 to 1.6.0, one for each minor version. */
   private static final List<String> COMMITS =
-      List.of("089bc02d", "f7ee9eb5", "ca2fbca7", "98e89a8e", "abdad916", "82649eb1");
+      List.of("089bc02d", "f7ee9eb5", "ca2fbca7", "98e89a8e", "abdad916", "82649eb1", "d4927bc1");
 
   /** Names a built checkout to use instead, by its absolute path. */
   private static final String PROPERTY = "blipmq.earlier.checkout";
