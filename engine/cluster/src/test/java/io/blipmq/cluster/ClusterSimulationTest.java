@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -18,6 +19,17 @@ import org.junit.jupiter.api.Timeout;
  * {@code -Dblipmq.seed=N} replays that one and says what happens; {@code -Dblipmq.seeds=FROM-TO}
  * runs a range.
  */
+@Tag("expects:backlog_unreadable")
+@Tag("expects:cluster_entry_failed")
+@Tag("expects:cluster_journal_damaged")
+@Tag("expects:cluster_journal_diverged")
+@Tag("expects:journal_close_failed")
+@Tag("expects:journal_damaged")
+@Tag("expects:journal_end_lost")
+@Tag("expects:journal_failed")
+@Tag("expects:journal_messages_lost")
+@Tag("expects:journal_read_failed")
+@Tag("expects:journal_reclaim_failed")
 final class ClusterSimulationTest {
   private static final int STANDARD_HISTORIES = 200;
   private static final int HISTORIES = Sizes.count(STANDARD_HISTORIES, 10_000);

@@ -27,6 +27,15 @@ import org.junit.jupiter.api.Timeout;
  * replays that one and says what happens; {@code -Dblipmq.seeds=FROM-TO}, both included, are the
  * seeds of a campaign.
  */
+@Tag("expects:backlog_unreadable")
+@Tag("expects:journal_close_failed")
+@Tag("expects:journal_damaged")
+@Tag("expects:journal_failed")
+@Tag("expects:journal_full")
+@Tag("expects:journal_messages_lost")
+@Tag("expects:journal_read_failed")
+@Tag("expects:journal_reclaim_failed")
+@Tag("expects:messages_lost")
 final class SimulationTest {
   private static final int HISTORIES = Sizes.count(600, 100_000);
   private static final int BRIEF_HISTORIES = Sizes.count(5, 200);

@@ -18,6 +18,7 @@ import io.blipmq.core.Engine.Reader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -161,6 +162,7 @@ class BacklogTest extends BacklogFixture {
   }
 
   @Test
+  @Tag("expects:backlog_unreadable")
   void anUnreadableDiskIsTriedAgain() {
     engine.reader("t", GROUP).close();
     publish("t", 0, 5_000);
