@@ -1,8 +1,9 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.core.port.SettledRanges;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which messages of a partition have been read, so that unread ones are kept longer and are
@@ -15,7 +16,13 @@ import org.jspecify.annotations.Nullable;
 final class ReadMarks {
   private static final int MAX_RANGES = 64;
 
-  private @Nullable SettledRanges read;
+  /** The ranges that any partition may have without counting their memory. */
+  private static final int UNCOUNTED_RANGES = 4;
+
+  private static final long[] EMPTY = {};
+
+  /** Rising pairs of from (inclusive) and to (exclusive). No range touches another. */
+  private long[] ranges = EMPTY;
 
   /** Marks the range that a reader has read. */
   void add(PartitionReader reader) {
@@ -24,37 +31,64 @@ final class ReadMarks {
 
   /** Marks the offsets from one (inclusive) to another (exclusive). */
   void add(long from, long to) {
-    if (from < to) {
-      SettledRanges all = read == null ? new SettledRanges(0) : read;
-      all.add(from, to);
-      read = all.size() > MAX_RANGES ? withoutShortest(all) : all;
+    if (from >= to) {
+      return;
+    }
+    int end = after(to);
+    int first = end;
+    while (first > 0 && ranges[first - 1] >= from) {
+      first -= 2;
+    }
+    long start = first == end ? from : Math.min(from, ranges[first]);
+    long stop = first == end ? to : Math.max(to, ranges[end - 1]);
+    resize(first, end, 2);
+    ranges[first] = start;
+    ranges[first + 1] = stop;
+    forgetShortest();
+  }
+
+  /** Returns the place in {@code ranges} of the first range that begins after an offset. */
+  private int after(long offset) {
+    int at = ranges.length;
+    while (at > 0 && ranges[at - 2] > offset) {
+      at -= 2;
+    }
+    return at;
+  }
+
+  /** Replaces the values from one place (inclusive) to another (exclusive) with this many. */
+  private void resize(int from, int to, int values) {
+    if (to - from != values) {
+      long[] changed = Arrays.copyOf(ranges, ranges.length - (to - from) + values);
+      System.arraycopy(ranges, to, changed, from + values, ranges.length - to);
+      ranges = changed;
     }
   }
 
-  private static SettledRanges withoutShortest(SettledRanges all) {
-    List<Long> ranges = all.toList();
-    int shortest = 0;
-    for (int i = 2; i < ranges.size(); i += 2) {
-      if (length(ranges, i) < length(ranges, shortest)) {
-        shortest = i;
+  /** Forgets a range if there are too many. One that begins at 0 stays, and does not count. */
+  private void forgetShortest() {
+    int shortest = ranges[0] <= 0 ? 2 : 0;
+    if (ranges.length - shortest > 2 * MAX_RANGES) {
+      for (int at = shortest + 2; at < ranges.length; at += 2) {
+        shortest = length(at) < length(shortest) ? at : shortest;
       }
+      resize(shortest, shortest + 2, 0);
     }
-    SettledRanges left = new SettledRanges(all.floor());
-    for (int i = 0; i < ranges.size(); i += 2) {
-      if (i != shortest) {
-        left.add(ranges.get(i), ranges.get(i + 1));
-      }
-    }
-    return left;
   }
 
-  private static long length(List<Long> ranges, int at) {
-    return ranges.get(at + 1) - ranges.get(at);
+  private long length(int at) {
+    return ranges[at + 1] - ranges[at];
+  }
+
+  /** Returns the memory that is counted. */
+  long memoryBytes() {
+    return (long) Math.max(0, ranges.length - 2 * UNCOUNTED_RANGES) * Long.BYTES;
   }
 
   /** Whether all offsets from one (inclusive) to another (exclusive) have been read. */
   boolean contains(long from, long to) {
-    return from >= to || (read != null && read.contains(from, to));
+    int at = after(from);
+    return from >= to || (at > 0 && ranges[at - 1] >= to);
   }
 
   /**
@@ -63,9 +97,8 @@ final class ReadMarks {
    */
   long missing(long from, long to, List<PartitionReader> followers) {
     SettledRanges all = new SettledRanges(from);
-    List<Long> ranges = toList(from);
-    for (int i = 0; i < ranges.size(); i += 2) {
-      all.add(ranges.get(i), ranges.get(i + 1));
+    for (int at = 0; at < ranges.length; at += 2) {
+      all.add(ranges[at], ranges[at + 1]);
     }
     followers.forEach(reader -> all.add(reader.start(), Long.MAX_VALUE));
     return all.missing(from, to);
@@ -73,6 +106,13 @@ final class ReadMarks {
 
   /** Returns the read ranges from an offset on, in the format of the log's {@code History}. */
   List<Long> toList(long from) {
-    return read == null ? List.of() : read.toList(from);
+    List<Long> list = new ArrayList<>();
+    for (int at = 0; at < ranges.length; at += 2) {
+      if (ranges[at + 1] > from) {
+        list.add(Math.max(from, ranges[at]));
+        list.add(ranges[at + 1]);
+      }
+    }
+    return list;
   }
 }
