@@ -140,12 +140,15 @@ final class BacklogHead implements PacedReads.Task {
 
   @Override
   public void read(long from, LogPage page) {
-    cursor.subscription.lock.run(() -> {
-      queued = false;
-      if (!cursor.hasEnded()) {
-        cursor.visit(awake -> apply(from, page));
-      }
-    });
+    cursor
+        .subscription
+        .backlogs()
+        .whenFree(() -> {
+          queued = false;
+          if (!cursor.hasEnded()) {
+            cursor.visit(awake -> apply(from, page));
+          }
+        });
   }
 
   private void apply(long from, LogPage page) {

@@ -209,7 +209,7 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
       } else {
         scheduler.leave(this);
       }
-      whenFree(() -> cursor.subscription.checkReady(cursor));
+      scheduler.whenFree(() -> cursor.subscription.checkReady(cursor));
       return;
     }
     PageBudget pages = services.pages();
@@ -286,12 +286,12 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
 
   @Override
   public void read(LogPage page) {
-    whenFree(() -> arrived(page));
+    scheduler.whenFree(() -> arrived(page));
   }
 
   @Override
   public void failed(BlipException reason) {
-    whenFree(() -> refused(reason));
+    scheduler.whenFree(() -> refused(reason));
   }
 
   private void refused(BlipException reason) {
@@ -351,14 +351,6 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     if (cursor.head != null) {
       scheduler.hold(this);
     }
-  }
-
-  /**
-   * Runs an action under the lock, but only after any current poll has ended. The log may answer a
-   * read at once, in the middle of a poll.
-   */
-  private void whenFree(Runnable action) {
-    scheduler.lock.later(() -> scheduler.lock.run(action));
   }
 
   @Override

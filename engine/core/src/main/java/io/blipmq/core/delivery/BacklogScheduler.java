@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many cursors of a subscription read from the log at once. A reader's <i>turn</i> is
- * its permission to read; the other readers queue for one. Nothing is read while there is no
- * consumer. Guarded by the subscription's lock.
+ * its permission to read; the other readers queue for one. No reader gets a turn while there is no
+ * consumer; {@link BacklogHead} needs none. Guarded by the subscription's lock.
  *
  * <p>A worker that takes leases is not attached as a consumer between its requests. So the pages
  * stay for a while after such a worker has left; otherwise each of its requests would find the
@@ -90,6 +90,14 @@ final class BacklogScheduler extends Timeout {
       awaitsMemory = false;
       lock.leave(() -> List.copyOf(reading).forEach(BacklogReader::ask));
     }
+  }
+
+  /**
+   * Runs an action under the lock, but only after any current poll has ended. The log may answer a
+   * read at once, in the middle of a poll.
+   */
+  void whenFree(Runnable action) {
+    lock.later(() -> lock.run(action));
   }
 
   /** Whether this reader is currently allowed to read. */

@@ -7,6 +7,7 @@ import io.blipmq.core.port.MessageLog.PageListener;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.runtime.TimerWheel;
 import java.util.ArrayDeque;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,7 @@ public final class PacedReads extends Timeout {
   /** A batch may take this fraction of the memory for pages. */
   private static final int BUDGET_DIVISOR = 4;
 
-  /** One read. Its methods are called under no lock, and the page must not be kept. */
+  /** One read. It must not keep the page. */
   public interface Task {
     /** Returns what to read now, in at most this many bytes; null if that is no longer needed. */
     SharedPages.@Nullable Request request(int maxBytes);
@@ -145,6 +146,7 @@ public final class PacedReads extends Timeout {
   private final class Read implements PageListener {
     private final Task task;
     private final SharedPages.Request request;
+    private final AtomicBoolean ended = new AtomicBoolean();
 
     Read(Task task, SharedPages.Request request) {
       this.task = task;
@@ -152,13 +154,19 @@ public final class PacedReads extends Timeout {
     }
 
     void begin() {
-      LogPage shared = pages.shared().find(request);
       asked();
       pages.take(request.maxBytes());
-      if (shared == null) {
-        pages.shared().read(request, this);
-      } else {
-        read(shared);
+      try {
+        LogPage shared = pages.shared().find(request);
+        if (shared == null) {
+          pages.shared().read(request, this);
+        } else {
+          read(shared);
+        }
+      } catch (RuntimeException | Error e) {
+        // The next batch waits for every answer.
+        end(task::failed);
+        throw e;
       }
     }
 
@@ -173,6 +181,9 @@ public final class PacedReads extends Timeout {
     }
 
     private void end(Runnable answer) {
+      if (ended.getAndSet(true)) {
+        return;
+      }
       try {
         answer.run();
       } finally {

@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
@@ -14,8 +15,11 @@ import io.blipmq.core.BacklogFixture;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Got;
 import io.blipmq.core.Engine.Reader;
+import io.blipmq.core.port.Outcome;
+import io.blipmq.core.topic.MemoryPressure;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
@@ -242,6 +246,102 @@ class BacklogHeadTest extends BacklogFixture {
     assertThat(ageSeconds()).isEqualTo(12);
     pass(TTL);
     assertThat(stats("t").expired()).isEqualTo(MANY);
+  }
+
+  @Test
+  void aJumpThatIsCorrectedExpiresNothingOfAnEarlierRun() {
+    absentGroup();
+    publish(0, 10, TTL);
+    restart();
+    pass(Duration.ofSeconds(1));
+    engine.time.jumpWall(Duration.ofDays(365));
+    pass(Duration.ofSeconds(10));
+    engine.time.jumpWall(Duration.ofDays(-365));
+    same(drain(engine.reader("t", GROUP)), range(0, 10));
+  }
+
+  @Test
+  void aDelayedMessageStaysUntilItsOwnTtlEnds() {
+    absentGroup();
+    publish("t", message(MANY).delay(Duration.ofSeconds(30)).ttl(Duration.ofHours(1)));
+    publish(0, MANY, TTL);
+    restart();
+    pass(TTL);
+    assertThat(stats("t").expired()).isEqualTo(MANY);
+    same(drain(engine.reader("t", GROUP)), List.of(MANY));
+  }
+
+  @Test
+  void theOutcomeIsRecordedAndNoDeadLetterIsMade() {
+    absentGroup();
+    publish(0, 10, TTL);
+    restart();
+    pass(TTL);
+    restart();
+    Reader back = engine.reader("t", GROUP);
+    Subscription group = back.consumer.subscription;
+    assertThat(group.lock.call(() -> group.cursors().getFirst().whyPassedOver(9)))
+        .isEqualTo(Outcome.EXPIRED);
+    assertThat(engine.topics().all()).hasSize(1);
+  }
+
+  @Test
+  void keysKeepTheirOrderAcrossAnExpiredRun() {
+    Reader stalled = engine.reader("t", GROUP);
+    for (int i = 0; i < MANY; i++) {
+      Duration ttl = Duration.ofSeconds(i == 0 || i >= MANY - 10 ? 3_600 : 10);
+      publish("t", message(i).key("k").ttl(ttl));
+    }
+    stalled.poll(1);
+    stalled.poll(1);
+    pass(Duration.ofSeconds(10));
+    assertThat(stats("t").lag()).isEqualTo(11);
+    Reader other = engine.reader("t", GROUP);
+    assertThat(drain(other)).isEmpty();
+    stalled.close();
+    assertThat(drain(other)).hasSize(11).startsWith(0).isSorted();
+  }
+
+  @Test
+  void aStalledSubscriberIsToldOfTheGap() {
+    SubscribeOptions options = SubscribeOptions.unnamed();
+    Reader reader = engine.reader("t", options);
+    reader.consumer.expectReports();
+    SubscriberState state = SubscriberState.of(reader.consumer, options, true);
+    state.begin(new StartPosition.Latest(), engine.services().arrivals().next());
+    publish(0, MANY, TTL);
+    pass(TTL);
+    assertThat(stats("t").expired()).isEqualTo(MANY);
+    List<Boolean> certain = new ArrayList<>();
+    state.poll(
+        (cursor, offset, attempt, qos, message) -> true,
+        gap -> certain.add(gap.isCertain()),
+        1,
+        false);
+    assertThat(certain).containsExactly(true);
+  }
+
+  @Test
+  void aReadThatThrowsDoesNotEndTheReads() {
+    absentGroup();
+    publish(0, 10, TTL);
+    restart();
+    log()
+        .readOn(read -> {
+          throw new IllegalStateException("no reading thread");
+        });
+    Cursor cursor = absentCursor();
+    cursor.enforce(MemoryPressure.NONE);
+    assertThatThrownBy(engine.services().pages().paced()::round).hasMessage("no reading thread");
+    log().readOn(Runnable::run);
+    pass(TTL);
+    assertThat(stats("t").expired()).isEqualTo(10);
+    assertThat(engine.services().pages().usedBytes()).isZero();
+  }
+
+  private Cursor absentCursor() {
+    Subscription group = engine.subscriptions().all().iterator().next();
+    return group.lock.call(() -> group.cursors().getFirst());
   }
 
   @Test
