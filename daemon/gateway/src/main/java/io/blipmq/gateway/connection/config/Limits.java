@@ -29,7 +29,7 @@ public record Limits(
     return of(1 << 20, 64, 256 << 10, Duration.ofMillis(1), 100);
   }
 
-  /** Returns these limits, with defaults for those that cannot be configured. */
+  /** Returns these limits, with defaults for the others. */
   public static Limits of(
       int maxMessageBytes,
       int maxBatch,
@@ -45,5 +45,18 @@ public record Limits(
         flushInterval,
         cachedMessages,
         Runtime.getRuntime().maxMemory() / 8);
+  }
+
+  /** Returns these limits with another number of subscriptions per connection. */
+  public Limits withMaxSubscriptions(int most) {
+    return new Limits(
+        maxMessageBytes,
+        most,
+        maxUnconfirmedBytes,
+        maxBatch,
+        maxBatchBytes,
+        flushInterval,
+        cachedMessages,
+        bufferBytes);
   }
 }
