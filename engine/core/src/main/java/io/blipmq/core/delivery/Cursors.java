@@ -88,9 +88,14 @@ final class Cursors {
   Cursor of(Settlement.Commit commit) {
     String topic = commit.topic().isEmpty() ? subscription.pattern() : commit.topic();
     boolean any = commit.partition() == Settlement.Commit.ONLY;
-    subscription.partitionsOf(topic).forEach(subscription::cursor);
+    List<Cursor> own =
+        subscription.partitionsOf(topic).stream()
+            .map(subscription::cursor)
+            .filter(Objects::nonNull)
+            .toList();
     List<Cursor> found = new ArrayList<>(1);
-    for (Cursor cursor : cursors) {
+    // A topic that is being deleted has no name in the registry any more.
+    for (Cursor cursor : own.isEmpty() ? cursors : own) {
       if (cursor.topic().equals(topic) && (any || cursor.partitionIndex() == commit.partition())) {
         found.add(cursor);
       }
