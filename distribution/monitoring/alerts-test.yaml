@@ -253,3 +253,46 @@ tests:
             exp_annotations:
               summary: a is full, and refuses new messages
               description: The largest holder is delayed. Run blipmq explain to see who holds it.
+
+  # State fills its share while most of the memory is free. On b, unused topics come and go.
+  - interval: 1m
+    input_series:
+      - series: 'blipmq_memory_limit_bytes{instance="a"}'
+        values: '1000x20'
+      - series: 'blipmq_memory_state_limit_bytes{instance="a"}'
+        values: '600x20'
+      - series: 'blipmq_memory_held_bytes{instance="a",holder="state"}'
+        values: '560x20'
+      - series: 'blipmq_memory_held_bytes{instance="a",holder="history"}'
+        values: '10x20'
+      - series: 'blipmq_memory_limit_bytes{instance="b"}'
+        values: '1000x20'
+      - series: 'blipmq_memory_state_limit_bytes{instance="b"}'
+        values: '875x20'
+      - series: 'blipmq_memory_held_bytes{instance="b",holder="state"}'
+        values: '814x20'
+    alert_rule_test:
+      - alertname: BlipMQStateNearlyFull
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: a is running out of memory for topics, sessions and retained messages
+              description: Delete unused ones, give retained messages a TTL, or raise BLIPMQ_HEAP.
+
+  - interval: 1m
+    input_series:
+      - series: 'blipmq_mqtt_sessions{instance="a"}'
+        values: '89x10 90x10'
+      - series: 'blipmq_mqtt_sessions_limit{instance="a"}'
+        values: '100x20'
+    alert_rule_test:
+      - alertname: BlipMQSessionsNearlyFull
+        eval_time: 10m
+      - alertname: BlipMQSessionsNearlyFull
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: a keeps 90% of the MQTT sessions allowed
+              description: Set mqtt.max_session_expiry_ms to end abandoned sessions, or raise mqtt.max_sessions.

@@ -56,6 +56,17 @@ groups:
             {{ with printf "topk(1, blipmq_memory_held_bytes{instance='%s'})" $labels.instance | query }}The largest holder is {{ . | first | label "holder" }}. {{ end }}Run blipmq explain --memory to see who holds it.
             Raise BLIPMQ_HEAP or drain the longest backlogs.
 
+      # Unused topics are deleted when a sixteenth of the memory is left, so they never fire this.
+      - alert: BlipMQStateNearlyFull
+        expr: >-
+          (blipmq_memory_state_limit_bytes - ignoring (holder) blipmq_memory_held_bytes{holder="state"})
+          / blipmq_memory_limit_bytes < 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running out of memory for topics, sessions and retained messages"
+          description: "Delete unused ones, give retained messages a TTL, or raise BLIPMQ_HEAP."
+
       - alert: BlipMQMemoryFull
         expr: increase(blipmq_memory_refused_total[5m]) > 0
         labels: {severity: critical}
@@ -116,6 +127,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is refusing connections"
           description: "There are more clients than server.max_connections."
+
+      - alert: BlipMQSessionsNearlyFull
+        expr: blipmq_mqtt_sessions / (blipmq_mqtt_sessions_limit > 0) >= 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps {{ $value | humanizePercentage }} of the MQTT sessions allowed"
+          description: "Set mqtt.max_session_expiry_ms to end abandoned sessions, or raise mqtt.max_sessions."
 
       - alert: BlipMQClientsLoseMessages
         expr: sum by (instance, reason) (increase(blipmq_client_incidents_total{action="dropped"}[10m])) >= 5

@@ -73,7 +73,7 @@ public enum Cause {
   QUEUE_FULL(
       Concern.LOW,
       "a queue or a limit is full",
-      "Let consumers catch up, or raise the limit that the message names."),
+      "Raise the limit that the message names, or free what fills it."),
   STORAGE_FULL(
       Concern.LOW, "the journal is full", "Let consumers catch up, or raise wal.max_bytes."),
   STORAGE_FAILED(Concern.LOW, "the journal fails", "See the log, and check the disk."),

@@ -19,6 +19,7 @@ public final class GatewayStats {
   private final LongAdder sessionsRefused = new LongAdder();
   private final LongAdder queueDropped = new LongAdder();
   private final LongAdder refusedUnanswered = new LongAdder();
+  private volatile long sessionLimit;
 
   private final RecentCount wrongKeys = new RecentCount(System::nanoTime);
   private final RecentCount unknownAliases = new RecentCount(System::nanoTime);
@@ -103,6 +104,16 @@ public final class GatewayStats {
     return sessions.sum();
   }
 
+  /** The most persistent MQTT sessions; 0 until MQTT has started. */
+  public long sessionLimit() {
+    return sessionLimit;
+  }
+
+  /** Whether nine tenths of the persistent MQTT sessions are taken. */
+  public boolean areSessionsShort() {
+    return sessionLimit > 0 && 10 * sessions() >= 9 * sessionLimit;
+  }
+
   /** MQTT clients that were refused because there were too many persistent sessions. */
   public long sessionsRefused() {
     return sessionsRefused.sum();
@@ -116,6 +127,11 @@ public final class GatewayStats {
   /** Refused MQTT publishes at QoS 0, which the protocol cannot report to the client. */
   public long refusedUnanswered() {
     return refusedUnanswered.sum();
+  }
+
+  /** Notes the limit for persistent MQTT sessions. */
+  public void limitSessions(int most) {
+    sessionLimit = most;
   }
 
   /** Adjusts the number of persistent MQTT sessions. */

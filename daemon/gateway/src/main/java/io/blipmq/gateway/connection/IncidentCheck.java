@@ -6,8 +6,15 @@ import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import java.util.function.Consumer;
 
-/** Reports disconnects, refusals and drops that keep happening for the same cause. */
+/**
+ * Reports disconnects, refusals and drops that keep happening for the same cause, and that new MQTT
+ * sessions will soon be refused.
+ */
 public record IncidentCheck(GatewayStats stats) implements Check {
+  /** The advice when MQTT sessions are short. */
+  public static final String SESSIONS_REMEDY =
+      "Set mqtt.max_session_expiry_ms to end abandoned sessions, or raise mqtt.max_sessions.";
+
   /** The number of incidents in ten minutes that causes a warning. */
   private static final int FEW = 5;
 
@@ -21,6 +28,9 @@ public record IncidentCheck(GatewayStats stats) implements Check {
 
   @Override
   public void run(Consumer<Finding> found) {
+    if (stats.areSessionsShort()) {
+      found.accept(sessionsShort());
+    }
     long aliases = stats.unknownAliasesLately();
     if (aliases >= FEW) {
       found.accept(
@@ -54,6 +64,19 @@ public record IncidentCheck(GatewayStats stats) implements Check {
                 cause.remedy()));
       }
     }
+  }
+
+  private Finding sessionsShort() {
+    long sessions = stats.sessions();
+    return new Finding(
+        "mqtt-sessions-short",
+        Severity.WARNING,
+        sessions < stats.sessionLimit()
+            ? "Persistent MQTT sessions are near their limit"
+            : "New persistent MQTT sessions are refused",
+        "The broker keeps %s of the %d allowed, including those of offline clients."
+            .formatted(Amounts.count(sessions, "session"), stats.sessionLimit()),
+        SESSIONS_REMEDY);
   }
 
   private static String subject(Incidents.Action action) {

@@ -12,6 +12,7 @@ import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.GatewayStats;
+import io.blipmq.gateway.connection.IncidentCheck;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.BrokerSecret;
 import io.blipmq.gateway.connection.config.MqttConfig;
@@ -50,6 +51,9 @@ final class Sessions {
   /** The number of persistent sessions. */
   private int persistent;
 
+  /** Whether the log has said that sessions are short, and they have not been plentiful since. */
+  private boolean warned;
+
   private static final class Slot {
     /** The session's owner, which the first connection sets. */
     String belongsTo = "";
@@ -76,6 +80,7 @@ final class Sessions {
     this.store = store;
     this.groups = groups;
     this.wills = wills;
+    stats.limitSessions(config.maxSessions());
   }
 
   /** Loads the stored sessions. Clients that were connected count as offline from now on. */
@@ -133,6 +138,16 @@ final class Sessions {
   private void kept(int more) {
     persistent += more;
     stats.countSessions(more);
+    if (!warned && stats.areSessionsShort()) {
+      warned = true;
+      LOG.warn(
+          "event=mqtt_sessions_short sessions={} limit={} remedy=\"{}\"",
+          persistent,
+          config.maxSessions(),
+          IncidentCheck.SESSIONS_REMEDY);
+    } else if (persistent < config.maxSessions() * 0.8) {
+      warned = false;
+    }
   }
 
   /** Runs an action if the persistent session exists, and keeps it from ending meanwhile. */
@@ -200,8 +215,8 @@ final class Sessions {
       throw new BlipException.QueueFull(
           "this server keeps at most "
               + Plural.plain(config.maxSessions(), "session")
-              + "; connect with a session that ends with the connection, or raise"
-              + " mqtt.max_sessions");
+              + "; connect with a session that ends with the connection, set"
+              + " mqtt.max_session_expiry_ms, or raise mqtt.max_sessions");
     }
     if (session.persistent) {
       kept(1);

@@ -13,6 +13,10 @@ final class MemoryMetrics {
   static void write(Exposition out, MemoryStats stats) {
     out.family(HELD, Exposition.Type.GAUGE, "Memory in use, by the kind of its holder.");
     stats.heldBytes().forEach((holder, bytes) -> out.sample(HELD, bytes, "holder", holder.label()));
+    out.gauge(
+        "blipmq_memory_state_limit_bytes",
+        "Memory that topics, subscriptions, sessions and retained messages may use.",
+        stats.stateLimitBytes());
     out.family(RECLAIMED, Exposition.Type.COUNTER, "Memory that has given way, by step.");
     stats
         .reclaimedBytes()

@@ -194,6 +194,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
             "blipmq_mqtt_sessions",
             "MQTT sessions that can outlive their connection.",
             stats.sessions())
+        .gauge("blipmq_mqtt_sessions_limit", "Limit for such sessions.", stats.sessionLimit())
         .counter(
             "blipmq_mqtt_sessions_refused_total",
             "MQTT clients refused because there were too many such sessions.",

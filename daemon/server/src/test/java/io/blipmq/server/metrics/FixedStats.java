@@ -147,6 +147,7 @@ final class FixedStats {
         Map.of(MemoryReclaimer.Step.BACKLOG, 62L),
         63,
         64,
+        65,
         Optional.empty());
   }
 
@@ -193,6 +194,7 @@ final class FixedStats {
     count(43, stats::countEvicted);
     count(34, () -> stats.countFlush(3));
     stats.countSessions(36);
+    stats.limitSessions(66);
     count(37, stats::countSessionRefused);
     stats.countQueueDropped(38);
     count(42, stats::countRefusedUnanswered);

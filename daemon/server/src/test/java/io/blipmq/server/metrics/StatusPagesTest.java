@@ -109,6 +109,8 @@ final class StatusPagesTest {
         .containsEntry("blipmq_flush_batches", 34.0)
         .containsEntry("blipmq_connections", 31.0)
         .containsEntry("blipmq_mqtt_sessions", 36.0)
+        .containsEntry("blipmq_mqtt_sessions_limit", 66.0)
+        .containsEntry("blipmq_memory_state_limit_bytes", 65.0)
         .containsEntry("blipmq_mqtt_sessions_refused_total", 37.0)
         .containsEntry("blipmq_mqtt_queue_dropped_total", 38.0)
         .containsEntry("blipmq_mqtt_refused_unanswered_total", 42.0)

@@ -14,6 +14,7 @@ import java.util.Optional;
 /**
  * Who holds the memory, what has given way since the start, and what was refused.
  *
+ * @param stateLimitBytes the most that state may take, which retained messages can raise
  * @param crowd the topics that have grown most; empty unless memory for state is short
  */
 public record MemoryStats(
@@ -21,6 +22,7 @@ public record MemoryStats(
     Map<Step, Long> reclaimedBytes,
     long refusedMessages,
     long refusedState,
+    long stateLimitBytes,
     Optional<Crowd> crowd) {
 
   /** The topics under a prefix at which very many names branch off. */
@@ -81,6 +83,7 @@ public record MemoryStats(
         reclaimed,
         budget.messageRefusals(),
         budget.state().finalRefusals(),
+        budget.state().limitBytes(),
         budget.state().isShort() ? registry.crowdedNames().largest() : Optional.empty());
   }
 
