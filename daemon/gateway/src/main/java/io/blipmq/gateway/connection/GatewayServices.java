@@ -51,7 +51,8 @@ public record GatewayServices(
       throw new BlipException.QueueFull(
           "a client may have at most "
               + Plural.plain(most, "subscription")
-              + "; close one, or use a second connection");
+              + "; close one, use a second connection, or raise"
+              + " server.max_subscriptions_per_connection");
     }
   }
 

@@ -75,6 +75,12 @@ final class ConfigKeys {
           10_000,
           "The maximum number of client connections. Additional connections are closed"
               + " immediately, unless they can replace one that has a browser token.");
+  static final ConfigKey<Integer> MAX_SUBSCRIPTIONS =
+      key(
+          "server.max_subscriptions_per_connection",
+          integer(1, 1_000_000),
+          10_000,
+          "The maximum number of subscriptions or Redis channels of one connection.");
   static final ConfigKey<Integer> MAX_MESSAGE_SIZE_BYTES =
       key(
           "server.max_message_size_bytes",

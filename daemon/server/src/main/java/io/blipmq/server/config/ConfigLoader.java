@@ -138,11 +138,12 @@ final class ConfigLoader {
             millis(HELLO_TIMEOUT_MS),
             "BlipMQ " + ServerConfig.version(),
             Limits.of(
-                get(MAX_MESSAGE_SIZE_BYTES),
-                get(MAX_BATCH),
-                get(MAX_BATCH_BYTES),
-                millis(FLUSH_INTERVAL_MS),
-                get(CACHE_MESSAGES)),
+                    get(MAX_MESSAGE_SIZE_BYTES),
+                    get(MAX_BATCH),
+                    get(MAX_BATCH_BYTES),
+                    millis(FLUSH_INTERVAL_MS),
+                    get(CACHE_MESSAGES))
+                .withMaxSubscriptions(get(ConfigKeys.MAX_SUBSCRIPTIONS)),
             http(),
             new MqttConfig(
                     get(MQTT_MAX_SESSIONS),
