@@ -58,7 +58,7 @@ final class History {
   /** Whether {@code logEndMillis} is the time of the start, because the checkpoint had none. */
   private boolean undated;
 
-  /** The bytes of the first kept message in the log when a scan last saw it. */
+  /** The bytes of the first kept message in the log, if a scan has seen it; else 0. */
   private int firstMessageBytes;
 
   History(Chunk head, Retention retention, boolean exact, boolean logged, EngineClock clock) {
@@ -392,6 +392,7 @@ final class History {
     } else {
       sparseIndex.leave(target);
     }
+    firstMessageBytes = target == firstKept ? firstMessageBytes : 0;
     firstKept = target;
   }
 
