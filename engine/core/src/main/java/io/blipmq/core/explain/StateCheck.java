@@ -1,6 +1,7 @@
 package io.blipmq.core.explain;
 
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.StateBudget;
 import java.util.function.Consumer;
 
@@ -21,11 +22,22 @@ record StateCheck(EngineView engine) {
           budget.hasRoomForSession()
               ? "Memory for state is nearly full, and new topics or large subscriptions are refused"
               : "Memory for state is full, and new topics, groups and sessions are refused";
-      found.accept(new Finding("state-full", Severity.ERROR, title, why(budget), REMEDY));
+      found.accept(finding("state-full", Severity.ERROR, title, budget));
     } else if (budget.usedBytes() > budget.limitBytes() / 20 * 19) {
       String title = "Memory for topics, groups and sessions is short";
-      found.accept(new Finding("state-short", Severity.WARNING, title, why(budget), REMEDY));
+      found.accept(finding("state-short", Severity.WARNING, title, budget));
     }
+  }
+
+  private Finding finding(String code, Severity severity, String title, StateBudget budget) {
+    String why = why(budget);
+    String remedy = REMEDY;
+    long withIds = engine.topics().stream().filter(BrokerTopic::hasLiveDedupIds).count();
+    if (withIds > engine.topicCount().getAsInt() / 10) {
+      why += " Deduplication ids keep " + Amounts.count(withIds, "topic") + ".";
+      remedy += " To free topics with deduplication ids sooner, lower delivery.dedup_window_ms.";
+    }
+    return new Finding(code, severity, title, why, remedy);
   }
 
   private String why(StateBudget budget) {

@@ -5,25 +5,21 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.Subscription;
+import io.blipmq.core.delivery.UnreadQos0;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
+import io.blipmq.core.registry.WatchedTopics.Watched;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.StateBudget;
 import io.blipmq.core.topic.TopicContents;
-import io.blipmq.core.topic.TopicEntry;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.core.topic.table.Tables;
-import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.PriorityQueue;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
@@ -42,7 +38,8 @@ import java.util.function.Supplier;
  * </pre>
  *
  * <p>With {@code evictUnreadTopics}, the oldest dormant topics are deleted instead of refusing
- * state.
+ * state. Before a new topic is refused, absent readers lose the QoS 0 messages that alone keep a
+ * topic.
  *
  * <p>An earlier release did not record whether a topic with default options was declared. Such a
  * topic is deleted only when memory for state is full.
@@ -58,8 +55,14 @@ public final class TopicExpiry {
   /** A topic with more unread messages than this is never deleted early. */
   private static final int MAX_EVICTED_MESSAGES = 64;
 
-  /** After a search through all topics has freed nothing, the next one waits this long. */
+  /** After a search through all topics has freed little, only recent ones are searched so long. */
   private static final long SEARCH_PAUSE_MILLIS = 100;
+
+  /** A search has freed little if it has freed less than this fraction of the memory for state. */
+  private static final int LITTLE_DIVISOR = 256;
+
+  /** Unread QoS 0 messages give way until this fraction of the memory for state is free. */
+  private static final int QOS0_STEP_DIVISOR = 16;
 
   /** This many deleted topics justify a checkpoint, because a restart has to replay them all. */
   private static final long REMOVALS_PER_CHECKPOINT = 50_000;
@@ -77,21 +80,14 @@ public final class TopicExpiry {
   private final StateBudget budget;
   private final Optional<RetryingLog> log;
   private final Table retained;
-  private final Queue<Watched> watched = new ArrayDeque<>();
-  private final Queue<DormantTopic> dormant = new ArrayDeque<>();
-
-  /** The dormant topics, oldest first, if they may be deleted early. */
-  private final Queue<DormantTopic> evictable =
-      new PriorityQueue<>(
-          Comparator.comparingLong(DormantTopic::newestMillis).thenComparingInt(DormantTopic::id));
-
-  /** By dormant topic's id, the offset before which the log has asked to evict messages. */
-  private final Map<Integer, Long> evictions = new ConcurrentHashMap<>();
+  private final WatchedTopics watched = new WatchedTopics(this::millis, SEARCH_PAUSE_MILLIS);
+  private final DormantTopics dormant;
 
   /** During replay no topic is deleted: only the engine that wrote the log decides that. */
   private boolean recovering = true;
 
   private long nextSearchMillis = Long.MIN_VALUE;
+  private long nextQos0SearchMillis = Long.MIN_VALUE;
   private long removals;
 
   /**
@@ -100,18 +96,6 @@ public final class TopicExpiry {
    */
   private long unknownStayUntilMillis;
 
-  /** A queued topic, with its end offset at the last check and the time of that offset's change. */
-  private static final class Watched {
-    final BrokerTopic topic;
-    long end = -1;
-    long sinceMillis;
-    boolean readRecorded;
-
-    Watched(BrokerTopic topic) {
-      this.topic = topic;
-    }
-  }
-
   TopicExpiry(Registry registry, RegistryConfig config, Optional<RetryingLog> log) {
     this.registry = registry;
     this.config = config;
@@ -119,6 +103,8 @@ public final class TopicExpiry {
     this.budget = registry.services().budget().state();
     this.log = log;
     this.retained = registry.tables().table(Tables.RETAINED);
+    this.dormant = new DormantTopics(this, registry, config);
+    retained.whenRemoved(name -> topics.awake(name).ifPresent(watched::release));
   }
 
   /** Called when the log has been replayed. */
@@ -131,13 +117,16 @@ public final class TopicExpiry {
   /** Adds a topic that has been created or woken to the queue. */
   void watch(BrokerTopic topic) {
     if (mayGo(topic)) {
-      watched.add(new Watched(topic));
+      watched.add(topic);
     }
     if (watched.size() + dormant.size() > 2L * topics.size() + TURNS_PER_ROUND) {
-      watched.removeIf(one -> !mayGo(one.topic));
-      dormant.removeIf(one -> !isCurrent(one));
-      evictable.removeIf(one -> !isCurrent(one));
+      watched.retain(TopicExpiry::mayGo);
+      dormant.forgetStale();
     }
+  }
+
+  void unwatch(BrokerTopic topic) {
+    watched.forgetParked(topic);
   }
 
   private static boolean mayGo(BrokerTopic topic) {
@@ -146,34 +135,15 @@ public final class TopicExpiry {
         && topic.options().equals(TopicOptions.defaults());
   }
 
-  @SuppressWarnings("ReferenceEquality") // identity matters: an equal entry is queued separately
-  private boolean isCurrent(TopicEntry entry) {
-    return topics.entry(entry.id()) == entry;
-  }
-
   // ---- when memory is short
 
   /** Frees a little memory for state if it is short. Cheap; called before state is added. */
   public void makeRoom() {
+    watched.update();
     for (int i = 0; i < TURNS_PER_NEW_TOPIC && budget.isShort(); i++) {
       turn(Urgency.SHORT);
     }
     registry.passiveReaders().makeRoomForState();
-  }
-
-  /** Deletes the oldest dormant topics, if that is allowed; returns whether it has deleted any. */
-  private boolean evictDormant(long targetBytes) {
-    long before = budget.usedBytes();
-    while (budget.usedBytes() > targetBytes && !recovering && mayRemoveNow()) {
-      DormantTopic oldest = evictable.poll();
-      if (oldest == null) {
-        break;
-      }
-      if (isCurrent(oldest) && !mustStay(oldest.name())) {
-        dropHistory(oldest, oldest.next());
-      }
-    }
-    return budget.usedBytes() < before;
   }
 
   /** Runs an action that adds state. If memory is short, deletes idle topics and retries. */
@@ -197,28 +167,89 @@ public final class TopicExpiry {
     }
   }
 
-  /** Like {@link #withRoom}, but also ends the passive readers that keep idle topics in use. */
+  /**
+   * Like {@link #withRoom}, but what keeps idle topics in use gives way too: first the QoS 0
+   * messages of absent readers, then passive readers.
+   */
   BrokerTopic withRoomForTopic(Supplier<BrokerTopic> create) {
-    return budget.withRetries(() -> retryWithoutPassiveReaders(create));
+    return budget.withRetries(() -> retryWithoutReaders(create));
   }
 
-  private BrokerTopic retryWithoutPassiveReaders(Supplier<BrokerTopic> create) {
+  private BrokerTopic retryWithoutReaders(Supplier<BrokerTopic> create) {
     while (true) {
       long refusals = budget.refusals();
       try {
         return retryWithRoom(create);
       } catch (BlipException.QueueFull e) {
-        if (budget.refusals() == refusals
-            || !registry.passiveReaders().evictHalf(this::isExpendable)) {
+        if (budget.refusals() == refusals || !(dropUnreadQos0() || evictPassiveReaders())) {
           throw e;
         }
-        nextSearchMillis = Long.MIN_VALUE;
       }
     }
   }
 
+  private boolean evictPassiveReaders() {
+    boolean evicted = registry.passiveReaders().evictHalf(this::isExpendable);
+    if (evicted) {
+      nextSearchMillis = Long.MIN_VALUE;
+      nextQos0SearchMillis = Long.MIN_VALUE;
+    }
+    return evicted;
+  }
+
+  /**
+   * Deletes the longest idle topics that only absent readers' QoS 0 messages keep; returns whether
+   * that has freed memory. Without a journal, no subscription's backlog gives way.
+   */
+  private boolean dropUnreadQos0() {
+    if (log.isEmpty() || recovering) {
+      return false;
+    }
+    long before = budget.usedBytes();
+    long target = before - budget.limitBytes() / QOS0_STEP_DIVISOR;
+    boolean paused = millis() < nextQos0SearchMillis;
+    List<Watched> found =
+        (paused ? watched.recent() : watched.queued())
+            .stream()
+                .filter(this::isKeptByUnreadQos0)
+                .sorted(
+                    Comparator.<Watched>comparingLong(one -> one.sinceMillis)
+                        .thenComparingLong(one -> one.topic.serial()))
+                .toList();
+    for (Watched one : found) {
+      if (budget.usedBytes() <= target || !mayRemoveNow()) {
+        break;
+      }
+      unreadQos0(one.topic).drop();
+      expireIfDue(one, Urgency.FULL);
+    }
+    if (!paused && hasFreedLittle(before)) {
+      // Both pause, or each search would outlast the pause of the other.
+      nextQos0SearchMillis = millis() + SEARCH_PAUSE_MILLIS;
+      nextSearchMillis = nextQos0SearchMillis;
+    }
+    return budget.usedBytes() < before;
+  }
+
+  private boolean isKeptByUnreadQos0(Watched one) {
+    BrokerTopic topic = one.topic;
+    return partition(topic).droppable() > 0
+        && partition(topic).visible() == one.end
+        && topic.origin() == TopicOrigin.IMPLICIT
+        && !topic.name().startsWith(TopicRegistry.SYSTEM)
+        && !topic.hasDeadLetters()
+        && !topic.isHeld()
+        && isExpendable(topic)
+        && registry.subscriptions().of(topic.name()).isEmpty()
+        && unreadQos0(topic).isAllThatWaits();
+  }
+
+  private UnreadQos0 unreadQos0(BrokerTopic topic) {
+    return new UnreadQos0(partition(topic), registry.subscriptions().reading(topic.name()));
+  }
+
   private boolean isExpendable(BrokerTopic topic) {
-    return mayGo(topic) && !mustStay(topic.name());
+    return !watched.isParked(topic) && mayGo(topic) && !mustStay(topic.name());
   }
 
   /**
@@ -240,38 +271,63 @@ public final class TopicExpiry {
    * current size. Returns whether any topic was deleted or became dormant.
    */
   private boolean search(long before) {
-    if (millis() < nextSearchMillis) {
-      return false;
-    }
-    long target = Math.min(before, budget.usedBytes()) - budget.limitBytes() / 8;
+    long start = budget.usedBytes();
+    long target = Math.min(before, start) - budget.limitBytes() / 8;
+    boolean paused = millis() < nextSearchMillis;
     boolean freed = false;
-    for (long left = 2L * watched.size(); left > 0 && budget.usedBytes() > target; left--) {
+    // The first check of a topic after a message only notes its end.
+    for (int pass = 0; pass < 2; pass++) {
+      freed |= paused ? searchRecent(target) : searchAll(target);
+    }
+    freed |= !recovering && dormant.evictOldest(target);
+    if (!paused && hasFreedLittle(start)) {
+      nextSearchMillis = millis() + SEARCH_PAUSE_MILLIS;
+    }
+    return freed;
+  }
+
+  private boolean searchAll(long targetBytes) {
+    boolean freed = false;
+    for (int left = watched.queuedCount(); left > 0 && budget.usedBytes() > targetBytes; left--) {
       freed |= turn(Urgency.FULL);
     }
-    freed |= evictDormant(target);
-    nextSearchMillis = freed ? Long.MIN_VALUE : millis() + SEARCH_PAUSE_MILLIS;
     return freed;
+  }
+
+  private boolean searchRecent(long targetBytes) {
+    boolean freed = false;
+    for (Watched one : watched.recent()) {
+      if (budget.usedBytes() > targetBytes && mayGo(one.topic) && mayRemoveNow()) {
+        freed |= expireIfDue(one, Urgency.FULL);
+      }
+    }
+    return freed;
+  }
+
+  private boolean hasFreedLittle(long beforeBytes) {
+    return beforeBytes - budget.usedBytes() < budget.limitBytes() / LITTLE_DIVISOR;
   }
 
   // ---- the regular round
 
   /** Checks the next topics in the queue. Runs on the timer thread, and locks once per topic. */
   public void round() {
-    for (Integer id : evictions.keySet()) {
-      registry.locked(() -> evictNow(id));
-    }
+    dormant.evictRequested();
     int turns =
         registry.locked(() -> {
           registry.passiveReaders().makeRoomForState();
-          return Math.min(TURNS_PER_ROUND, watched.size());
+          watched.update();
+          return Math.min(TURNS_PER_ROUND, watched.queuedCount());
         });
     for (int i = 0; i < turns; i++) {
       registry.locked(() -> turn(budget.isFull() ? Urgency.FULL : Urgency.NONE));
     }
-    turns = registry.locked(() -> Math.min(TURNS_PER_ROUND, dormant.size()));
-    for (int i = 0; i < turns; i++) {
-      registry.locked(this::dormantTurn);
-    }
+    dormant.round(TURNS_PER_ROUND);
+  }
+
+  /** Requests the eviction of the messages before an offset, to free log space. Any thread. */
+  public void evict(DormantTopic topic, long before) {
+    dormant.evict(topic, before);
   }
 
   /** Whether so many topics have been deleted since the last checkpoint that another one is due. */
@@ -279,7 +335,7 @@ public final class TopicExpiry {
     return removals >= Math.max(REMOVALS_PER_CHECKPOINT, topics.size());
   }
 
-  /** Counts a replayed deletion. */
+  /** Counts a deletion, also a replayed one. */
   public void removed() {
     removals++;
   }
@@ -296,16 +352,20 @@ public final class TopicExpiry {
     if (next == null || !mayGo(next.topic)) {
       return false;
     }
+    if (urgency != Urgency.NONE && !recovering && retained.get(next.topic.name()) != null) {
+      watched.park(next);
+      return false;
+    }
     try {
       return mayRemoveNow() && expireIfDue(next, urgency);
     } finally {
       if (!next.topic.deleted()) {
-        watched.add(next);
+        watched.requeue(next);
       }
     }
   }
 
-  private boolean mayRemoveNow() {
+  boolean mayRemoveNow() {
     return !registry.isShuttingDown() && log.map(RetryingLog::keepsUp).orElse(true);
   }
 
@@ -392,7 +452,7 @@ public final class TopicExpiry {
   }
 
   /** Whether the topic has a retained message, or a publish would not create it again. */
-  private boolean mustStay(String name) {
+  boolean mustStay(String name) {
     return !registry.mayCreate(name) || retained.get(name) != null;
   }
 
@@ -422,51 +482,6 @@ public final class TopicExpiry {
     }
     topics.sleep(topic, compact.get());
     dormant.add(compact.get());
-    if (config.evictUnreadTopics()) {
-      evictable.add(compact.get());
-    }
-    return true;
-  }
-
-  // ---- dormant topics
-
-  private boolean dormantTurn() {
-    DormantTopic next = dormant.poll();
-    if (next == null || !isCurrent(next)) {
-      return false;
-    }
-    long ageMillis = config.historyAge().toMillis();
-    if (ageMillis > 0 && registry.services().clock().ageMillis(next.newestMillis()) > ageMillis) {
-      dropHistory(next, next.next());
-    }
-    return isCurrent(next) && dormant.add(next);
-  }
-
-  /** Requests the eviction of the messages before an offset, to free log space. Any thread. */
-  public void evict(DormantTopic topic, long before) {
-    if (before > topic.first()) {
-      evictions.merge(topic.id(), before, Math::max);
-    }
-  }
-
-  private boolean evictNow(int id) {
-    Long before = evictions.remove(id);
-    return before != null
-        && topics.entry(id) instanceof DormantTopic topic
-        && dropHistory(topic, before);
-  }
-
-  private boolean dropHistory(DormantTopic topic, long before) {
-    if (!mayRemoveNow()) {
-      return false;
-    }
-    if (before < topic.next() || mustStay(topic.name())) {
-      topics.partition(topic.id(), 0).ifPresent(partition -> partition.evict(before));
-    } else {
-      topics.retire(topic, topic.next());
-      registry.services().tally().dropped(DropReason.UNREAD, topic.next() - topic.first());
-      removals++;
-    }
     return true;
   }
 

@@ -446,6 +446,7 @@ public final class TopicRegistry {
         awake.remove(topic.name());
         publishedToGone += topic.publishedSinceStart();
       }
+      registry.expiry().unwatch(topic);
     }
     system.addAndGet(entry.name().startsWith(SYSTEM) ? -1 : 0);
     services.budget().state().take(-bytes(entry));

@@ -39,10 +39,16 @@ public final class Table {
   private final String name;
   private final EngineServices services;
   private final NavigableMap<String, Message> entries = new ConcurrentSkipListMap<>();
+  private volatile Consumer<String> whenRemoved = key -> {};
 
   Table(String name, EngineServices services) {
     this.name = name;
     this.services = services;
+  }
+
+  /** Sets the one listener that gets each removed key. It must not block or call the table. */
+  public void whenRemoved(Consumer<String> listener) {
+    whenRemoved = listener;
   }
 
   public @Nullable Message get(String key) {
@@ -94,6 +100,7 @@ public final class Table {
       return;
     }
     take(-cost(key, before));
+    whenRemoved.accept(key);
     append(new LogRecord.TableRemoved(name, key), stored);
   }
 
@@ -138,6 +145,9 @@ public final class Table {
   synchronized void recover(String key, @Nullable Message value) {
     Message before = value == null ? entries.remove(key) : entries.put(key, value);
     take((value == null ? 0 : cost(key, value)) - (before == null ? 0 : cost(key, before)));
+    if (value == null && before != null) {
+      whenRemoved.accept(key);
+    }
   }
 
   /** Appends the next slice of entries after a key; returns its last key, or null at the end. */

@@ -1,0 +1,85 @@
+package io.blipmq.core.delivery;
+
+import io.blipmq.api.Message;
+import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.MemoryPressure;
+import io.blipmq.core.topic.Partition;
+import java.util.Collection;
+
+/**
+ * The few QoS 0 messages of a partition that wait for absent readers, and so keep its topic from
+ * being deleted. Requires the registry lock, which keeps an absent reader from returning.
+ *
+ * @param readers all subscriptions that read the partition
+ */
+public record UnreadQos0(Partition partition, Collection<Subscription> readers) {
+  /** A longer backlog is worth more than the memory of its topic. */
+  private static final int MAX_MESSAGES = 64;
+
+  /** Returns whether there are such messages, and no other message is unsettled. */
+  public boolean isAllThatWaits() {
+    boolean any = false;
+    for (Subscription reader : readers) {
+      if (reader.lock.call(() -> mayDrop(reader))) {
+        any = true;
+      } else if (!reader.lock.call(() -> isCaughtUp(reader))) {
+        return false;
+      }
+    }
+    return any;
+  }
+
+  /** Drops the messages, and counts them as dropped for lack of memory. */
+  public void drop() {
+    for (Subscription reader : readers) {
+      reader.lock.run(() -> {
+        if (mayDrop(reader)) {
+          reader.cursors.require(partition).visit(UnreadQos0::evict);
+        }
+      });
+    }
+  }
+
+  private static void evict(Cursor cursor) {
+    long end = cursor.partition.visible();
+    for (long before = -1; before < cursor.position && cursor.position < end; ) {
+      before = cursor.position;
+      cursor.backlog().leaveMemory(MemoryPressure.OUT);
+    }
+    cursor.subscription.checkReady(cursor);
+  }
+
+  private boolean isCaughtUp(Subscription reader) {
+    Cursor cursor = reader.cursors.of(partition);
+    if (cursor != null) {
+      return cursor.lag() == 0;
+    }
+    PairFigures figures = PairFigures.of(reader, partition, reader.services().millis());
+    return figures == null || figures.position().lag() == 0;
+  }
+
+  private boolean mayDrop(Subscription reader) {
+    Cursor cursor = reader.cursors.of(partition);
+    return cursor != null
+        && reader.durable()
+        && !reader.hasConsumers()
+        && !cursor.holdsPublishersBack()
+        && hasOnlyQos0Unread(cursor)
+        && (!cursor.isAwake() || cursor.taken().count() == 0);
+  }
+
+  private boolean hasOnlyQos0Unread(Cursor cursor) {
+    Chunk chunk = cursor.chunk;
+    long end = partition.visible();
+    if (chunk == null || cursor.position >= end || end - cursor.position > MAX_MESSAGES) {
+      return false;
+    }
+    for (var ahead = new ChunkWalker(chunk, cursor.position); ahead.before(end); ahead.offset++) {
+      Message message = ahead.message();
+      if (message != null && !partition.droppable(message)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}
