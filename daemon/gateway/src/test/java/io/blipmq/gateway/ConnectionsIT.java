@@ -3,9 +3,19 @@ package io.blipmq.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.gateway.connection.ClientConnection;
+import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.http.Response;
+import io.blipmq.gateway.http.Routes.Route;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -76,6 +86,38 @@ final class ConnectionsIT {
       http.get(C + "?sort=age").problem(400, 400);
       http.get(C + "?sort=sent_bytes&after=1").problem(400, 400);
       assertThat(one).isNotEqualTo(two);
+    }
+  }
+
+  @Test
+  void sortsByTheFiguresThatItShowsWhileTheyChange() throws IOException {
+    Random changing = new Random(1);
+    Route unsettle =
+        Route.get(
+            "/unsettle",
+            exchange -> {
+              for (ClientConnection one : exchange.services().connections().all()) {
+                one.countSubscriptions(() -> changing.nextInt(1_000));
+              }
+              exchange.answer(Response.empty(HttpResponseStatus.NO_CONTENT));
+            });
+    var config = GatewayConfig.on(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    List<Peer> peers = new ArrayList<>();
+    try (var busy = Gateway.start(config, server.broker(), Authenticator.OPEN, List.of(unsettle));
+        HttpPeer operator = new HttpPeer(busy.port())) {
+      while (peers.size() < 50) {
+        peers.add(Peer.pushed(busy.port()));
+      }
+      operator.get("/unsettle").expect(204);
+
+      JsonNode listed = operator.get(C + "?sort=subscriptions").expect(200).json();
+
+      assertThat(listed.get("connections").values())
+          .extracting(one -> one.get("subscriptions").asInt())
+          .hasSize(51)
+          .isSortedAccordingTo(Comparator.reverseOrder());
+    } finally {
+      peers.forEach(Peer::close);
     }
   }
 

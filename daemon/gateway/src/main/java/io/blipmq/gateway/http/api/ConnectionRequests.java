@@ -21,15 +21,31 @@ import java.util.function.ToLongFunction;
 
 /** The routes that list and close connections. Stateless. */
 final class ConnectionRequests {
-  private static final Map<String, ToLongFunction<ClientConnection>> FIGURES =
+  private static final Map<String, ToLongFunction<Row>> FIGURES =
       new TreeMap<>(
           Map.of(
-              "received_bytes", ClientConnection::receivedBytes,
-              "sent_bytes", ClientConnection::sentBytes,
-              "buffered_bytes", ClientConnection::bufferedBytes,
-              "subscriptions", ClientConnection::subscriptions));
+              "received_bytes", Row::receivedBytes,
+              "sent_bytes", Row::sentBytes,
+              "buffered_bytes", Row::bufferedBytes,
+              "subscriptions", Row::subscriptions));
 
   private ConnectionRequests() {}
+
+  /** A connection with a copy of its figures, which must not change during a sort. */
+  private record Row(
+      ClientConnection connection,
+      long receivedBytes,
+      long sentBytes,
+      long bufferedBytes,
+      int subscriptions) {
+    Row(ClientConnection one) {
+      this(one, one.receivedBytes(), one.sentBytes(), one.bufferedBytes(), one.subscriptions());
+    }
+
+    long id() {
+      return connection.id();
+    }
+  }
 
   static void list(Exchange exchange) {
     Query query = exchange.request().query();
@@ -38,9 +54,10 @@ final class ConnectionRequests {
     String sort = query.text("sort").orElse("id");
     long after = page.after().isEmpty() ? 0 : number("after", page.after());
     exchange.answerSlowly(() -> {
-      List<ClientConnection> found =
+      List<Row> found =
           exchange.services().connections().all().stream()
               .filter(one -> one.id() > after)
+              .map(Row::new)
               .sorted(order(sort, !page.after().isEmpty()))
               .limit(page.limit() + (sort.equals("id") ? 1L : 0))
               .toList();
@@ -64,11 +81,11 @@ final class ConnectionRequests {
   }
 
   /** Sorts by id, or by a statistic in descending order. Only the order by id supports paging. */
-  private static Comparator<ClientConnection> order(String sort, boolean next) {
+  private static Comparator<Row> order(String sort, boolean next) {
     if (sort.equals("id")) {
-      return Comparator.comparingLong(ClientConnection::id);
+      return Comparator.comparingLong(Row::id);
     }
-    ToLongFunction<ClientConnection> figure = FIGURES.get(sort);
+    ToLongFunction<Row> figure = FIGURES.get(sort);
     if (figure == null) {
       throw new BlipException.InvalidRequest(
           "sort is \"" + sort + "\"; use id, " + String.join(", ", FIGURES.keySet()));
@@ -79,17 +96,18 @@ final class ConnectionRequests {
     return Comparator.comparingLong(figure).reversed();
   }
 
-  private static void write(JsonWriter json, ClientConnection one) {
+  private static void write(JsonWriter json, Row row) {
+    ClientConnection one = row.connection();
     json.beginObject().name("id").value(one.id()).name("peer").value(one.address());
     json.name("protocol").value(one.protocol()).name("principal").value(one.principal().name());
     if (!one.client().isEmpty()) {
       json.name("client").value(one.client());
     }
     json.name("since").value(one.since().toString());
-    json.name("received_bytes").value(one.receivedBytes());
-    json.name("sent_bytes").value(one.sentBytes());
-    json.name("buffered_bytes").value(one.bufferedBytes());
-    json.name("subscriptions").value(one.subscriptions());
+    json.name("received_bytes").value(row.receivedBytes());
+    json.name("sent_bytes").value(row.sentBytes());
+    json.name("buffered_bytes").value(row.bufferedBytes());
+    json.name("subscriptions").value(row.subscriptions());
     one.waiting().ifPresent(reason -> json.name("waiting").value(reason));
     json.endObject();
   }
