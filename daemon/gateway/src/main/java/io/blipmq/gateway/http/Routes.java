@@ -15,8 +15,7 @@ import java.util.function.Supplier;
 /** A table of routes. Immutable. */
 public final class Routes {
   private final List<Entry> entries = new ArrayList<>();
-  private final String hint;
-  private final Optional<Function<HttpRequest, Response>> others;
+  private final Function<HttpRequest, Response> others;
 
   /**
    * One operation.
@@ -59,7 +58,7 @@ public final class Routes {
    * @param hint the advice in the error for an unknown path, such as {@code see /help}
    */
   public Routes(List<Route> routes, String hint) {
-    this(routes, hint, Optional.empty());
+    this(routes, request -> notFound(hint));
   }
 
   /**
@@ -68,12 +67,6 @@ public final class Routes {
    * @param others returns the response for an unknown path; called on event loops
    */
   public Routes(List<Route> routes, Function<HttpRequest, Response> others) {
-    this(routes, "", Optional.of(others));
-  }
-
-  private Routes(
-      List<Route> routes, String hint, Optional<Function<HttpRequest, Response>> others) {
-    this.hint = hint;
     this.others = others;
     for (Route route : routes) {
       entries.add(new Entry(route, List.of(route.template().substring(1).split("/", -1))));
@@ -86,11 +79,13 @@ public final class Routes {
 
   /** The answer to a request for a path that is not in the table. */
   Response other(HttpRequest request) {
-    return others
-        .map(answer -> answer.apply(request))
-        .orElseGet(() ->
-            Problem.of(HttpResponseStatus.NOT_FOUND, "there is nothing at this path; " + hint)
-                .response());
+    return others.apply(request);
+  }
+
+  /** Returns the error for an unknown path, with advice on where to look. */
+  public static Response notFound(String hint) {
+    return Problem.of(HttpResponseStatus.NOT_FOUND, "there is nothing at this path; " + hint)
+        .response();
   }
 
   /**

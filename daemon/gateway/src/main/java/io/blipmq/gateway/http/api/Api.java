@@ -23,11 +23,14 @@ import io.blipmq.gateway.http.api.SettleEndpoint.Verb;
 import io.blipmq.wire.StatsFields;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.QueryStringDecoder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -37,6 +40,10 @@ public final class Api {
   static final String ROOT = "/api/v1";
   static final String TOPIC = ROOT + "/topics/{topic}";
   static final String GROUP = TOPIC + "/groups/{group}";
+
+  /** The daemon serves these on another port, and probes often ask the wrong one. */
+  private static final Set<String> STATUS_PAGES =
+      Set.of("/metrics", "/healthz", "/readyz", "/leaderz");
 
   private Api() {}
 
@@ -103,7 +110,14 @@ public final class Api {
                 more)
             .flatMap(List::stream)
             .toList(),
-        "see " + ROOT + "/openapi.json");
+        Api::notFound);
+  }
+
+  private static Response notFound(HttpRequest request) {
+    return Routes.notFound(
+        STATUS_PAGES.contains(new QueryStringDecoder(request.uri()).rawPath())
+            ? "it is on the metrics port (metrics.port, by default 9090)"
+            : "see " + ROOT + "/openapi.json");
   }
 
   /**
