@@ -227,8 +227,11 @@ final class PermissionsIT {
       peer.send(4, new ClientFrame.Auth("other")).expect(4, ServerFrame.Ok.class);
       Push.publish(peer, 5, "in/a", Message.of("x"));
       assertThat(peer.expect(5, ServerFrame.Nack.class).code()).isEqualTo(403);
-      Push.publish(peer, 6, "other", Message.of("x"));
-      assertThat(Push.confirm(peer, 6)).allMatch(ServerFrame.Run::accepted);
+      // The connection remembers its last topic, which a refusal must not bring back.
+      Push.publish(peer, 6, "in/a", Message.of("x"));
+      assertThat(peer.expect(6, ServerFrame.Nack.class).code()).isEqualTo(403);
+      Push.publish(peer, 7, "other", Message.of("x"));
+      assertThat(Push.confirm(peer, 7)).allMatch(ServerFrame.Run::accepted);
     }
   }
 

@@ -25,6 +25,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a clean stop leaves in a real journal. */
@@ -106,6 +107,31 @@ final class CleanStopTest {
       blip.publish("t", "next");
       assertThat(blip.subscribe("t", SubscribeOptions.group("g")).receive().text())
           .isEqualTo("next");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"BLOCK", "FAIL"})
+  void lostQos0MessagesTakeNoRoomOfASubscriberThatLimitsPublishers(OverflowPolicy policy)
+      throws InterruptedException {
+    SubscribeOptions limiting =
+        SubscribeOptions.unnamed()
+            .from(StartPosition.earliest())
+            .withCapacity(2)
+            .withOverflow(policy);
+    try (BlipMQ blip = open()) {
+      blip.publish("t", "stored");
+      try (Consumer reader = blip.subscribe("t", limiting)) {
+        reader.ack(reader.receive());
+        blip.publish("t", brief());
+      }
+    }
+    try (BlipMQ blip = open();
+        Consumer reader = blip.subscribe("t", limiting)) {
+      assertThat(blip.topic("t").publishAsync(Message.of("next")))
+          .succeedsWithin(Duration.ofSeconds(20));
+      assertThat(reader.receive().text()).isEqualTo("stored");
+      assertThat(reader.receive().text()).isEqualTo("next");
     }
   }
 
