@@ -81,6 +81,9 @@ public final class RestoreCommand implements Callable<Integer> {
       target.forgetSums();
       report(bytes, replaces ? "; the previous journal is in " + target.replaced() : "");
     }
+    blipmq.warn(
+        "API keys are now those of the backup; revoke again any key that was revoked since, and"
+            + " add the newer ones (blipmq keys)");
     IncomingJournal.kept(backup).forEach(kept -> BackupCommand.noteKept(blipmq, kept));
     return ExitCode.OK;
   }

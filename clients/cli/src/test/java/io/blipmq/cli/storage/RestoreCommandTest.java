@@ -74,6 +74,17 @@ final class RestoreCommandTest {
   }
 
   @Test
+  void warnsThatRevokedKeysReturn() {
+    Run run = Run.with(new FakeBroker());
+
+    assertThat(run.exit("restore", backup().toString(), "--wal", wal().toString(), "--json"))
+        .isZero();
+
+    assertThat(run.errText()).containsOnlyOnce("API keys").contains("revoke again");
+    assertThat(run.outText()).matches("\\{\"folder\":\".*\",\"bytes\":\\d+}\\R");
+  }
+
+  @Test
   void replacesAJournalOnlyWhereThatIsWantedAndKeepsIt() throws Exception {
     write(wal(), "old");
     assertThat(run(ExitCode.FAILED)).contains("holds a journal", "--replace");

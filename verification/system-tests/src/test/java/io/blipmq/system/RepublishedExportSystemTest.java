@@ -1,0 +1,72 @@
+package io.blipmq.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
+import io.blipmq.api.EmbeddedOptions;
+import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
+import io.blipmq.api.SubscribeOptions;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The manual's commands that publish the messages of a replaced journal again. */
+@Tag("slow")
+final class RepublishedExportSystemTest {
+  private static final Duration LONG = Duration.ofMinutes(1);
+  private static final byte[] BINARY = {-1, 0, '\n'};
+
+  @TempDir Path folder;
+
+  @Test
+  void keepsPayloadsKeysHeadersAndDelays() throws Exception {
+    assumeTrue(Programs.runs("jq", "--version"), "no jq: apt install jq");
+    try (BlipMQ old = BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("replaced")))) {
+      old.topic("many").publishBatch(Collections.nCopies(1_001, Message.of("x"))).join();
+      old.publish("orders", Message.builder(BINARY).key("k").header("h", "v").build());
+      old.publish("later", Message.builder("soon").delay(Duration.ofDays(1)).build());
+    }
+    var earliest = SubscribeOptions.unnamed().from(StartPosition.earliest());
+    try (Daemon broker = Daemon.in(folder).start();
+        BlipMQ client = broker.client()) {
+      assertThat(runCommands(broker.port())).contains("results").doesNotContain("problem");
+
+      try (Consumer orders = client.subscribe("orders", earliest)) {
+        Delivery order = orders.receive(LONG).orElseThrow();
+        assertThat(order.message().payload()).isEqualTo(BINARY);
+        assertThat(order.message().key()).hasValue("k");
+        assertThat(order.message().headers().get("h")).hasValue("v");
+      }
+      assertThat(client.topics().describe("many").published()).isEqualTo(1_001);
+      assertThat(client.topics().describe("later").delayed()).isOne();
+    }
+  }
+
+  private String runCommands(int port) throws Exception {
+    String page = Files.readString(Path.of("../../docs/journal.md"));
+    int start = page.indexOf("    blipmq wal export FOLDER");
+    String commands =
+        page.substring(start, page.indexOf("\n\n", start))
+            .replace("blipmq wal", "\"$0\" -jar \"$1\" wal")
+            .replace("FOLDER", "\"$2\"")
+            .replaceFirst("> \"\\d{4}", "> \"2000")
+            .replace("localhost:7878", "127.0.0.1:" + port);
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    Process shell =
+        new ProcessBuilder("sh", "-c", commands, java, Daemon.jar().toString(), folder.toString())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(shell.waitFor()).as(output).isZero();
+    return output;
+  }
+}
