@@ -51,6 +51,8 @@ inside systemd-analyze verify /usr/lib/systemd/system/blipmq.service
 expect "systemd-analyze verify" "" "$(<"$work/dpkg.err")"
 expect "the unit's rules for restarts" $'StartLimitIntervalSec=0\nRestart=on-failure\nRestartSec=2' \
   "$(grep -E '^(StartLimit|Restart)' "$unit")"
+expect "the unit's answer to a filtered system call" SystemCallErrorNumber=EPERM \
+  "$(grep '^SystemCallErrorNumber' "$unit")"
 expect "the data folder" "blipmq 750" "$(chroot "$root" stat --format '%U %a' /var/lib/blipmq)"
 expect "the configuration" "root blipmq 640" "$(chroot "$root" stat --format '%U %G %a' /etc/blipmq/blipmq.toml)"
 inside /usr/bin/blipmq-cli version
