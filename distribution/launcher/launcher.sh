@@ -89,8 +89,6 @@ daemon_flags="-XX:+UseCompactObjectHeaders -XX:+ExitOnOutOfMemoryError -XX:TrimN
 # Finds a node at its new address within seconds. By default, the JVM caches an address for 30 seconds,
 # and a failed lookup for 10. io.blipmq.cli.host.Host makes the second setting take effect.
 daemon_flags="$daemon_flags -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=1"
-# An array for a large payload is not cleared before it is filled: a tenth of what such a message costs.
-daemon_flags="$daemon_flags -Dio.netty.uninitializedArrayAllocationThreshold=4096"
 # Netty would load the flight recorder at every start.
 daemon_flags="$daemon_flags -Dio.netty.jfr.enabled=false $quiet"
 command_flags="-XX:+UseSerialGC $quiet"
@@ -203,7 +201,7 @@ read_limits() {
   done
 }
 
-# Sets memory_flags: the collector, and the first and the largest size of the heap.
+# Sets memory_flags: the collector, and the first and the largest size of the heap, and the compilers.
 choose_memory() {
   read_memory
   read_heap
@@ -219,6 +217,31 @@ choose_memory() {
   case $collector in
     '' | Serial) [ "$memory_kib" -ge 262144 ] || memory_flags="$small_flags $heap_flag" ;;
   esac
+  # Java starts compilers for all processors of a large host, and each has its own work space.
+  case $user_options in
+    *CICompilerCount*) ;;
+    *) [ "$memory_kib" -ge 524288 ] || memory_flags="$memory_flags -XX:CICompilerCount=2" ;;
+  esac
+}
+
+# Warns of a size for the heap that heap_flag overrides. The last option of a kind counts, and -Xmx
+# beats a share of the memory. Only BLIPMQ_JAVA_OPTS and _JAVA_OPTIONS come after heap_flag.
+warn_of_overridden_heap() {
+  case "$heap_flag ${BLIPMQ_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}" in
+    *' '*-Xmx* | *' '*-XX:MaxHeapSize=*) return 0 ;;
+    -Xmx*) overridden='-Xmx -XX:MaxHeapSize -XX:MaxRAMPercentage -XX:MaxRAM' ;;
+    *' '*-XX:MaxRAMPercentage=*) return 0 ;;
+    *) overridden=-XX:MaxRAMPercentage ;;
+  esac
+  for option in $overridden; do
+    case $user_options in
+      *"$option"*)
+        echo "blipmq: the Java option $option has no effect, because the broker starts with" \
+          "$heap_flag; set BLIPMQ_HEAP instead, for example to 4G or 50%" >&2
+        return 0
+        ;;
+    esac
+  done
 }
 
 # Sets collector to the garbage collector that the user has chosen, if any, and drops the flags of the
@@ -308,6 +331,7 @@ run() {
     start)
       role=daemon
       choose_memory
+      warn_of_overridden_heap
       flags="$daemon_flags $memory_flags"
       ;;
     pubfile | sub | bench) flags=$command_flags ;;

@@ -190,6 +190,62 @@ final class LauncherSystemTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "131072, BLIPMQ_JAVA_OPTS=, true",
+    "524287, BLIPMQ_JAVA_OPTS=, true",
+    "524288, BLIPMQ_JAVA_OPTS=, false",
+    "262144, JAVA_TOOL_OPTIONS=-XX:CICompilerCount=4, false",
+    "262144, BLIPMQ_JAVA_OPTS=-XX:+CICompilerCountPerCPU, false",
+  })
+  void littleMemoryLimitsTheCompilersUnlessTheUserHas(int memoryKib, String setting, boolean limits)
+      throws Exception {
+    built(false);
+    file("proc/meminfo", "MemTotal: " + memoryKib + " kB\n");
+
+    String command = run("env", setting, "./blipmq", "start");
+
+    assertThat(command.contains(" -XX:CICompilerCount=2 ")).as(command).isEqualTo(limits);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', JAVA_TOOL_OPTIONS=-Xmx256m, -Xmx, -Xmx1048576k",
+    "'', JDK_JAVA_OPTIONS=-XX:MaxHeapSize=2g, -XX:MaxHeapSize, -Xmx1048576k",
+    "'', BLIPMQ_JAVA_OPTS=-XX:MaxRAMPercentage=75, -XX:MaxRAMPercentage, -Xmx1048576k",
+    "2g, _JAVA_OPTIONS=-XX:MaxRAM=4g, -XX:MaxRAM, -Xmx2097152k",
+    "50%, JAVA_TOOL_OPTIONS=-XX:MaxRAMPercentage=75, -XX:MaxRAMPercentage,"
+        + " -XX:MaxRAMPercentage=50.000",
+  })
+  void aHeapOptionWithoutEffectGetsAWarning(String heap, String setting, String option, String flag)
+      throws Exception {
+    built(false);
+
+    assertThat(run("env", "BLIPMQ_HEAP=" + heap, setting, "./blipmq", "start"))
+        .startsWith("blipmq: the Java option " + option + " has no effect")
+        .containsOnlyOnce("BLIPMQ_HEAP")
+        .contains(" " + flag + " ");
+    assertThat(run("env", "BLIPMQ_HEAP=" + heap, setting, "./blipmq", "stats"))
+        .startsWith("java: ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', BLIPMQ_JAVA_OPTS=-Xmx2g, JAVA_TOOL_OPTIONS=-Xmx256m",
+    "'', _JAVA_OPTIONS=-XX:MaxHeapSize=2g, JAVA_TOOL_OPTIONS=",
+    "'', BLIPMQ_JAVA_OPTS=, JAVA_TOOL_OPTIONS=-XX:SoftMaxHeapSize=512m",
+    "50%, BLIPMQ_JAVA_OPTS=, JAVA_TOOL_OPTIONS=-Xmx256m",
+    "50%, BLIPMQ_JAVA_OPTS=, JAVA_TOOL_OPTIONS=-XX:MaxRAM=4g",
+    "50%, BLIPMQ_JAVA_OPTS=-XX:MaxRAMPercentage=75, JAVA_TOOL_OPTIONS=",
+  })
+  void aHeapOptionThatAppliesGetsNoWarning(String heap, String own, String general)
+      throws Exception {
+    built(false);
+
+    assertThat(run("env", "BLIPMQ_HEAP=" + heap, own, general, "./blipmq", "start"))
+        .startsWith("java: ");
+  }
+
+  @ParameterizedTest
   @CsvSource({"-Xmx32m, 8000000, -Xms", "-XX:+UseG1GC, 200000, Serial"})
   void noFlagContradictsTheUsersOwn(String own, int memoryKib, String absent) throws Exception {
     built(false);
