@@ -11,12 +11,14 @@ import io.blipmq.core.Engine;
 import io.blipmq.core.ManualTime;
 import io.blipmq.core.MemoryLog;
 import io.blipmq.core.explain.Finding;
+import io.blipmq.core.registry.TopicExpiryTest.Restart;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A broker whose memory for state is full refuses cheaply, and only what it has no room for. */
@@ -76,6 +78,16 @@ class FullBrokerTest {
   private void deleteFirstStatus() {
     engine.broker.admin().delete(status(0));
     engine.settle();
+  }
+
+  private void restart(Restart how) {
+    if (how == Restart.FROM_A_CHECKPOINT) {
+      engine.checkpoint().begin(true);
+      while (engine.checkpoint().isUnderWay()) {
+        engine.advance(Duration.ofMillis(5));
+      }
+    }
+    engine = Engine.on(engine.config, engine.log.crashAfterCheckpoint(), time);
   }
 
   private void forgetSession() {
@@ -147,14 +159,19 @@ class FullBrokerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aForgottenSessionLosesItsOldestQos0MessagesAndCallersGetTheirReplies(boolean restarts) {
+  @EnumSource
+  void aForgottenSessionLosesItsOldestQos0MessagesAndCallersGetTheirReplies(Restart how) {
+    boolean restarts = how != Restart.NONE;
     forgetSession();
     assertThat(accepts("order", message("paid", QoS.AT_MOST_ONCE))).isTrue();
     assertThat(accepts("order", message("confirmed", QoS.AT_LEAST_ONCE))).isTrue();
     if (restarts) {
-      fill(i -> reply(QoS.AT_MOST_ONCE) && dropped() == 0);
-      engine = engine.restart();
+      fill(i -> accepts("old/" + i, message("ok", QoS.AT_MOST_ONCE)) && dropped() == 0);
+      restart(how);
+      // Paced reads find out that the journal lacks the earlier QoS 0 messages.
+      for (int i = 0; i < 100; i++) {
+        engine.advance(Duration.ofMillis(100));
+      }
     }
     Engine.Reader caller = engine.setReader("", "reply/#");
 
