@@ -28,6 +28,8 @@ interface Group extends Settings {
   nextAttempt: number;
   /** How many more rounds must fail before a warning. Infinite once one has succeeded. */
   patience: number;
+  /** Whether a failure of its check has been reported. */
+  hasFailed?: boolean;
 }
 
 interface Modules {
@@ -134,7 +136,15 @@ export function keepLeases(load: <Name extends keyof Modules>(name: Name) => Mod
 
   function tick(): void {
     const busy = [...groups.values()].filter((group) => group.leases.size > 0);
-    busy.forEach(check);
+    for (const group of busy) {
+      try {
+        check(group);
+      } catch (error) {
+        // An uncaught error would end the thread for all groups.
+        if (!group.hasFailed) report(`cannot check the leases of ${group.pattern}, and keeps trying: ${String(error)}`);
+        group.hasFailed = true;
+      }
+    }
     timer = busy.length > 0 ? setTimeout(tick, TICK_MILLIS) : undefined;
   }
 

@@ -461,6 +461,21 @@ queueTest('the keeper avoids the global agent, which can lead to a proxy', async
   while ((await job.status()) !== 'waiting') await sleep(50, undefined, { signal: context.signal });
 });
 
+queueTest('the keeper outlives a failure of its check, and reports it once', async (stage, context) => {
+  const prelude = `
+    const { load } = Atomics;
+    let checks = 0;
+    Atomics.load = (...flag) => {
+      if (++checks <= 5) throw new Error('a passing fault');
+      if (checks === 10) require('node:fs').write(2, 'recovered\\n', () => {});
+      return load(...flag);
+    };`;
+  const { job, program } = await startKeeper(context, stage, prelude, 'secret');
+  await program.expect(/^recovered/);
+  assert.equal(program.seen.filter((line) => /lease keeper: .*a passing fault/.test(line)).length, 1);
+  while ((await job.status()) !== 'waiting') await sleep(50, undefined, { signal: context.signal });
+});
+
 queueTest('a keeper that never gets through warns', async (stage, context) => {
   const { program } = await startKeeper(context, stage, '', 'wrong');
   await program.expect(/lease keeper: cannot reach the broker, .* may run twice: HTTP status 401/);

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import json
+import logging
 import math
 import os
 import ssl
@@ -14,6 +15,7 @@ from contextlib import suppress
 
 from . import _starts
 from ._api import path
+from ._background import attempt, exit_at_once
 from ._client import Client, transport_of
 from ._errors import BlipError
 from ._extender import Extender
@@ -73,10 +75,15 @@ class _Group:
         if now - oldest < TICK_SECONDS or now < self._next_attempt:
             return
         unstarted = [receipt for receipt, (_, tick) in self.parked.items() if self._ticks - tick > PARKED_TICKS]
-        self.drop(unstarted)
+        kept = list(self.kept.keys() - unstarted)
+        send = functools.partial(self._send, kept, oldest, unstarted)
         self._next_attempt = math.inf
-        pool = transport_of(self._extender.client).link.extending
-        pool.submit(functools.partial(self._send, list(self.kept), oldest, unstarted))
+        try:
+            transport_of(self._extender.client).link.extending.submit(send)
+        except BaseException:
+            self._next_attempt = now
+            raise
+        self.drop(unstarted)
 
     def drop(self, receipts: list[str]) -> None:
         for receipt in receipts:
@@ -169,20 +176,29 @@ def main(worker: int, is_shared: bool) -> None:
     lock = threading.Lock()
 
     def tick() -> None:
+        with lock:
+            if (busy := [group for group in groups.values() if group.kept]) and _is_running(worker):
+                for group in busy:
+                    attempt(functools.partial(group.tick, slots))
+
+    def keep_ticking() -> None:
         while True:
             time.sleep(TICK_SECONDS)
-            with lock:
-                if (busy := [group for group in groups.values() if group.kept]) and _is_running(worker):
-                    for group in busy:
-                        group.tick(slots)
+            attempt(tick)
 
-    threading.Thread(target=tick, daemon=True).start()
+    def run() -> None:
+        attempt(keep_ticking)
+        # The worker notices the closed pipe, warns, and starts another keeper.
+        exit_at_once(1)
+
+    logging.basicConfig(format="blipmq: lease keeper: %(message)s")
+    threading.Thread(target=run, daemon=True).start()
     rest = b""
     while data := os.read(0, 1 << 20):
         *lines, rest = (rest + data).split(b"\n")
         with lock:
             for line in lines:
-                _apply(groups, line)
+                attempt(functools.partial(_apply, groups, line))
         if not rest:
             time.sleep(READ_PAUSE_SECONDS)
     os._exit(0)
