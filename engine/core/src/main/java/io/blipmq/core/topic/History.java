@@ -440,6 +440,11 @@ final class History {
     return linked;
   }
 
+  /** Notes that the chunks after this one have been dropped. */
+  void endAt(Chunk tail) {
+    linked = tail;
+  }
+
   /** Walks from the nearer end, so that finding a recent offset does not depend on the length. */
   private Chunk following(Chunk from, long offset) {
     Chunk chunk = linkBack();

@@ -3,6 +3,7 @@ package io.blipmq.core.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
@@ -13,6 +14,7 @@ import io.blipmq.core.MemoryLog;
 import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -184,6 +186,26 @@ final class RetentionStepTest extends BacklogFixture {
     engine.broker.admin().alter(TOPIC, keeping(30, Duration.ZERO));
     rounds();
     assertThat(kept()).isBetween(30L, 70L);
+  }
+
+  @ParameterizedTest(name = "by bytes: {0}")
+  @ValueSource(booleans = {false, true})
+  void refusedBatchesThatSpanChunksUseNoRetention(boolean bytes) {
+    create(
+        bytes
+            ? keeping(3_000, Duration.ZERO)
+            : TopicOptions.defaults().withRetention(Retention.ofMessages(3_000)));
+    Engine.Reader reader = engine.reader(TOPIC, GROUP);
+    publish(TOPIC, 0, 1_000);
+    log().failWith(new BlipException.StorageFull("no space"));
+    Message[] batch = Collections.nCopies(300, Message.of(PADDING)).toArray(Message[]::new);
+    for (int i = 0; i < 30; i++) {
+      assertThat(engine.publish(TOPIC, batch).refusal).isEqualTo(ErrorCode.STORAGE_FULL);
+    }
+    log().failWith(null);
+    publish(TOPIC, 1_000, 2_000);
+    assertThat(partition().visible()).isEqualTo(2_000);
+    same(drain(reader), range(0, 2_000));
   }
 
   @Test
