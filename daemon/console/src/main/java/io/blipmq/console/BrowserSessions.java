@@ -137,10 +137,15 @@ final class BrowserSessions implements Authenticator {
           "without API keys, the console is available only to browsers on the broker's"
               + " own machine; set auth.allowed_api_keys to use it from other machines");
     }
+    Principal principal = exchange.access().principal();
+    if (principal.isCertified()) {
+      // The cookie would be valid on other ports, and after the certificate's revocation.
+      throw new BlipException.NotPermitted(
+          "a certificate cannot log in to the console; use an API key on another listener");
+    }
     byte[] secret = new byte[RANDOM_BYTES];
     random.nextBytes(secret);
     String cookie = Base64.getUrlEncoder().withoutPadding().encodeToString(secret);
-    Principal principal = exchange.access().principal();
     begin(cookie, principal.name());
     exchange.answer(
         welcome(cookie, restricted(principal))

@@ -16,13 +16,10 @@ import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.EdECPublicKey;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.regex.Pattern;
 import javax.crypto.spec.PBEParameterSpec;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.KeyManagerFactory;
@@ -45,8 +42,6 @@ import org.jspecify.annotations.Nullable;
  * method also notes, in the engine's initial session, the certificates that the hello rules out.
  */
 final class CertificateSelector extends X509ExtendedKeyManager {
-  private static final Pattern COMMON_NAME = Pattern.compile("(?:^|[,+])CN=([^,+]+)");
-  private static final Integer DNS_NAME = 2;
   private static final List<String> SERVER_USAGES = List.of("1.3.6.1.5.5.7.3.1", "2.5.29.37.0");
 
   /** The codes of the curves in TLS, by their size in bits. */
@@ -107,7 +102,10 @@ final class CertificateSelector extends X509ExtendedKeyManager {
     all = keyManager(identities);
     if (identities.size() > 1) {
       for (PemFiles.Identity one : identities) {
-        List<String> names = names(one.chain().getFirst());
+        List<String> names =
+            CertificateNames.hosts(one.chain().getFirst()).stream()
+                .map(name -> name.toLowerCase(Locale.ROOT))
+                .toList();
         candidates.add(
             new Candidate("named-" + candidates.size(), one, names, keyManager(List.of(one))));
       }
@@ -204,23 +202,6 @@ final class CertificateSelector extends X509ExtendedKeyManager {
         };
     return Arrays.stream(session.getPeerSupportedSignatureAlgorithms())
         .anyMatch(algorithm -> algorithm.contains(needed));
-  }
-
-  /** Returns the alternative DNS names, or without any, the common name. */
-  private static List<String> names(X509Certificate certificate) throws CertificateException {
-    Collection<List<?>> alternatives =
-        Objects.requireNonNullElse(certificate.getSubjectAlternativeNames(), List.of());
-    List<String> names = new ArrayList<>();
-    for (List<?> entry : alternatives) {
-      if (DNS_NAME.equals(entry.getFirst())) {
-        names.add(entry.get(1).toString());
-      }
-    }
-    var common = COMMON_NAME.matcher(certificate.getSubjectX500Principal().getName());
-    if (names.isEmpty() && common.find()) {
-      names.add(common.group(1));
-    }
-    return names.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
   }
 
   private static X509ExtendedKeyManager keyManager(List<PemFiles.Identity> identities)

@@ -6,13 +6,16 @@ import io.blipmq.gateway.connection.Origin;
 import io.blipmq.gateway.connection.PendingInput;
 import io.blipmq.gateway.connection.Protocol;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.WriteBufferWaterMark;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Admits the connections of one listener, up to the gateway's limit. Called by all event loops. */
@@ -57,14 +60,24 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             pipeline.addLast(
                 tls.handler(pipeline.channel(), services), new TlsFailures(services.stats()));
           }
-          boolean told = listener.encryption() == Listener.Encryption.TOLD;
-          if (protocols.size() == 1 && services.admits(protocols.getFirst())) {
-            KeepAliveProbes.configure(pipeline.channel(), protocols.getFirst());
-            pipeline.addLast(protocols.getFirst().handler(services));
-          } else {
-            pipeline.addLast(new ProtocolSelector(services, protocols, told ? tls : null));
-          }
+          Tls told = listener.encryption() == Listener.Encryption.TOLD ? tls : null;
+          Function<GatewayServices, ChannelHandler> first =
+              own -> firstHandler(pipeline.channel(), own, protocols, told);
+          pipeline.addLast(
+              listener.clients().isEmpty()
+                  ? first.apply(services)
+                  : new CertificateGate(
+                      Objects.requireNonNull(tls).authority().orElseThrow(), services, first));
         });
+  }
+
+  private static ChannelHandler firstHandler(
+      Channel channel, GatewayServices services, List<Protocol> protocols, @Nullable Tls told) {
+    if (protocols.size() == 1 && services.admits(protocols.getFirst())) {
+      KeepAliveProbes.configure(channel, protocols.getFirst());
+      return protocols.getFirst().handler(services);
+    }
+    return new ProtocolSelector(services, protocols, told);
   }
 
   @Override

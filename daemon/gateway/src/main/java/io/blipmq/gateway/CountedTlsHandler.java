@@ -12,6 +12,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -38,6 +39,7 @@ final class CountedTlsHandler extends SslHandler {
 
   private final BufferMemory.Buffer incomplete;
   private Hello hello;
+  private CompletableFuture<?> ready = CompletableFuture.completedFuture(null);
   private boolean decoded;
   private @Nullable Consumer<ByteBuf> firstRecord;
 
@@ -53,6 +55,14 @@ final class CountedTlsHandler extends SslHandler {
     hello = defersHello ? Hello.EXPECTED : Hello.ADMITTED;
     // HandshakeTimeout applies instead, because it leaves out the time that the client waits.
     setHandshakeTimeoutMillis(0);
+  }
+
+  /** Delays the answer to the hello until the future has completed. Call it before any input. */
+  void waitFor(CompletableFuture<?> future) {
+    if (!future.isDone()) {
+      ready = future;
+      hello = Hello.EXPECTED;
+    }
   }
 
   /** Shows the unread input to the observer, until the engine has taken the first record. */
@@ -112,11 +122,18 @@ final class CountedTlsHandler extends SslHandler {
   private void deferHello(ChannelHandlerContext ctx) {
     if (hello == Hello.EXPECTED) {
       hello = Hello.DEFERRED;
-      ChannelExecutor.of(ctx.channel())
-          .defer(() -> {
+      ChannelExecutor executor = ChannelExecutor.of(ctx.channel());
+      Runnable admit =
+          () -> {
             hello = Hello.ADMITTED;
             ctx.pipeline().fireChannelRead(Unpooled.EMPTY_BUFFER).fireChannelReadComplete();
-          });
+          };
+      if (ready.isDone()) {
+        executor.defer(admit);
+      } else {
+        var ignored =
+            ready.whenComplete((result, failure) -> executor.execute(() -> executor.defer(admit)));
+      }
     }
   }
 

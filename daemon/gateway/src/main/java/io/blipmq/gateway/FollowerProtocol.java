@@ -55,17 +55,25 @@ record FollowerProtocol(
         relays,
         services.buffers(),
         name(),
-        new Claim.Admission(listener.anonymous(), listener.ignoresUnknownLogins(), keyRequired),
+        new Claim.Admission(
+            listener.anonymous(),
+            listener.ignoresUnknownLogins(),
+            keyRequired,
+            services.authenticator().certifiedName()),
         redirecting instanceof HttpProtocol
             ? new HttpAnswers(redirecting, services, ownPaths)
             : new Redirects(redirecting, services));
   }
 
-  /** Redirects clients of native protocol version 2, which reconnect to the leader themselves. */
+  /**
+   * Redirects clients of native protocol version 2, which reconnect to the leader themselves. A
+   * redirect leads to the main port, so a client whose certificate is its login is relayed.
+   */
   private record Redirects(Protocol protocol, GatewayServices services) implements LocalAnswers {
     @Override
     public Match wanted(ByteBuf first) {
-      if (!(protocol instanceof Elsewhere other && other.protocol() instanceof FrameProtocol)) {
+      if (!(protocol instanceof Elsewhere other && other.protocol() instanceof FrameProtocol)
+          || services.authenticator().certifiedName().isPresent()) {
         return Match.NO;
       }
       int start = first.readerIndex();
@@ -129,7 +137,9 @@ record FollowerProtocol(
       boolean console = line[1].equals("/") || line[1].startsWith("/console");
       return Match.of(
           (ownPaths.contains(line[1]) && !head.contains("\ncookie:") && !hasUnknownKey(first))
-              || (console && !services.authenticator().required()));
+              || (console
+                  && !services.authenticator().required()
+                  && services.authenticator().certifiedName().isEmpty()));
     }
 
     private boolean hasUnknownKey(ByteBuf first) {

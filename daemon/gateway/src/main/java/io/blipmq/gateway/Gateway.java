@@ -35,11 +35,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
-import java.net.Inet6Address;
 import java.net.InetSocketAddress;
-import java.net.ProtocolFamily;
-import java.net.StandardProtocolFamily;
-import java.net.StandardSocketOptions;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -115,20 +111,12 @@ public final class Gateway implements AutoCloseable {
 
   /** The part of {@link #check} that concerns certificates. */
   public static void checkTls(GatewayConfig config) throws IOException {
-    var ignored = ListenerTls.open(config, Protocols.all(config, List.of()));
+    var ignored = ListenerTls.open(config, Protocols.all(config, List.of()), ListenerTls.NONE);
   }
 
   /** The part of {@link #check} that concerns one address. */
   public static void checkBind(InetSocketAddress address) throws CannotListenException {
-    ProtocolFamily family =
-        address.getAddress() instanceof Inet6Address
-            ? StandardProtocolFamily.INET6
-            : StandardProtocolFamily.INET;
-    try (SocketChannel socket = SocketChannel.open(family)) {
-      socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address);
-    } catch (IOException e) {
-      throw new CannotListenException(address, e);
-    }
+    BindProbe.check(address);
   }
 
   /**
@@ -169,7 +157,7 @@ public final class Gateway implements AutoCloseable {
     Gateway gateway =
         prepare(config, protocols, () -> broker, authenticator, false, front.transport);
     try {
-      gateway.openEntrances(protocols::of);
+      gateway.openEntrances(protocols::of, front.tls);
       gateway.relayLoops = Transport.jdk().loops(config.eventLoops());
     } catch (IOException | RuntimeException e) {
       gateway.close();
@@ -265,11 +253,12 @@ public final class Gateway implements AutoCloseable {
   void listen(Function<Listener, List<Protocol>> spoken, BiPredicate<Integer, Channel> diverted)
       throws IOException {
     try {
-      openEntrances(spoken);
+      openEntrances(spoken, ListenerTls.NONE);
       for (int i = 0; i < entrances.size(); i++) {
         bind(i, diverted);
       }
       if (config.tls().isPresent()) {
+        tls.watch(listeners.getFirst().eventLoop());
         expiry.start(listeners.getFirst().eventLoop());
       }
     } catch (IOException | RuntimeException e) {
@@ -278,8 +267,9 @@ public final class Gateway implements AutoCloseable {
     }
   }
 
-  private void openEntrances(Function<Listener, List<Protocol>> spoken) throws IOException {
-    tls = ListenerTls.open(config, protocols);
+  private void openEntrances(Function<Listener, List<Protocol>> spoken, ListenerTls front)
+      throws IOException {
+    tls = ListenerTls.open(config, protocols, front);
     expiry.watch(tls::expiries);
     for (Listener listener : config.listeners()) {
       entrances.add(
@@ -288,7 +278,7 @@ public final class Gateway implements AutoCloseable {
               services,
               listener,
               spoken.apply(listener),
-              tls.common(),
+              tls.of(listener),
               protocols.servesProbes()));
     }
   }

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param proxyProtocol whether every connection must come from a trusted proxy and begin with a
  *     PROXY header
  * @param alsoIpv6Loopback whether to listen on the same port of ::1 too, if that can be bound
+ * @param clients the certificates that only this listener demands
  */
 public record Listener(
     InetSocketAddress bind,
@@ -24,7 +25,13 @@ public record Listener(
     boolean anonymous,
     boolean ignoresUnknownLogins,
     boolean proxyProtocol,
-    boolean alsoIpv6Loopback) {
+    boolean alsoIpv6Loopback,
+    Optional<ClientCertificates> clients) {
+  public Listener {
+    if (clients.isPresent() && encryption != Encryption.TLS) {
+      throw new IllegalArgumentException("client certificates on " + bind + " need TLS");
+    }
+  }
 
   /** Whether a connection is encrypted. */
   public enum Encryption {
@@ -38,12 +45,14 @@ public record Listener(
 
   /** Returns a listener that detects the protocol, and whether TLS is used. */
   public static Listener auto(InetSocketAddress bind) {
-    return new Listener(bind, Optional.empty(), Encryption.TOLD, false, false, false, false);
+    return new Listener(
+        bind, Optional.empty(), Encryption.TOLD, false, false, false, false, Optional.empty());
   }
 
   /** Returns a listener for one protocol, without TLS. */
   public static Listener fixed(InetSocketAddress bind, String protocol) {
-    return new Listener(bind, Optional.of(protocol), Encryption.NONE, false, false, false, false);
+    return new Listener(
+        bind, Optional.of(protocol), Encryption.NONE, false, false, false, false, Optional.empty());
   }
 
   /** Returns whether its own address includes that port of ::1. */
@@ -57,33 +66,76 @@ public record Listener(
   /** Returns whether a client of this listener could get what a relay claims for its own. */
   boolean allows(Claim claim) {
     Claim.Admission asked = claim.admission();
-    return protocol.orElse(claim.protocol()).equals(claim.protocol())
+    return clients.isEmpty()
+        && asked.certifiedName().isEmpty()
+        && protocol.orElse(claim.protocol()).equals(claim.protocol())
         && (anonymous || !asked.anonymous())
         && (ignoresUnknownLogins || !asked.ignoresUnknownLogins());
   }
 
   public Listener withEncryption(Encryption changed) {
     return new Listener(
-        bind, protocol, changed, anonymous, ignoresUnknownLogins, proxyProtocol, alsoIpv6Loopback);
+        bind,
+        protocol,
+        changed,
+        anonymous,
+        ignoresUnknownLogins,
+        proxyProtocol,
+        alsoIpv6Loopback,
+        clients);
+  }
+
+  /** Returns a copy that requires TLS, and these certificates. */
+  public Listener withClients(ClientCertificates changed) {
+    return new Listener(
+        bind,
+        protocol,
+        Encryption.TLS,
+        anonymous,
+        ignoresUnknownLogins,
+        proxyProtocol,
+        alsoIpv6Loopback,
+        Optional.of(changed));
   }
 
   public Listener withAnonymous(boolean changed) {
     return new Listener(
-        bind, protocol, encryption, changed, ignoresUnknownLogins, proxyProtocol, alsoIpv6Loopback);
+        bind,
+        protocol,
+        encryption,
+        changed,
+        ignoresUnknownLogins,
+        proxyProtocol,
+        alsoIpv6Loopback,
+        clients);
   }
 
   public Listener withIgnoresUnknownLogins(boolean changed) {
     return new Listener(
-        bind, protocol, encryption, anonymous, changed, proxyProtocol, alsoIpv6Loopback);
+        bind, protocol, encryption, anonymous, changed, proxyProtocol, alsoIpv6Loopback, clients);
   }
 
   public Listener withProxyProtocol(boolean changed) {
     return new Listener(
-        bind, protocol, encryption, anonymous, ignoresUnknownLogins, changed, alsoIpv6Loopback);
+        bind,
+        protocol,
+        encryption,
+        anonymous,
+        ignoresUnknownLogins,
+        changed,
+        alsoIpv6Loopback,
+        clients);
   }
 
   public Listener withAlsoIpv6Loopback(boolean changed) {
     return new Listener(
-        bind, protocol, encryption, anonymous, ignoresUnknownLogins, proxyProtocol, changed);
+        bind,
+        protocol,
+        encryption,
+        anonymous,
+        ignoresUnknownLogins,
+        proxyProtocol,
+        changed,
+        clients);
   }
 }

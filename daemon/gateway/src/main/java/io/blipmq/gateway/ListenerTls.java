@@ -1,40 +1,84 @@
 package io.blipmq.gateway;
 
+import io.netty.channel.EventLoop;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The TLS of all listeners of a gateway. Any thread. */
-record ListenerTls(@Nullable Tls common) {
-  static final ListenerTls NONE = new ListenerTls(null);
+/**
+ * The TLS of all listeners of a gateway. Any thread.
+ *
+ * @param common for the listeners without an authority of their own; null without a certificate
+ * @param own for the other listeners. Each authority has its own TLS context, so that a session
+ *     cannot be resumed under another one.
+ */
+record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
+  static final ListenerTls NONE = new ListenerTls(null, Map.of());
 
   /**
    * Reads the files.
    *
+   * @param front the TLS of a gateway on the same listeners, whose authorities are shared
    * @throws IOException if a file is invalid
    * @throws IllegalArgumentException if a listener uses TLS without a certificate
    */
-  static ListenerTls open(GatewayConfig config, Protocols protocols) throws IOException {
-    if (config.tls().isPresent()) {
-      return new ListenerTls(
-          Tls.open(config.tls().get(), protocols.alpn(), config.helloDeadline()));
+  static ListenerTls open(GatewayConfig config, Protocols protocols, ListenerTls front)
+      throws IOException {
+    if (config.tls().isEmpty()) {
+      for (Listener listener : config.listeners()) {
+        if (listener.encryption() == Listener.Encryption.TLS) {
+          throw new IllegalArgumentException(
+              "TLS on " + listener.bind() + " needs a certificate, and there is none");
+        }
+      }
+      return NONE;
     }
+    TlsConfig files = config.tls().get();
+    Tls common = Tls.open(files, protocols.alpn(), config.helloDeadline());
+    Map<ClientCertificates, Tls> own = new HashMap<>();
     for (Listener listener : config.listeners()) {
-      if (listener.encryption() == Listener.Encryption.TLS) {
-        throw new IllegalArgumentException(
-            "TLS on " + listener.bind() + " needs a certificate, and there is none");
+      ClientCertificates clients = listener.clients().orElse(null);
+      if (clients != null && !own.containsKey(clients)) {
+        Optional<ClientAuthority> shared =
+            Optional.ofNullable(front.own.get(clients)).flatMap(Tls::authority);
+        own.put(
+            clients,
+            common.demanding(shared.isPresent() ? shared.get() : ClientAuthority.open(clients)));
       }
     }
-    return NONE;
+    return new ListenerTls(common, Map.copyOf(own));
+  }
+
+  @Nullable Tls of(Listener listener) {
+    return listener.clients().isPresent() ? own.get(listener.clients().get()) : common;
+  }
+
+  /** Looks for changed revocation lists every second, until the event loop ends. */
+  void watch(EventLoop loop) {
+    for (Tls tls : own.values()) {
+      ClientAuthority authority = tls.authority().orElseThrow();
+      var ignored = loop.scheduleWithFixedDelay(authority::refresh, 1, 1, TimeUnit.SECONDS);
+    }
   }
 
   List<CertificateExpiry> expiries() {
-    return common == null ? List.of() : common.expiries();
+    return all().flatMap(tls -> tls.expiries().stream()).toList();
   }
 
   void reloadIfChanged() {
-    if (common != null) {
-      common.reloadIfChanged();
-    }
+    all()
+        .forEach(tls -> {
+          tls.reloadIfChanged();
+          tls.authority().ifPresent(ClientAuthority::reloadIfChanged);
+        });
+  }
+
+  private Stream<Tls> all() {
+    return Stream.concat(Stream.ofNullable(common), own.values().stream());
   }
 }

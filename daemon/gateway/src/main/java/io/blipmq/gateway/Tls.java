@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
@@ -43,6 +44,7 @@ final class Tls {
   private final TlsConfig config;
   private final List<String> protocols;
   private final Duration handshakeLimit;
+  private final Optional<ClientAuthority> authority;
   private volatile Loaded loaded;
 
   /** The times of the files that last failed to load, and when they did. Guarded by this. */
@@ -58,7 +60,13 @@ final class Tls {
       List<FileTime> times,
       List<CertificateExpiry> expiries) {}
 
-  private Tls(TlsConfig config, List<String> protocols, Duration handshakeLimit, Loaded loaded) {
+  private Tls(
+      TlsConfig config,
+      List<String> protocols,
+      Duration handshakeLimit,
+      Optional<ClientAuthority> authority,
+      Loaded loaded) {
+    this.authority = authority;
     this.config = config;
     this.protocols = protocols;
     this.handshakeLimit = handshakeLimit;
@@ -76,7 +84,24 @@ final class Tls {
     // TLS 1.2 would let a client renegotiate endlessly. The JDK reads this property once, before
     // its first server handshake.
     System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
-    return new Tls(config, protocols, handshakeLimit, load(config, protocols));
+    return new Tls(
+        config,
+        protocols,
+        handshakeLimit,
+        Optional.empty(),
+        load(config, protocols, Optional.empty()));
+  }
+
+  /** Returns TLS with the same certificates, whose clients must satisfy only this authority. */
+  Tls demanding(ClientAuthority clients) throws IOException {
+    var own =
+        new TlsConfig(config.certificates(), config.keys(), Optional.empty(), config.ciphers());
+    Optional<ClientAuthority> trusted = Optional.of(clients);
+    return new Tls(own, protocols, handshakeLimit, trusted, load(own, protocols, trusted));
+  }
+
+  Optional<ClientAuthority> authority() {
+    return authority;
   }
 
   /**
@@ -114,13 +139,17 @@ final class Tls {
     var handler =
         new CountedTlsHandler(engine, services.buffers(), channel, services.hasRoomToWait());
     handler.beforeFirstRecord(hello -> current.selector().orderSuites(engine, hello));
+    authority.ifPresent(clients -> handler.waitFor(clients.refresh()));
     return handler;
   }
 
   /** Returns when the certificates expire that the next connection would use. */
   List<CertificateExpiry> expiries() {
     checkForChanges();
-    return loaded.expiries();
+    return Stream.concat(
+            loaded.expiries().stream(),
+            authority.stream().flatMap(clients -> clients.expiries().stream()))
+        .toList();
   }
 
   private void checkForChanges() {
@@ -141,7 +170,7 @@ final class Tls {
     List<FileTime> times = times(config);
     try {
       if (!times.equals(loaded.times())) {
-        loaded = load(config, protocols);
+        loaded = load(config, protocols, authority);
         LOG.info("event=tls_reloaded certificates={}", config.certificates());
       }
     } catch (IOException e) {
@@ -151,7 +180,9 @@ final class Tls {
     }
   }
 
-  private static Loaded load(TlsConfig config, List<String> protocols) throws IOException {
+  private static Loaded load(
+      TlsConfig config, List<String> protocols, Optional<ClientAuthority> authority)
+      throws IOException {
     int certificates = config.certificates().size();
     if (certificates == 0 || certificates != config.keys().size()) {
       throw new IOException(
@@ -184,7 +215,9 @@ final class Tls {
                       ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
                       ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
                       protocols));
-      if (config.clientCa().isPresent()) {
+      if (authority.isPresent()) {
+        builder.clientAuth(ClientAuth.REQUIRE).trustManager(authority.get());
+      } else if (config.clientCa().isPresent()) {
         List<X509Certificate> authorities = PemFiles.certificates(config.clientCa().get());
         builder.clientAuth(ClientAuth.REQUIRE).trustManager(authorities);
         expiries.add(CertificateExpiry.ofAuthorities(config.clientCa().get(), authorities));

@@ -2,6 +2,7 @@ package io.blipmq.server;
 
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.internal.ShellCommand;
+import io.blipmq.gateway.CertificateNames;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
 import java.io.IOException;
@@ -10,12 +11,8 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -28,11 +25,8 @@ import java.util.stream.Stream;
  * @param mutual whether clients need a certificate
  */
 record TlsAccess(String address, Path certificate, boolean mutual) {
-  private static final int DNS_NAME = 2;
-  private static final int IP_ADDRESS = 7;
   private static final String PLACEHOLDER = "HOST";
   private static final Pattern HOST = Pattern.compile("[\\w.:*-]+");
-  private static final Pattern COMMON_NAME = Pattern.compile("(?:^|,)CN=([^,]+)");
 
   /** Returns empty if the main port accepts plain connections. */
   static Optional<TlsAccess> of(GatewayConfig config, InetSocketAddress bound) {
@@ -75,26 +69,12 @@ record TlsAccess(String address, Path certificate, boolean mutual) {
   private static List<String> names(Path file, Path key) {
     try {
       X509Certificate own = PemFiles.identity(file, key).chain().getFirst();
-      Collection<List<?>> alternatives =
-          Objects.requireNonNullElse(own.getSubjectAlternativeNames(), List.of());
-      List<String> names = new ArrayList<>(ofType(alternatives, DNS_NAME));
-      boolean hasDnsName = !names.isEmpty();
-      names.addAll(ofType(alternatives, IP_ADDRESS));
-      Matcher common = COMMON_NAME.matcher(own.getSubjectX500Principal().getName());
-      if (!hasDnsName && common.find()) {
-        names.add(common.group(1));
-      }
-      return names;
+      return Stream.concat(
+              CertificateNames.hosts(own).stream(), CertificateNames.addresses(own).stream())
+          .toList();
     } catch (IOException | CertificateParsingException e) {
       // The file has changed since the gateway read it. A hint is no reason to stop the start.
       return List.of();
     }
-  }
-
-  private static List<String> ofType(Collection<List<?>> alternatives, int type) {
-    return alternatives.stream()
-        .filter(entry -> entry.getFirst().equals(type))
-        .map(entry -> entry.get(1).toString())
-        .toList();
   }
 }

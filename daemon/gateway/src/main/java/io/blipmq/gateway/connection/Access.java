@@ -131,7 +131,7 @@ public record Access(Principal principal, GatewayStats stats) {
     }
     return refused(
         what,
-        principal.isUser()
+        principal.isUser() || principal.isCertified()
             ? "give the user that permission"
             : "use an API key with that permission");
   }

@@ -2,6 +2,7 @@ package io.blipmq.gateway.connection;
 
 import static java.util.stream.Collectors.groupingBy;
 
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
@@ -130,7 +131,8 @@ public final class Connections {
   /**
    * Closes the connections of the principals with these names, whose logins are no longer valid.
    * Each event loop checks all its connections in one task. A login verifies a key and records its
-   * principal in another task of that loop, so no concurrent login is missed.
+   * principal in another task of that loop, so no concurrent login is missed. {@link
+   * Principal#CERTIFICATE_PREFIX} alone stands for all certificates.
    */
   public void closeAll(Set<String> principals) {
     for (List<Channel> ofLoop :
@@ -145,7 +147,9 @@ public final class Connections {
     if (!channel.eventLoop().inEventLoop()) {
       // The connection has moved to another loop.
       ChannelExecutor.of(channel).execute(() -> closeIfAmong(principals, channel));
-    } else if (principals.contains(connection.principal().name())) {
+    } else if (principals.contains(connection.principal().name())
+        || (connection.principal().isCertified()
+            && principals.contains(Principal.CERTIFICATE_PREFIX))) {
       connection.closeLater(Cause.KEY_REVOKED, "");
     }
   }

@@ -7,6 +7,7 @@ import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Login;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.config.Limits;
+import io.netty.channel.Channel;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -143,6 +144,16 @@ public record GatewayServices(
   public GatewayServices on(boolean anonymous, boolean ignoresUnknownLogins) {
     Authenticator own = anonymous ? authenticator.withOptionalKey() : authenticator;
     return with(ignoresUnknownLogins ? own.ignoringUnknownLogins() : own);
+  }
+
+  /**
+   * Returns a copy for one connection, whose verified certificate has this name. It records the
+   * principal at once, so that a change of its permissions finds the connection.
+   */
+  public GatewayServices certified(Channel channel, String name) {
+    Authenticator own = authenticator.certified(name);
+    ClientConnection.of(channel).introduced("", own.anonymous(), "");
+    return with(own);
   }
 
   /** Returns a copy in which a client without an API key acts as the given principal. */

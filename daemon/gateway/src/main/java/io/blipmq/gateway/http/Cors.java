@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * those headers only after a preflight, which is refused. A WebSocket can carry neither. If it
  * requires a key, which no browser adds by itself, its origin matters only if origins are
  * configured.
+ *
+ * <p>A browser does add its certificate by itself. Where that is the login, only origins that are
+ * listed by name count, and a link from a foreign page is refused too.
  */
 final class Cors {
   private static final String ANY = "*";
@@ -28,9 +31,12 @@ final class Cors {
   private static final String MAX_AGE_SECONDS = "600";
 
   private final List<String> origins;
+  private final boolean certified;
 
-  Cors(List<String> origins) {
-    this.origins = origins;
+  /** Creates the rules for a connection; {@code certified} if its certificate is its login. */
+  Cors(List<String> origins, boolean certified) {
+    this.origins = certified ? origins.stream().filter(one -> !one.equals(ANY)).toList() : origins;
+    this.certified = certified;
   }
 
   /**
@@ -52,7 +58,9 @@ final class Cors {
           || headers.contains(LoginCookie.TOKEN)
           || (keyedWebSocket && origins.isEmpty());
     }
-    return site.equals("same-origin") || site.equals("none") || isNavigation(request);
+    return site.equals("same-origin")
+        || site.equals("none")
+        || (!certified && isNavigation(request));
   }
 
   private boolean allows(@Nullable String origin) {

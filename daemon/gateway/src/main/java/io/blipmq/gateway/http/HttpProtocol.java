@@ -71,7 +71,7 @@ public final class HttpProtocol implements Protocol {
             services,
             routes,
             upgrade,
-            new Cors(config.allowedOrigins()),
+            new Cors(config.allowedOrigins(), services.authenticator().certifiedName().isPresent()),
             bodies,
             responsePermits);
     return new ChannelInitializer<Channel>() {

@@ -2,6 +2,7 @@ package io.blipmq.gateway.http;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.gateway.connection.GatewayServices;
+import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
@@ -86,7 +87,9 @@ sealed interface RequestAdmission {
     if (hosts.size() > 1) {
       throw wrongHosts(hosts.size());
     }
-    if (!httpContext.services().authenticator().required()) {
+    Authenticator logins = httpContext.services().authenticator();
+    // A certificate implies TLS, which a page cannot reach under a host name of its own.
+    if (!logins.required() && logins.certifiedName().isEmpty()) {
       hosts.forEach(httpContext.config().allowedHosts()::check);
     }
   }

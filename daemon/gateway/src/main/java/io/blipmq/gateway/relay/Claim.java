@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 
 /**
  * A follower's description of the client that it relays. It carries the settings of the listener,
@@ -13,6 +14,9 @@ import java.nio.charset.StandardCharsets;
  *
  * <p>On the wire: a u16 length, then the components in their order. Texts and IP addresses have a
  * u16 length in front, a port is a u16, and a flag is a byte. Further bytes are ignored.
+ *
+ * <p>With a certified name, the protocol begins with {@code certified+}, and the name follows the
+ * flags. A leader that would ignore the name knows no such protocol, and so refuses the client.
  *
  * @param node the follower's name
  * @param listener the address that the client has connected to
@@ -26,13 +30,19 @@ public record Claim(
     String protocol,
     Admission admission) {
   private static final int MAX_TEXT_CHARS = 4_096;
+  private static final String CERTIFIED = "certified+";
 
   /**
    * The login settings of the follower's listener.
    *
    * @param keyRequired whether the follower's own configuration demands a login there
+   * @param certifiedName the client's name, if the follower has accepted its certificate as a login
    */
-  public record Admission(boolean anonymous, boolean ignoresUnknownLogins, boolean keyRequired) {}
+  public record Admission(
+      boolean anonymous,
+      boolean ignoresUnknownLogins,
+      boolean keyRequired,
+      Optional<String> certifiedName) {}
 
   void encode(ByteBuf out) {
     int start = out.writerIndex();
@@ -41,10 +51,11 @@ public record Claim(
     write(out, client);
     write(out, listener);
     write(out, certificate);
-    write(out, protocol);
+    write(out, admission.certifiedName().isPresent() ? CERTIFIED + protocol : protocol);
     out.writeBoolean(admission.anonymous())
         .writeBoolean(admission.ignoresUnknownLogins())
         .writeBoolean(admission.keyRequired());
+    admission.certifiedName().ifPresent(name -> write(out, name));
     out.setShort(start, out.writerIndex() - start - Short.BYTES);
   }
 
@@ -71,13 +82,23 @@ public record Claim(
   static Claim decode(ByteBuf source) {
     ByteBuf in = source.readSlice(source.readUnsignedShort());
     try {
+      String node = text(in);
+      InetSocketAddress client = address(in);
+      InetSocketAddress listener = address(in);
+      String certificate = text(in);
+      String protocol = text(in);
+      boolean certified = protocol.startsWith(CERTIFIED);
       return new Claim(
-          text(in),
-          address(in),
-          address(in),
-          text(in),
-          text(in),
-          new Admission(in.readBoolean(), in.readBoolean(), in.readBoolean()));
+          node,
+          client,
+          listener,
+          certificate,
+          certified ? protocol.substring(CERTIFIED.length()) : protocol,
+          new Admission(
+              in.readBoolean(),
+              in.readBoolean(),
+              in.readBoolean(),
+              certified ? Optional.of(text(in)) : Optional.empty()));
     } catch (IndexOutOfBoundsException | UnknownHostException e) {
       throw new IllegalArgumentException("the relay's header cannot be read", e);
     }

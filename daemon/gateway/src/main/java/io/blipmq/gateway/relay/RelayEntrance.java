@@ -5,6 +5,7 @@ import io.blipmq.gateway.connection.ClientConnection;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Origin;
 import io.blipmq.gateway.connection.Protocol;
+import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -88,10 +89,7 @@ public final class RelayEntrance extends ByteToMessageDecoder {
             .orElseThrow(() ->
                 new IllegalArgumentException("the leader does not speak " + claim.protocol()));
     Claim.Admission admission = claim.admission();
-    GatewayServices own =
-        credible.test(claim)
-            ? services.on(admission.anonymous(), admission.ignoresUnknownLogins())
-            : services;
+    GatewayServices own = login(ctx, claim);
     if (admission.keyRequired() && !own.authenticator().required()) {
       throw new IllegalArgumentException(
           "the relaying node requires an API key but the leader does not; give all nodes"
@@ -102,6 +100,27 @@ public final class RelayEntrance extends ByteToMessageDecoder {
           protocol.name() + " clients cannot send an API key, which this broker requires");
     }
     ctx.pipeline().addAfter(ctx.name(), null, protocol.handler(own)).remove(this);
+  }
+
+  private GatewayServices login(ChannelHandlerContext ctx, Claim claim) {
+    Claim.Admission admission = claim.admission();
+    if (admission.certifiedName().isEmpty()) {
+      return credible.test(claim)
+          ? services.on(admission.anonymous(), admission.ignoresUnknownLogins())
+          : services;
+    }
+    String name = admission.certifiedName().get();
+    if (!credible.test(claim)) {
+      throw new IllegalArgumentException(
+          "a certificate's name comes from an address that is not in cluster.nodes; relay from that"
+              + " address, or set cluster.tls_ca");
+    }
+    if (services.authenticator().users().named(Principal.CERTIFICATE_PREFIX + name, "").isEmpty()) {
+      throw new IllegalArgumentException(
+          "the relaying node has a listener with certificate_login but the leader has none; give"
+              + " all nodes the same listeners");
+    }
+    return services.certified(ctx.channel(), name);
   }
 
   @Override

@@ -74,7 +74,8 @@ record AccessRule(Kind kind, String pattern, boolean template, boolean accessLis
     return name.contains("+") || name.contains("#");
   }
 
-  private static Optional<String> valid(String pattern) {
+  /** Returns the pattern, or empty if it is not valid. */
+  static Optional<String> valid(String pattern) {
     try {
       return Optional.of(TopicName.checkPattern(pattern));
     } catch (BlipException.InvalidRequest noTopicHasSuchAName) {

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -14,24 +15,33 @@ import java.util.stream.Stream;
  */
 final class AclFile {
   private final boolean hasPasswords;
+  private final boolean hasCertificates;
   private final List<AccessRule> anonymous = new ArrayList<>();
   private final List<AccessRule> patterns = new ArrayList<>();
   private final Map<String, List<AccessRule>> users = new HashMap<>();
   private List<AccessRule> section = anonymous;
 
-  private AclFile(boolean hasPasswords) {
+  private AclFile(boolean hasPasswords, boolean hasCertificates) {
+    this.hasCertificates = hasCertificates;
     this.hasPasswords = hasPasswords;
   }
 
   /** Reads a file, and adds a problem for each line that cannot be honoured. */
-  static AclFile read(Path file, boolean hasPasswords, List<String> problems) {
-    AclFile acl = new AclFile(hasPasswords);
+  static AclFile read(
+      Path file, boolean hasPasswords, boolean hasCertificates, List<String> problems) {
+    AclFile acl = new AclFile(hasPasswords, hasCertificates);
     TextFile.forEachLine(file, problems, acl::line);
     return acl;
   }
 
   User.Rules of(String user) {
     return with(users.getOrDefault(user, List.of()));
+  }
+
+  CertificateUsers ofCertificates() {
+    return new CertificateUsers(
+        users.keySet().stream().collect(Collectors.toUnmodifiableMap(name -> name, this::of)),
+        with(List.of()));
   }
 
   User.Rules ofAnonymous() {
@@ -59,6 +69,10 @@ final class AclFile {
 
   private void user(String name) {
     section = users.computeIfAbsent(name, ignored -> new ArrayList<>());
+    if (hasCertificates && !name.isEmpty()) {
+      // The name in a certificate may be long, and contain colons.
+      return;
+    }
     PasswordHash.checkUserName(name);
     if (!hasPasswords) {
       throw invalid("a user name without a password is not trusted; set auth.password_file");
@@ -79,7 +93,7 @@ final class AclFile {
           case "deny" -> List.of(AccessRule.Kind.DENY);
           default -> throw invalid("expected read, write, readwrite or deny before the topic");
         };
-    if (template && !hasPasswords && pattern.contains("%u")) {
+    if (template && !hasPasswords && !hasCertificates && pattern.contains("%u")) {
       throw invalid("%u needs users with passwords; set auth.password_file");
     }
     if (pattern.startsWith("$share/")) {

@@ -392,8 +392,21 @@ final class ConfigKeys {
           "auth.acl_file",
           file(),
           Path.of(""),
-          "An ACL file in mosquitto's format, for the password file's users and anonymous"
-              + " clients.");
+          "An ACL file in mosquitto's format, for the password file's users, certificates and"
+              + " anonymous clients.");
+
+  /** The only table inside another one. */
+  static final String AUTH_CERTIFICATE = "auth.certificate";
+
+  static final ConfigKey<List<String>> AUTH_CERTIFICATE_PUBLISH =
+      key(
+          AUTH_CERTIFICATE + ".publish",
+          KeyType.patterns(),
+          List.of(),
+          "Where clients that [log in with a certificate](devices.md#log-in-with-certificates) may"
+              + " publish.");
+  static final ConfigKey<List<String>> AUTH_CERTIFICATE_SUBSCRIBE =
+      key(AUTH_CERTIFICATE + ".subscribe", KeyType.patterns(), List.of(), "What they may read.");
   static final ConfigKey<String> AUTH_TOKEN_SECRET =
       key(
           "auth.token_secret",

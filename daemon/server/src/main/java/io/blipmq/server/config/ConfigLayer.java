@@ -106,6 +106,9 @@ final class ConfigLayer {
   }
 
   private static String problemWith(Path file, RawEntry entry) {
+    if (entry.path().equals(ConfigKeys.AUTH_CERTIFICATE)) {
+      return entry.path() + ": expected one table with publish, subscribe or both";
+    }
     if (ConfigKeys.tables().contains(entry.path()) && ConfigFile.isYaml(file)) {
       return entry.path()
           + " is a table; write its keys indented below it, each with a colon and a plain space"

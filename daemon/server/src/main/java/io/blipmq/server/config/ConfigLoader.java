@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 // style: maps every key to its setting, so it grows with the table of keys
 /** Merges the layers of configuration, and checks the rules that involve several keys. */
@@ -71,6 +72,7 @@ final class ConfigLoader {
     checkMemoryLimit();
     checkBackoff();
     checkJournalLimit();
+    certificateRulesKey().ifPresent(this::checkCertificateRules);
     get(CONNECTORS_WEBHOOKS).forEach(webhook -> webhook.warning().ifPresent(warnings::add));
     GatewayConfig gateway = gateway();
     ServerConfig.Metrics metrics =
@@ -175,8 +177,14 @@ final class ConfigLoader {
 
   /** Validates a configured listener, and converts it. Only one for all protocols detects TLS. */
   private Listener listener(ListenerText text) {
-    boolean keys = demandsKeys() && !text.anonymous();
-    if (keys && text.only().filter(each -> !each.showsKeys()).isPresent()) {
+    CertificateFields certificates = text.certificates();
+    certificates
+        .problems(text, path(CLUSTER_TLS_CA))
+        .forEach(each -> problem(LISTENERS, text.bind() + ": " + each));
+    boolean keys = demandsLogin() && !text.anonymous();
+    if (keys
+        && !certificates.logsIn()
+        && text.only().filter(each -> !each.showsKeys()).isPresent()) {
       problem(
           LISTENERS,
           text
@@ -202,6 +210,7 @@ final class ConfigLoader {
         resolve(LISTENERS, text.bind().host(), text.bind().port().orElse(0), keys);
     Listener listener =
         text.only().isPresent() ? Listener.fixed(address, text.protocol()) : Listener.auto(address);
+    listener = certificates.demanded().map(listener::withClients).orElse(listener);
     return (text.tls() ? listener.withEncryption(Listener.Encryption.TLS) : listener)
         .withAnonymous(text.anonymous())
         .withIgnoresUnknownLogins(text.ignoresUnknownLogins())
@@ -402,7 +411,9 @@ final class ConfigLoader {
               + " do; remove that entry");
     }
     String secret = get(ConfigKeys.AUTH_TOKEN_SECRET);
-    var keys = new ApiKeys(full, get(AUTH_KEYS), userSources().demandLogin(), secret);
+    var keys =
+        new ApiKeys(
+            full, get(AUTH_KEYS), userSources().demandLogin() || hasCertificateLogins(), secret);
     if (!secret.isEmpty() && keys.find(secret).isPresent()) {
       problem(ConfigKeys.AUTH_TOKEN_SECRET, "it is also an API key; use another random text");
     }
@@ -410,7 +421,39 @@ final class ConfigLoader {
   }
 
   private UserList.Sources userSources() {
-    return new UserList.Sources(get(AUTH_USERS), path(AUTH_PASSWORD_FILE), path(AUTH_ACL_FILE));
+    return new UserList.Sources(
+        get(AUTH_USERS),
+        path(AUTH_PASSWORD_FILE),
+        path(AUTH_ACL_FILE),
+        hasCertificateLogins(),
+        certificateRulesKey()
+            .map(any ->
+                User.Rules.of(get(AUTH_CERTIFICATE_PUBLISH), get(AUTH_CERTIFICATE_SUBSCRIBE))));
+  }
+
+  private boolean hasCertificateLogins() {
+    return get(LISTENERS).stream().anyMatch(each -> each.certificates().logsIn());
+  }
+
+  /** Returns a key of [auth.certificate] that is set. */
+  private Optional<ConfigKey<List<String>>> certificateRulesKey() {
+    return Stream.of(AUTH_CERTIFICATE_PUBLISH, AUTH_CERTIFICATE_SUBSCRIBE)
+        .filter(key -> setting(key).isPresent())
+        .findFirst();
+  }
+
+  private void checkCertificateRules(ConfigKey<?> key) {
+    if (!hasCertificateLogins()) {
+      problem(key, "no listener has certificate_login; set it, or remove this table");
+    }
+    if (path(AUTH_ACL_FILE).isPresent()) {
+      problem(key, "this table and auth.acl_file both define what certificates permit; keep one");
+    }
+  }
+
+  /** A login by certificate closes the other listeners, as a key or a user does. */
+  private boolean demandsLogin() {
+    return demandsKeys() || hasCertificateLogins();
   }
 
   private Optional<Path> path(ConfigKey<Path> key) {
@@ -458,7 +501,9 @@ final class ConfigLoader {
 
   /** Resolves the host once, so that the address that is checked is also the one that is bound. */
   private InetSocketAddress address(ConfigKey<HostPort> key) {
-    return resolve(key, get(key).host(), get(ConfigKeys.portOf(key)), demandsKeys());
+    // The status pages need no login, so certificates are no reason to let them be public.
+    boolean guarded = key.equals(METRICS_BIND_ADDR) ? demandsKeys() : demandsLogin();
+    return resolve(key, get(key).host(), get(ConfigKeys.portOf(key)), guarded);
   }
 
   private InetSocketAddress resolve(ConfigKey<?> key, String host, int port, boolean keys) {

@@ -124,8 +124,9 @@ record KeyType<T>(
                 + ListenerText.protocols().stream()
                     .map(name -> '"' + name + '"')
                     .collect(Collectors.joining(" or "))
-                + "), tls, anonymous, ignore_unknown_logins and proxy_protocol (true or false), or"
-                + " a list of strings like \"mqtt+tls://0.0.0.0:8883\"",
+                + "), tls, anonymous, ignore_unknown_logins and proxy_protocol (true or false),"
+                + " client_ca, client_crl and certificate_login, or a list of strings like"
+                + " \"mqtt+tls://0.0.0.0:8883\"",
             ListenerText::parse);
     return new KeyType<>(
         texts.expected,
@@ -199,6 +200,10 @@ record KeyType<T>(
     return list(
         "a list of host names without a port, like \"broker.example\" or \"*\"",
         text -> matching(text, "\\*|[A-Za-z0-9._-]+"));
+  }
+
+  static KeyType<List<String>> patterns() {
+    return list("a list of patterns like \"sensors/%u/#\"", AccessRule::valid);
   }
 
   static KeyType<List<String>> suites() {

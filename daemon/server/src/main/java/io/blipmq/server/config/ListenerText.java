@@ -3,6 +3,7 @@ package io.blipmq.server.config;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.connection.Protocol;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
  * @param ignoresUnknownLogins whether an unknown login is treated as anonymous; needs {@code
  *     anonymous}
  * @param proxyProtocol whether connections begin with a PROXY header
+ * @param certificates what it demands of its clients' certificates
  */
 record ListenerText(
     HostPort bind,
@@ -26,7 +28,8 @@ record ListenerText(
     boolean tls,
     boolean anonymous,
     boolean ignoresUnknownLogins,
-    boolean proxyProtocol) {
+    boolean proxyProtocol,
+    CertificateFields certificates) {
   private static final String ALL = "auto";
   private static final List<Protocol> PROTOCOLS = Gateway.protocols();
   private static final String TLS = "+tls";
@@ -45,7 +48,10 @@ record ListenerText(
     return PROTOCOLS.stream().filter(each -> each.name().equals(protocol)).findFirst();
   }
 
-  /** Reads {@code mqtt+tls://0.0.0.0:8883}, {@code jsonlines://127.0.0.1:7000?anonymous}. */
+  /**
+   * Reads {@code mqtt+tls://0.0.0.0:8883}, {@code jsonlines://127.0.0.1:7000?anonymous}, {@code
+   * mqtt+tls://0.0.0.0:8883?client_ca=ca.pem}.
+   */
   static Optional<ListenerText> parse(String text) {
     int slashes = text.indexOf("://");
     if (slashes < 0) {
@@ -53,21 +59,39 @@ record ListenerText(
     }
     String scheme = text.substring(0, slashes);
     String[] rest = text.substring(slashes + "://".length()).split("\\?", 2);
-    List<String> flags = rest.length == 1 ? List.of() : List.of(rest[1].split("&", -1));
+    List<String> flags = new ArrayList<>();
+    Map<String, String> values = new HashMap<>();
+    for (String part : rest.length == 1 ? List.<String>of() : List.of(rest[1].split("&", -1))) {
+      String[] field = part.split("=", 2);
+      if (field.length == 1 || !CertificateFields.NAMES.contains(field[0])) {
+        flags.add(part);
+      } else if (values.put(field[0], field[1]) != null) {
+        return Optional.empty();
+      }
+    }
     boolean tls = scheme.endsWith(TLS);
     return FLAGS.containsAll(flags)
         ? of(
-            rest[0], tls ? scheme.substring(0, scheme.length() - TLS.length()) : scheme, tls, flags)
+            rest[0],
+            tls ? scheme.substring(0, scheme.length() - TLS.length()) : scheme,
+            tls,
+            flags,
+            values)
         : Optional.empty();
   }
 
   /** Reads a table. */
   static Optional<ListenerText> of(Map<String, RawValue> table) {
     List<String> flags = new ArrayList<>();
+    Map<String, String> values = new HashMap<>();
     for (var member : table.entrySet()) {
       String name = member.getKey();
       Optional<Boolean> set = member.getValue().truth();
       if (name.equals("bind_addr") || name.equals("protocol")) {
+        continue;
+      }
+      if (CertificateFields.NAMES.contains(name)) {
+        values.put(name, member.getValue() instanceof RawValue.Text(var text) ? text : "");
         continue;
       }
       if (set.isEmpty() || !(name.equals("tls") || FLAGS.contains(name))) {
@@ -80,12 +104,12 @@ record ListenerText(
     return table.get("bind_addr") instanceof RawValue.Text(var address)
             && table.getOrDefault("protocol", new RawValue.Text(ALL))
                 instanceof RawValue.Text(var name)
-        ? of(address, name, flags.contains("tls"), flags)
+        ? of(address, name, flags.contains("tls"), flags, values)
         : Optional.empty();
   }
 
   private static Optional<ListenerText> of(
-      String address, String name, boolean tls, List<String> flags) {
+      String address, String name, boolean tls, List<String> flags, Map<String, String> values) {
     String protocol = name.toLowerCase(Locale.ROOT);
     return HostPort.parse(address)
         .filter(bind -> bind.port().isPresent() && protocols().contains(protocol))
@@ -96,7 +120,8 @@ record ListenerText(
                 tls,
                 flags.contains(ANONYMOUS),
                 flags.contains(IGNORE),
-                flags.contains(PROXY)));
+                flags.contains(PROXY),
+                new CertificateFields(Map.copyOf(values))));
   }
 
   @Override
@@ -104,7 +129,8 @@ record ListenerText(
     String flags =
         (anonymous ? "&" + ANONYMOUS : "")
             + (ignoresUnknownLogins ? "&" + IGNORE : "")
-            + (proxyProtocol ? "&" + PROXY : "");
+            + (proxyProtocol ? "&" + PROXY : "")
+            + certificates;
     return protocol + (tls ? TLS : "") + "://" + bind + flags.replaceFirst("&", "?");
   }
 }

@@ -62,6 +62,13 @@ final class RawEntries {
       boolean namesTable = table.isEmpty() && ConfigKeys.tables().contains(path);
       if (isTable && namesTable) {
         readTable(path, parser);
+      } else if (isTable && path.equals(ConfigKeys.AUTH_CERTIFICATE)) {
+        int before = entries.size();
+        readTable(path, parser);
+        if (entries.size() == before) {
+          // Reported as a mistake, because without any rules a certificate permits every topic.
+          entries.add(new RawEntry(path, line, new RawValue.Other("an empty table")));
+        }
       } else if (!namesTable || !isEmpty(parser)) {
         entries.add(new RawEntry(path, line, value(path, parser)));
       }

@@ -33,6 +33,14 @@ public record User(String name, PasswordHash hash, Rules rules) {
       this.accessList = accessList;
     }
 
+    /** Returns the rules of a table in the configuration. */
+    static Rules of(List<String> publish, List<String> subscribe) {
+      List<AccessRule> rules = new ArrayList<>();
+      publish.forEach(each -> rules.add(new AccessRule(AccessRule.Kind.WRITE, each, true)));
+      subscribe.forEach(each -> rules.add(new AccessRule(AccessRule.Kind.READ, each, true)));
+      return new Rules(rules, false);
+    }
+
     /** The permissions of one client; an empty name matches nothing. */
     public Permissions resolve(String user, String clientId) {
       if (rules.stream().anyMatch(rule -> rule.isVoidFor(user, clientId))
@@ -71,6 +79,11 @@ public record User(String name, PasswordHash hash, Rules rules) {
     public int hashCode() {
       return rules.hashCode();
     }
+
+    @Override
+    public String toString() {
+      return rules.toString();
+    }
   }
 
   /** Reads an entry of the configuration. */
@@ -84,17 +97,11 @@ public record User(String name, PasswordHash hash, Rules rules) {
       throw new BlipException.InvalidRequest(
           "expected password_hash instead of password; make a hash with: blipmq passwd USER");
     }
-    List<AccessRule> rules = new ArrayList<>();
-    fields
-        .patterns("publish")
-        .forEach(each -> rules.add(new AccessRule(AccessRule.Kind.WRITE, each, true)));
-    fields
-        .patterns("subscribe")
-        .forEach(each -> rules.add(new AccessRule(AccessRule.Kind.READ, each, true)));
+    Rules rules = Rules.of(fields.patterns("publish"), fields.patterns("subscribe"));
     // Also accept the whole line that blipmq passwd prints.
     String hash = fields.requiredText("password_hash");
     String own = hash.startsWith(name + ":") ? hash.substring(name.length() + 1) : hash;
-    return new User(name, PasswordHash.parse(own), new Rules(rules, false));
+    return new User(name, PasswordHash.parse(own), rules);
   }
 
   /** Returns the user's principal for a connection with this client ID. */

@@ -12,8 +12,13 @@ import java.util.Optional;
  * The users of the configuration and of mosquitto's files. Immutable.
  *
  * @param anonymous what clients without a login may do; empty without an ACL file
+ * @param certificates what certificates permit; empty if no listener takes them as logins
  */
-public record UserList(Sources sources, Map<String, User> users, Optional<User.Rules> anonymous) {
+public record UserList(
+    Sources sources,
+    Map<String, User> users,
+    Optional<User.Rules> anonymous,
+    Optional<CertificateUsers> certificates) {
   /** The rules without an ACL file, as in mosquitto: every topic, and the broker's statistics. */
   private static final User.Rules UNRESTRICTED =
       new User.Rules(
@@ -38,9 +43,27 @@ public record UserList(Sources sources, Map<String, User> users, Optional<User.R
                 .formatted(users.size(), minutes));
   }
 
-  /** Where users come from. */
-  public record Sources(List<User> entries, Optional<Path> passwordFile, Optional<Path> aclFile) {
-    /** Whether clients must log in. An empty password file does not open the broker. */
+  /**
+   * Where users come from.
+   *
+   * @param certificateLogins whether a listener takes certificates as logins
+   * @param certificateRules the table {@code [auth.certificate]}, if it is set
+   */
+  public record Sources(
+      List<User> entries,
+      Optional<Path> passwordFile,
+      Optional<Path> aclFile,
+      boolean certificateLogins,
+      Optional<User.Rules> certificateRules) {
+    /** Creates the sources of a broker without certificate logins. */
+    public Sources(List<User> entries, Optional<Path> passwordFile, Optional<Path> aclFile) {
+      this(entries, passwordFile, aclFile, false, Optional.empty());
+    }
+
+    /**
+     * Whether there are passwords, so that clients must log in. An empty password file does not
+     * open the broker.
+     */
     boolean demandLogin() {
       return !entries.isEmpty() || passwordFile.isPresent();
     }
@@ -61,12 +84,20 @@ public record UserList(Sources sources, Map<String, User> users, Optional<User.R
 
     UserList read(List<String> problems) {
       Optional<AclFile> acl =
-          aclFile.map(file -> AclFile.read(file, passwordFile.isPresent(), problems));
+          aclFile.map(
+              file -> AclFile.read(file, passwordFile.isPresent(), certificateLogins, problems));
       Map<String, User> users = new HashMap<>();
       entries.forEach(user -> users.put(user.name(), user));
       passwordFile.ifPresent(
           file -> TextFile.forEachLine(file, problems, line -> add(line, acl, users)));
-      return new UserList(this, Map.copyOf(users), acl.map(AclFile::ofAnonymous));
+      Optional<CertificateUsers> certificates =
+          certificateLogins
+              ? acl.map(AclFile::ofCertificates)
+                  .or(() ->
+                      Optional.of(
+                          new CertificateUsers(Map.of(), certificateRules.orElse(UNRESTRICTED))))
+              : Optional.empty();
+      return new UserList(this, Map.copyOf(users), acl.map(AclFile::ofAnonymous), certificates);
     }
 
     private static void add(String line, Optional<AclFile> acl, Map<String, User> users) {

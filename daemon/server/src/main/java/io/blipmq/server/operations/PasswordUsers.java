@@ -89,6 +89,10 @@ public final class PasswordUsers implements Users {
               list.users().get(principalName.substring(Principal.USER_PREFIX.length())))
           .map(user -> user.principal(clientId));
     }
+    if (principalName.startsWith(Principal.CERTIFICATE_PREFIX)) {
+      String name = principalName.substring(Principal.CERTIFICATE_PREFIX.length());
+      return list.certificates().map(rules -> rules.principal(name, clientId));
+    }
     return list.anonymous()
         .filter(rules -> principalName.equals(Principal.ANYONE.name()))
         .map(rules -> new Principal(principalName, rules.resolve("", clientId)));
@@ -198,6 +202,9 @@ public final class PasswordUsers implements Users {
     if (!before.anonymous().equals(after.anonymous())) {
       changed.add(Principal.ANYONE.name());
     }
+    before
+        .certificates()
+        .ifPresent(old -> changed.addAll(old.changedIn(after.certificates().orElseThrow())));
     disconnect.accept(changed);
     if (before.warning().isEmpty()) {
       after

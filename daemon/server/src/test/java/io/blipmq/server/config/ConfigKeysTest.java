@@ -44,6 +44,8 @@ final class ConfigKeysTest {
           Map.entry(
               "auth.users", "[\"name=n;password_hash=" + Passwords.ANNA.split(":", 2)[1] + "\"]"),
           Map.entry("auth.password_file", "\"src/test/resources/only-a-comment.txt\""),
+          Map.entry("auth.certificate.publish", "[\"fleet/a\"]"),
+          Map.entry("auth.certificate.subscribe", "[\"fleet/a\"]"),
           Map.entry("auth.token_secret", "\"exactly-thirty-two-bytes-of-text\""),
           Map.entry("auth.acl_file", "\"src/test/resources/only-a-comment.txt\""),
           Map.entry("mqtt.queue_qos0_messages", "true"),
@@ -129,6 +131,11 @@ final class ConfigKeysTest {
     String value = OTHERS.getOrDefault(key.path(), OTHER_NUMBER);
     String plain = value.replaceAll("[\\[\\]\"]", "");
     Map<String, String> with = new HashMap<>(key.table().equals("cluster") ? NODE : Map.of());
+    if (key.path().startsWith(ConfigKeys.AUTH_CERTIFICATE)) {
+      with.put(
+          "BLIPMQ_SERVER_LISTENERS",
+          "auto+tls://127.0.0.1:0?client_ca=a&certificate_login=subject");
+    }
     String defaults = summary(Optional.empty(), with);
     with.remove(key.environmentName());
     String toml = "[%s]\n%s = %s\n".formatted(key.table(), key.name(), value);

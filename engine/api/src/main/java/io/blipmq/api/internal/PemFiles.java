@@ -13,6 +13,7 @@ import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECKey;
 import java.security.interfaces.RSAKey;
@@ -36,6 +37,11 @@ import java.util.regex.Pattern;
  */
 public final class PemFiles {
   private static final int MAX_BYTES = 8 << 20;
+  private static final int MAX_LIST_BYTES = 32 << 20;
+
+  /** The JDK's form of a revocation list is many times its size, and must leave room for others. */
+  private static final long HEAP_PER_LIST_BYTE = 60;
+
   private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
   private static final Set<String> CERTIFICATES =
       Set.of("CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE", "PKCS7");
@@ -103,6 +109,43 @@ public final class PemFiles {
         .stream()
         .map(X509Certificate.class::cast)
         .toList();
+  }
+
+  /** Returns the certificate revocation lists of a file, at least one. */
+  public static List<X509CRL> revocationLists(Path file) throws IOException {
+    byte[] bytes = read(file, MAX_LIST_BYTES);
+    List<Block> blocks = blocks(file, bytes);
+    List<byte[]> encoded = new ArrayList<>();
+    if (blocks.isEmpty() && KeyEncodings.isDer(bytes)) {
+      encoded.add(bytes);
+    }
+    for (Block block : blocks) {
+      if (block.label().equals("X509 CRL")) {
+        encoded.add(block.decode(file));
+      }
+    }
+    long heapBytes = HEAP_PER_LIST_BYTE * encoded.stream().mapToLong(der -> der.length).sum();
+    if (heapBytes > Runtime.getRuntime().maxMemory()) {
+      throw new IOException(
+          "%s: a list of this size needs a heap of %d MiB; raise BLIPMQ_HEAP"
+              .formatted(file, (heapBytes >> 20) + 1));
+    }
+    List<X509CRL> found = new ArrayList<>();
+    try {
+      for (byte[] der : encoded) {
+        CertificateFactory.getInstance("X.509")
+            .generateCRLs(new ByteArrayInputStream(der))
+            .forEach(list -> found.add((X509CRL) list));
+      }
+    } catch (GeneralSecurityException | RuntimeException e) {
+      throw new IOException(
+          file + ": holds a revocation list that can't be read: " + e.getMessage(), e);
+    }
+    if (found.isEmpty()) {
+      throw new IOException(
+          file + ": holds no revocation list; give a PEM file with BEGIN X509 CRL, or DER");
+    }
+    return found;
   }
 
   /** Returns the first private key of a file. */
@@ -238,9 +281,13 @@ public final class PemFiles {
   }
 
   private static byte[] read(Path file) throws IOException {
+    return read(file, MAX_BYTES);
+  }
+
+  private static byte[] read(Path file, int maxBytes) throws IOException {
     byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
-      bytes = in.readNBytes(MAX_BYTES + 1);
+      bytes = in.readNBytes(maxBytes + 1);
     } catch (NoSuchFileException e) {
       throw new IOException(file + ": no such file; give the path of a PEM file", e);
     } catch (AccessDeniedException e) {
@@ -249,8 +296,8 @@ public final class PemFiles {
       throw new IOException(
           file + ": " + (Files.isDirectory(file) ? "is a folder" : "can't be read: " + e), e);
     }
-    if (bytes.length > MAX_BYTES) {
-      throw new IOException(file + ": larger than " + MAX_BYTES + " bytes; is it a PEM file?");
+    if (bytes.length > maxBytes) {
+      throw new IOException(file + ": larger than " + maxBytes + " bytes; is it a PEM file?");
     }
     return bytes;
   }

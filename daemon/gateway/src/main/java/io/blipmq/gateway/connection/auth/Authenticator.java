@@ -64,6 +64,18 @@ public interface Authenticator {
     return false;
   }
 
+  /**
+   * Returns the name in the certificate that is this connection's login; empty if there is none.
+   */
+  default Optional<String> certifiedName() {
+    return Optional.empty();
+  }
+
+  /** Returns the login of a connection whose verified certificate has this name. */
+  default Authenticator certified(String name) {
+    return new CertifiedAuthenticator(users(), name);
+  }
+
   /** Returns a copy with these users. */
   default Authenticator withUsers(Users users) {
     return new DerivedAuthenticator(this, Optional.empty(), users, ignoresUnknownLogins());

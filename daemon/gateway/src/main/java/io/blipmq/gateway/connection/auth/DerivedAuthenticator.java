@@ -36,6 +36,11 @@ record DerivedAuthenticator(
   }
 
   @Override
+  public Optional<String> certifiedName() {
+    return keys.certifiedName();
+  }
+
+  @Override
   public Optional<TokenSecret> tokenSecret() {
     return keys.tokenSecret();
   }

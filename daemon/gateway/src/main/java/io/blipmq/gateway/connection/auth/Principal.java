@@ -39,6 +39,14 @@ public record Principal(
     return name.startsWith(USER_PREFIX);
   }
 
+  /** The prefix of the name of a client whose certificate is its login. */
+  public static final String CERTIFICATE_PREFIX = "cert:";
+
+  /** Whether the client has logged in with a certificate. */
+  public boolean isCertified() {
+    return name.startsWith(CERTIFICATE_PREFIX);
+  }
+
   /** The name of the first unnamed key. Unnamed keys may do everything. */
   private static final String FIRST_KEY = "key-1";
 

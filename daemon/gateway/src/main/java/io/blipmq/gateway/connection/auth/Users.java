@@ -37,8 +37,8 @@ public interface Users {
   CompletableFuture<Optional<Principal>> check(String userName, String password, String clientId);
 
   /**
-   * The permissions of a user, or of anonymous clients, with that client ID. Empty for the name of
-   * an API key.
+   * The permissions of a user, a certificate's name or anonymous clients, with that client ID.
+   * Empty for the name of an API key.
    */
   Optional<Principal> named(String principalName, String clientId);
 }

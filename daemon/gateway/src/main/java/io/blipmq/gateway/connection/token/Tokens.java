@@ -40,7 +40,10 @@ public record Tokens(GatewayServices services) {
   public void checkIssuer(Access access) {
     access.refuseToken("issue tokens");
     Principal principal = access.principal();
-    if (!principal.payloads() || principal.permissions().subscribe().isEmpty()) {
+    // A token would outlive the revocation of a certificate.
+    if (principal.isCertified()
+        || !principal.payloads()
+        || principal.permissions().subscribe().isEmpty()) {
       throw mayNotIssue(principal);
     }
   }

@@ -1,0 +1,193 @@
+package io.blipmq.gateway;
+
+import io.blipmq.api.internal.PemFiles;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertPathBuilder;
+import java.security.cert.CertStore;
+import java.security.cert.CertificateException;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.PKIXCertPathBuilderResult;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.CertPathTrustManagerParameters;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import javax.security.auth.x500.X500Principal;
+
+/**
+ * Decides on clients' certificates, by one version of a listener's files. It never uses the
+ * network. Immutable.
+ *
+ * @param authorities all certificates of the authority's file
+ * @param roots those that no other one has issued. The rest are intermediates, which can be revoked
+ *     and expire.
+ * @param usages the JDK's check that a certificate is meant for a TLS client
+ */
+record ClientTrust(
+    ClientCertificates files,
+    List<X509Certificate> authorities,
+    Set<TrustAnchor> roots,
+    X509TrustManager usages,
+    Optional<RevocationLists> revocations) {
+  private static final int MAX_NAME_CHARS = 1_024;
+
+  /**
+   * An accepted certificate.
+   *
+   * @param path from the client's certificate to a root
+   * @param name the client's name; empty unless certificates are logins
+   */
+  record Verified(List<X509Certificate> path, Optional<String> name) {}
+
+  /** Reads the files. The exception's message names the field and the remedy. */
+  static ClientTrust read(ClientCertificates files) throws IOException {
+    String field = "client_ca";
+    try {
+      List<X509Certificate> all = PemFiles.certificates(files.authority());
+      Set<TrustAnchor> roots =
+          all.stream()
+              .filter(one -> !isIntermediate(one, all))
+              .map(one -> new TrustAnchor(one, null))
+              .collect(Collectors.toUnmodifiableSet());
+      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+      factory.init(new CertPathTrustManagerParameters(parameters(roots, new X509CertSelector())));
+      field = "client_crl";
+      Optional<RevocationLists> lists =
+          files.revocations().isEmpty()
+              ? Optional.empty()
+              : Optional.of(RevocationLists.read(files.revocations().get(), all));
+      return new ClientTrust(
+          files, all, roots, (X509TrustManager) factory.getTrustManagers()[0], lists);
+    } catch (IOException | GeneralSecurityException e) {
+      throw new IOException(field + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static boolean isIntermediate(X509Certificate one, List<X509Certificate> all) {
+    X500Principal issuer = one.getIssuerX500Principal();
+    return !issuer.equals(one.getSubjectX500Principal())
+        && all.stream().anyMatch(other -> other.getSubjectX500Principal().equals(issuer));
+  }
+
+  private static PKIXBuilderParameters parameters(Set<TrustAnchor> roots, X509CertSelector target)
+      throws GeneralSecurityException {
+    var parameters = new PKIXBuilderParameters(roots, target);
+    parameters.setRevocationEnabled(false);
+    return parameters;
+  }
+
+  List<CertificateExpiry> expiries() {
+    return Stream.concat(
+            Stream.of(CertificateExpiry.ofAuthorities(files.authority(), authorities)),
+            revocations.stream().flatMap(lists -> lists.expiries().stream()))
+        .toList();
+  }
+
+  /**
+   * Checks the certificates that a client has sent, its own first.
+   *
+   * @throws CertificateException whose message has the cause and the certificate's subject
+   */
+  Verified verify(List<X509Certificate> sent) throws CertificateException {
+    X509Certificate own = sent.getFirst();
+    checkDates(own);
+    List<X509Certificate> path = path(sent);
+    try {
+      usages.checkClientTrusted(
+          path.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
+    } catch (CertificateException e) {
+      throw refusal(String.valueOf(e.getMessage()), own);
+    }
+    checkRevocation(path);
+    return new Verified(
+        path,
+        files.login().isEmpty() ? Optional.empty() : Optional.of(name(own, files.login().get())));
+  }
+
+  /** Checks a path that these authorities have verified. */
+  void checkRevocation(List<X509Certificate> path) throws CertificateException {
+    if (revocations.isPresent()) {
+      revocations.get().check(path);
+    }
+  }
+
+  private List<X509Certificate> path(List<X509Certificate> sent) throws CertificateException {
+    X509Certificate own = sent.getFirst();
+    List<X509Certificate> known = Stream.concat(sent.stream(), authorities.stream()).toList();
+    try {
+      var target = new X509CertSelector();
+      target.setCertificate(own);
+      PKIXBuilderParameters parameters = parameters(roots, target);
+      parameters.addCertStore(
+          CertStore.getInstance("Collection", new CollectionCertStoreParameters(known)));
+      var built = (PKIXCertPathBuilderResult) CertPathBuilder.getInstance("PKIX").build(parameters);
+      List<X509Certificate> path = new ArrayList<>();
+      built.getCertPath().getCertificates().forEach(one -> path.add((X509Certificate) one));
+      if (path.isEmpty()) {
+        // The client's certificate is itself a root, so it is its own issuer.
+        path.add(own);
+      }
+      path.add(built.getTrustAnchor().getTrustedCert());
+      return List.copyOf(path);
+    } catch (GeneralSecurityException e) {
+      // The builder does not say why it has found no path.
+      for (X509Certificate one : known) {
+        if (one.getSubjectX500Principal().equals(own.getIssuerX500Principal())) {
+          checkDates(one);
+        }
+      }
+      throw refusal("unknown authority " + own.getIssuerX500Principal().getName(), own);
+    }
+  }
+
+  private static void checkDates(X509Certificate one) throws CertificateException {
+    Instant now = Instant.now();
+    if (now.isAfter(one.getNotAfter().toInstant())) {
+      throw refusal("expired at " + one.getNotAfter().toInstant(), one);
+    }
+    if (now.isBefore(one.getNotBefore().toInstant())) {
+      throw refusal("not valid before " + one.getNotBefore().toInstant(), one);
+    }
+  }
+
+  private static String name(X509Certificate own, ClientCertificates.Login login)
+      throws CertificateException {
+    X500Principal subject = own.getSubjectX500Principal();
+    List<String> names =
+        switch (login) {
+          case COMMON_NAME -> CertificateNames.commonNames(subject);
+          case SUBJECT -> List.of(CertificateNames.subject(subject));
+        };
+    if (names.size() != 1) {
+      throw refusal("no name, because it has " + names.size() + " common names", own);
+    }
+    String name = names.getFirst();
+    if (name.isEmpty()
+        || name.length() > MAX_NAME_CHARS
+        || name.chars().anyMatch(Character::isISOControl)
+        || CertificateNames.isGarbled(subject)) {
+      throw refusal("no name of 1 to " + MAX_NAME_CHARS + " printable characters", own);
+    }
+    return name;
+  }
+
+  /** The exception has no cause, because the log shows the innermost message. */
+  static CertificateException refusal(String cause, X509Certificate certificate) {
+    return new CertificateException(
+        "certificate refused: %s; subject %s, serial number %X"
+            .formatted(
+                cause,
+                certificate.getSubjectX500Principal().getName(),
+                certificate.getSerialNumber()));
+  }
+}
