@@ -15,6 +15,8 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 work=$(mktemp -d)
 PATH=$PATH:/usr/sbin
 declare -A pids
+# shellcheck source=verification/scripts/logged-errors.sh
+source "$root/verification/scripts/logged-errors.sh"
 trap 'kill "${pids[@]}" 2>/dev/null; wait; rm -rf "$work"' EXIT
 cd "$work"
 base=$((20000 + RANDOM % 12000))
@@ -90,3 +92,4 @@ for ((round = 1; round <= rounds; round++)); do
   measure receive-and-ack blipmq http receive $base "jobs$round"
   measure publish nginx http publish $((base + 4)) jobs
 done
+check_logs "$work"/*.log

@@ -12,6 +12,8 @@ rounds=${3:-4}
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 work=$(mktemp -d)
 servers=()
+# shellcheck source=verification/scripts/logged-errors.sh
+source "$root/verification/scripts/logged-errors.sh"
 trap 'kill -KILL "${servers[@]}" 2>/dev/null; wait 2>/dev/null; rm -rf "$work"' EXIT
 
 declare -A policies=([always]=always [everysec]=interval_ms:1000 [no]=none)
@@ -92,3 +94,4 @@ for ((round = 1; round <= rounds; round++)); do
 done
 check_order blipmq
 check_order valkey
+check_logs "$work/blipmq.log"

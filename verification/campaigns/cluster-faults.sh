@@ -72,6 +72,11 @@ if ((delay > 0)); then
   trap 'kill $!' EXIT
 fi
 
+faults=${1:-all}
+[[ ! $faults =~ all|_FULL ]] ||
+  expect_errors journal_full journal_reclaim_failed IOException
+[[ ! $faults =~ all|_DAMAGED ]] ||
+  expect_errors journal_damaged journal_messages_lost cluster_journal_damaged cluster_log_damaged
 PROGRAM_JAVA_OPTS='-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1'
 program campaigns/stress io.blipmq.stress.ClusterKillLoop "$broker_jar" "$folder" namespaces \
-  "${1:-all}" "${2:-1}" "${3:-$RANDOM}"
+  "$faults" "${2:-1}" "${3:-$RANDOM}"

@@ -14,6 +14,8 @@ pop=rpop
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
 work=$(mktemp -d)
 broker=''
+# shellcheck source=verification/scripts/logged-errors.sh
+source "$root/verification/scripts/logged-errors.sh"
 trap '[[ -z $broker ]] || kill -KILL "$broker"; wait 2>/dev/null; rm -rf "$work"' EXIT
 
 fail() {
@@ -57,4 +59,5 @@ redis --raw -r $((values / 512)) "$pop" q 512 |
     substr($0, 1, 10) + 0 != (pop == "rpop" ? NR : n + 1 - NR) || length($0) != 1024 { bad = 1; exit }
     END { exit bad || NR != n }' || fail "the values did not come out whole and in order"
 [[ $(redis llen q) == 0 ]] || fail "the list is not empty at the end"
+check_logs "$work/log"
 echo "redis-backlog: passed: $megabytes MB through a SIGKILL, in order, after $SECONDS s"

@@ -23,6 +23,9 @@ from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "scripts"))
+from logged_errors import undeclared_errors
+
 LAUNCHER = Path(__file__).resolve().parents[2] / "blipmq"
 DEADLINE_SECONDS = 600
 CONNECT, CONNACK, PUBLISH, PUBACK, SUBSCRIBE, SUBACK, PINGREQ, PINGRESP = 0x10, 0x20, 0x32, 0x40, 0x82, 0x90, 0xC0, 0xD0
@@ -45,6 +48,8 @@ def broker(folder: str) -> Iterator[int]:
         process.terminate()
         if process.wait() != 0:
             sys.exit(f"the broker ended with code {process.returncode}:\n{log.read_text()[-2000:]}")
+    if errors := undeclared_errors(log):
+        sys.exit("\n".join(errors))
 
 
 def text(value: str) -> bytes:

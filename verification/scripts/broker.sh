@@ -3,12 +3,16 @@
 #   blipmq   how the command is called; set it before start
 #   work     the folder; its .err files are shown when the script fails
 #   broker   the process id of the broker, while there is one
+#
+# An error in a broker's output fails the script, unless it is declared: see logged-errors.sh.
 
 set -euo pipefail
+source "$(dirname "${BASH_SOURCE[0]}")/logged-errors.sh"
 
 script=$(basename "$0" .sh)
 work=$(mktemp -d)
 broker=''
+broker_logs=()
 started=() # everything else that runs in the background
 
 finish() {
@@ -18,6 +22,7 @@ finish() {
     kill -KILL "$process" 2>/dev/null || true
     wait "$process" 2>/dev/null || true
   done
+  check_logs ${broker_logs[@]+"${broker_logs[@]}"} || status=1
   if ((status != 0)); then
     for log in "$work"/*.err; do
       if [[ -s $log ]]; then
@@ -73,6 +78,8 @@ is_ready() {
 # start <name>: a broker on this script's journal, ready when this returns; its output is <name>.out
 # and <name>.err. Waits for start_seconds, 60 by default.
 start() {
+  check_logs "$work/$1".{out,err} || fail "the previous broker has logged an error"
+  broker_logs+=("$work/$1".{out,err})
   BIND_ADDR=127.0.0.1 PORT=$port METRICS_ADDR=127.0.0.1 METRICS_PORT=$metrics_port \
     WAL_PATH=$work/wal "$blipmq" start >"$work/$1.out" 2>"$work/$1.err" &
   broker=$!

@@ -12,6 +12,8 @@ from contextlib import ExitStack, closing, suppress
 from http.client import HTTPConnection
 from pathlib import Path
 
+from logged_errors import undeclared_errors
+
 ROOT = Path(__file__).resolve().parents[2]
 LAUNCHER = Path(os.environ.get("BLIPMQ_LAUNCHER", ROOT / "blipmq"))
 HOST = "127.0.0.1"
@@ -32,13 +34,26 @@ def reserve_port(stack: ExitStack) -> int:
 
 
 class Process:
-    """A program that can be restarted, and is killed when the stack closes. It appends to `log` in its folder."""
+    """A program that can be restarted, and is killed when the stack closes. It appends to `log` in its folder.
+
+    An error in that log then fails the script, unless `expected_errors` has its event or its exception.
+    """
 
     def __init__(self, stack: ExitStack, folder: Path, command: Sequence[str], settings: Mapping[str, str]) -> None:
         self.folder, self.log = folder, folder / "log"
         self.command, self.settings = list(command), dict(settings)
         self._child: subprocess.Popen[bytes] | None = None
-        stack.callback(self.stop, kill=True)
+        self.expected_errors: set[str] = set()
+        stack.push(self._close)
+
+    def _close(self, _: object, failure: BaseException | None, __: object) -> None:
+        self.stop(kill=True)
+        errors = undeclared_errors(self.log, self.expected_errors) if self.log.exists() else []
+        for error in errors:
+            print(error, file=sys.stderr)
+        # An earlier failure keeps its own message.
+        if failure is None or (isinstance(failure, SystemExit) and not failure.code):
+            check(not errors, f"{self.folder.name} has logged an error")
 
     @property
     def process(self) -> subprocess.Popen[bytes]:

@@ -116,6 +116,7 @@ for guide in "${guides[@]}"; do
   # shellcheck source=/dev/null
   source "$repository/verification/guides/$guide.sh"
   end_all
+  check_logs "$work"/*.err || fail "a program of $guide has logged an error"
   rm "$work"/*.err
   unset BLIPMQ_ADDR BLIPMQ_API_KEY
   echo "guides: $guide passed in $((SECONDS - began)) s"

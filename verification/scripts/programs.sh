@@ -3,11 +3,13 @@
 #   root           the repository
 #   java           the command
 #   broker_jar     the broker
-#   program <module> <class> <arguments>   runs a program of verification/<module>
+#   program <module> <class> <arguments>   runs a program of verification/<module>, which fails on an
+#                                          undeclared error: see logged-errors.sh
 
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd -P)
+source "$root/verification/scripts/logged-errors.sh"
 broker_jar=$root/clients/cli/target/blipmq/blipmq.jar
 
 # The version of the JDK in a folder; 0 if there is none.
@@ -40,10 +42,17 @@ build() {
 }
 
 program() {
-  local module=$root/verification/$1 class=$2
+  local module=$root/verification/$1 class=$2 log status=0
   build "$1"
   shift 2
+  log=$(mktemp)
   # shellcheck disable=SC2086 # several options
-  "$java" -ea ${PROGRAM_JAVA_OPTS:--Xmx1g} --sun-misc-unsafe-memory-access=allow \
-    --enable-native-access=ALL-UNNAMED -cp "$module/target/classes:$module/target/lib/*" "$class" "$@"
+  {
+    "$java" -ea ${PROGRAM_JAVA_OPTS:--Xmx1g} -Dblipmq.printErrors=true --sun-misc-unsafe-memory-access=allow \
+      --enable-native-access=ALL-UNNAMED -cp "$module/target/classes:$module/target/lib/*" "$class" "$@" \
+      2>&1 >&3 3>&- | tee "$log.err" >&2
+  } 3>&1 | tee "$log" || status=$?
+  check_logs "$log" "$log.err" || ((status != 0)) || status=1
+  rm -f "$log" "$log.err"
+  return $status
 }

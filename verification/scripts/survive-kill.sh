@@ -20,12 +20,15 @@ blipmq=${TESTED_LAUNCHER:-$root/blipmq}
 work=$(mktemp -d)
 broker='' publisher='' red='' blue=''
 
+source "$root/verification/scripts/logged-errors.sh"
+
 finish() {
   local status=$? process
   for process in $publisher $red $blue $broker; do
     kill -KILL "$process" 2>/dev/null || true
   done
   wait
+  check_logs "$work"/broker.{out,err} || status=1
   if ((status != 0)); then
     tail -n 20 "$work"/*.err >&2 || true
   fi

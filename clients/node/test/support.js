@@ -11,6 +11,9 @@ import { fileURLToPath } from 'node:url';
 
 const here = (name) => fileURLToPath(new URL(name, import.meta.url));
 
+// A warning without an event is Netty's, about an exception that nothing has handled.
+const BROKER_ERROR = /^(?:\S+ (?:ERROR|WARN (?!event=))|Exception in thread |Terminating due to ).*\n?.*/gm;
+
 /** A process whose output lines can be awaited. */
 export class Program {
   seen = [];
@@ -40,6 +43,7 @@ export class Program {
 export class Broker {
   folder = mkdtempSync(join(tmpdir(), 'blipmq-'));
   port = '0';
+  log = '';
 
   /** Starts the broker, on its previous port if it had one. */
   async start() {
@@ -52,6 +56,7 @@ export class Broker {
     };
     const launcher = process.env.BLIPMQ_LAUNCHER ?? here('../../../blipmq');
     this.program = new Program('sh', ['-c', 'exec "$0" start 2>&1', launcher], { cwd: this.folder, env });
+    this.program.process.stdout.on('data', (text) => (this.log += text));
     [this.address, this.port] = await this.program.expect(/127\.0\.0\.1:([1-9]\d*)/);
   }
 
@@ -63,5 +68,6 @@ export class Broker {
   async close() {
     await this.program.kill();
     rmSync(this.folder, { recursive: true });
+    assert.deepEqual(this.log.match(BROKER_ERROR) ?? [], [], 'the broker has logged errors');
   }
 }

@@ -1,7 +1,9 @@
 """A real broker for the tests, and programs that run beside it."""
 
+import logging
 import os
 import queue
+import re
 import socket
 import subprocess
 import sys
@@ -18,6 +20,8 @@ from blipmq._client import path
 HERE = Path(__file__).resolve().parent
 LAUNCHER = os.environ.get("BLIPMQ_LAUNCHER", str(HERE.parents[2] / "blipmq"))
 PATIENCE = 60
+# A warning without an event is Netty's, about an exception that nothing has handled.
+BROKER_ERROR = re.compile(r"(?m)^(?:\S+ (?:ERROR|WARN (?!event=))|Exception in thread |Terminating due to ).*\n?.*")
 
 
 def until(condition):
@@ -66,7 +70,39 @@ class Broker:
     def close(self):
         self.kill()
         self.reserved.close()
+        log = Path(self.folder.name, "log").read_text(errors="replace")
         self.folder.cleanup()
+        errors = BROKER_ERROR.findall(log)
+        assert not errors, "the broker has logged errors:\n" + "\n".join(errors[:5])
+
+
+class LoggedErrors(logging.Handler):
+    """Collects the errors that this process logs, and the exceptions that end its threads."""
+
+    def __init__(self):
+        super().__init__(logging.ERROR)
+        self.errors = []
+        self.expected = []
+
+    def __enter__(self):
+        self.previous_hook, threading.excepthook = threading.excepthook, self.uncaught
+        for name in ("blipmq", "asyncio"):
+            logging.getLogger(name).addHandler(self)
+        return self
+
+    def __exit__(self, *_):
+        threading.excepthook = self.previous_hook
+        for name in ("blipmq", "asyncio"):
+            logging.getLogger(name).removeHandler(self)
+        errors = [error for error in self.errors if not any(text in error for text in self.expected)]
+        assert not errors, "undeclared errors; see expect_errors:\n" + "\n".join(errors[:5])
+
+    def emit(self, record):
+        self.errors.append(self.format(record))
+
+    def uncaught(self, failure):
+        self.errors.append(f"uncaught in {failure.thread}: {failure.exc_value!r}")
+        self.previous_hook(failure)
 
 
 class Program:
@@ -120,9 +156,15 @@ class BrokerTest(unittest.TestCase):
         cls.addClassCleanup(cls.broker.close)
 
     def setUp(self):
+        self.logged = LoggedErrors().__enter__()
+        self.addCleanup(self.logged.__exit__)
         self.name = uuid.uuid4().hex[:8]
         self.client = Client(self.broker.address, api_key=self.api_key)
         self.addCleanup(self.client.close)
+
+    def expect_errors(self, *texts):
+        """Declares errors that the test provokes on purpose, by their exception or a part of their message."""
+        self.logged.expected += texts
 
     def configure(self, topic, **settings):
         self.client.request("PUT", path("topics", topic, "groups", "workers"), {"preset": "jobs", **settings})

@@ -32,6 +32,9 @@ import churn
 from daemon import HOST, KEY, ROOT, Daemon, descriptors, instances, jdk_tool, live_heap_bytes
 from peers import Mqtt
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+from logged_errors import undeclared_errors
+
 ALLOWED_GROWTH = {"heap KiB": 256, "descriptors": 4, "checkpoint KiB": 32}
 ALLOWED_OBJECTS_A_ROUND = 0.15
 # A broker remembers 16,384 deleted topics and 10,000 producers, and a client has a producer for each topic.
@@ -217,7 +220,7 @@ def check_work(load: Load, rounds: float, broker: Daemon, hub: Daemon) -> list[s
         problems.append("the topic numbers did not run out")
     for daemon in broker, hub:
         lines = daemon.log.read_text().splitlines()
-        problems += [line for line in lines if "ERROR" in line or "event=memory_refused" in line][:3]
+        problems += [line for line in lines if "event=memory_refused" in line][:3]
     return problems
 
 
@@ -252,6 +255,7 @@ def main() -> int:
         load.add(java_client, client)
         problems = watch(load, options.minutes * 60, folder, {"broker": broker, "hub": hub}, client)
         problems += check_work(load, options.minutes * 60 / options.period, broker, hub)
+    problems += undeclared_errors(broker.log) + undeclared_errors(hub.log)
     print(f"processor time: {sum(os.times()[:4]):.0f} s")
     print("\n".join("FAILED: " + one for one in problems) or "everything leveled off")
     return 1 if problems else 0

@@ -21,6 +21,9 @@ from shop import ledger
 from shop.ledger import expect, record
 from troubles import Troubles
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+from logged_errors import undeclared_errors
+
 DAY_SECONDS = 250
 PYTHON_WORKER = [sys.executable, "-m", "blipmq", "worker", "shop.worker"]
 
@@ -191,5 +194,5 @@ class Story:
         for process in self.workers + self.brokers.nodes:
             expect("no process ends by itself", process.running(), process.name)
         for log in Path("logs").glob("n[0-9]*.log"):
-            errors = [line for line in log.read_text().splitlines() if " ERROR " in line or "OutOfMemory" in line]
+            errors = undeclared_errors(log)
             expect("no broker logs an error", not errors, (log, errors[:1]))

@@ -12,6 +12,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +30,9 @@ final class Running implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final Pattern TOPIC = Pattern.compile("\"(bench-[^\"]+)\"");
+
+  private static final Pattern PROBLEM =
+      Pattern.compile("^\\S+ (ERROR|WARN (?!event=))|Exception|Error\\b|^\\tat ");
 
   /** Null for a broker that was started externally. */
   private final @Nullable Process process;
@@ -155,11 +159,20 @@ final class Running implements AutoCloseable {
   public void close() throws IOException {
     if (process != null) {
       stop(process);
+      printProblems();
     }
     try (var files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }
+    }
+  }
+
+  /** Copies errors and traces from the log to standard error, which the script checks. */
+  @SuppressWarnings("SystemOut")
+  private void printProblems() throws IOException {
+    try (var lines = Files.lines(folder.resolve("broker.log"), StandardCharsets.ISO_8859_1)) {
+      lines.filter(PROBLEM.asPredicate()).forEach(System.err::println);
     }
   }
 
