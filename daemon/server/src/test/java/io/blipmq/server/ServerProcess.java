@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The daemon as a process of its own, and what it prints. One thread. */
 final class ServerProcess implements AutoCloseable {
@@ -69,12 +70,21 @@ final class ServerProcess implements AutoCloseable {
 
   /** The next line that holds a text; fails if the output ends before. */
   String line(String part) throws IOException {
-    String line = out.readLine();
+    String line = nextLine();
     while (line != null && !line.contains(part)) {
-      line = out.readLine();
+      line = nextLine();
     }
     if (line == null) {
       throw new IOException("no line with " + part + "; on standard error: " + errors());
+    }
+    return line;
+  }
+
+  /** Copies the line to this JVM's output, where an undeclared error fails the test. */
+  private @Nullable String nextLine() throws IOException {
+    String line = out.readLine();
+    if (line != null) {
+      System.out.println(line);
     }
     return line;
   }
@@ -102,7 +112,13 @@ final class ServerProcess implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    process.destroyForcibly();
+  public void close() throws IOException {
+    // Unlike Process, its handle leaves the streams open.
+    process.toHandle().destroyForcibly();
+    process.onExit().join();
+    try (out) {
+      out.lines().forEach(System.out::println);
+    }
+    System.err.print(errors());
   }
 }

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The engine's regular round. */
 class MaintenanceTest {
   @Test
+  @Tag("expects:maintenance_failed")
   void aStepThatThrowsStopsNeitherLaterStepsNorLaterRounds() {
     MemoryLog log = new MemoryLog();
     Engine engine = Engine.on(log);

@@ -225,6 +225,8 @@ final class BackupUpdateTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("expects:journal_damaged")
+  @Tag("expects:journal_messages_lost")
   void damageInABackupWithoutSyncMarksCostsOneRecord(boolean repaired) throws IOException {
     try (Journal journal = LogOnDisk.open(LogOnDisk.config("none"), new MemoryDisk())) {
       LogOnDisk.append(journal, "one", "two", "three");

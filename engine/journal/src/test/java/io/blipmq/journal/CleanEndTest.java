@@ -10,9 +10,12 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a start makes of a journal that ends earlier than it once did. */
+@Tag("expects:journal_end_lost")
+@Tag("expects:journal_messages_lost")
 final class CleanEndTest {
   private static final String FIRST = SegmentDescriptor.name(1);
   private static final JournalConfig STRICT =

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Starts, verifies and repairs the stored sample of a compacted journal. Its first segment has more
  * records than the whole log has ids.
  */
+@Tag("expects:journal_damaged")
 final class CompactedFolderTest {
   private static final List<Long> KEPT = LongStream.range(0, 30).map(i -> 10 * i).boxed().toList();
   private final Path folder;

@@ -94,6 +94,7 @@ final class CompactionTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("expects:journal_full")
   void onAFullDiskOnlyASingleBrokerDeletesForARefusedChange(boolean replicated) {
     sparse.replicated = replicated;
     sparse.barrier = barriers::add;
@@ -153,6 +154,7 @@ final class CompactionTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
   void leavesADamagedSegmentAsItIsAndCompactsTheOthers() {
     var nanos = new AtomicLong();
     var timed = new SparseJournal(SparseJournal.CONFIG.withNanos(nanos::get), disk).fill(5, 20);
@@ -168,6 +170,7 @@ final class CompactionTest {
 
   @Test
   @Tag("slow")
+  @Tag("expects:journal_reclaim_failed")
   void survivesACrashAtEveryOperationAndAPowerCutAfterTheRestart() {
     boolean crashed = true;
     for (int operation = 0; crashed; operation++) {
@@ -190,6 +193,7 @@ final class CompactionTest {
   }
 
   @Test
+  @Tag("expects:journal_reclaim_failed")
   void losesNothingIfAnyOneCallFindsTheDiskFull() {
     int[] left = {-1};
     for (int call = 0; left[0] < 0; call++) {

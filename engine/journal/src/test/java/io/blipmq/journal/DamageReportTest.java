@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,6 +66,9 @@ final class DamageReportTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
+  @Tag("expects:journal_end_lost")
+  @Tag("expects:journal_messages_lost")
   void aSingleSegmentOfZerosIsDamage() {
     MemoryDisk disk = LogOnDisk.with("one", "two");
     disk.put(FIRST, new byte[disk.content(FIRST).length]);
@@ -134,6 +138,7 @@ final class DamageReportTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("expects:messages_lost")
   void aNewJobDoesNotInheritTheDeliveryOfALostOne(boolean hasFailed) throws IOException {
     SubscribeOptions jobs = SubscribeOptions.group("workers").forJobs();
     ConsumerState worker = at.subscribe("mail", jobs);
@@ -209,6 +214,7 @@ final class DamageReportTest {
   }
 
   @Test
+  @Tag("expects:messages_lost")
   void theOffsetsOfATopicsLostLastMessagesAreNotUsedAgain() throws IOException {
     at.subscribe("mail", GROUP).close();
     at.publish("mail", "first");
@@ -226,6 +232,7 @@ final class DamageReportTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
   void aCompactionDoesNotTakeZeroedRecordsForTheEndOfASegment() throws IOException {
     at.subscribe("mail", GROUP).close();
     ConsumerState worker = at.subscribe("busy", GROUP);

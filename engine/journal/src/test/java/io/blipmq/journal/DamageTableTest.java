@@ -32,6 +32,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Damages each kind of file at its start, middle and end, by zeros, a flipped bit and truncation.
  * Health and the log name exactly the messages that were hit, and groups get all others.
  */
+@Tag("expects:messages_lost")
 final class DamageTableTest {
   private static final int BLOCK = 4_096;
   private static final Pattern LOST = Pattern.compile("lost(?:: |=\")([^)\"]+)");

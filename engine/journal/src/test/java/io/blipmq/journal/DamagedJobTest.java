@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A job's record is damaged while the broker runs. Its status tells whether it will still run. */
@@ -29,6 +30,8 @@ final class DamagedJobTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
+  @Tag("expects:messages_lost")
   void theStatusNamesTheDamageBeforeAWorkerMeetsIt() throws IOException {
     damage("job 5 ");
 
@@ -41,6 +44,7 @@ final class DamagedJobTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
   void aJobThatItsGroupHasReadAheadStillWaits() throws IOException {
     var worker = at.subscribe("mail", GROUP);
     while (worker.poll((_, _, _, _, _) -> true, 1) == 0) {

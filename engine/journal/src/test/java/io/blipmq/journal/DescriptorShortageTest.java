@@ -7,6 +7,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.core.port.Heartbeat;
 import java.nio.file.FileSystemException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,6 +62,7 @@ final class DescriptorShortageTest {
   }
 
   @Test
+  @Tag("expects:journal_failed")
   void closingEndsTheWaitAndRefusesTheRecord() {
     try (Journal journal = LogOnDisk.open(config("always"), disk)) {
       appendWhileShort(journal, "create", Durability.SYNCED);

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +65,7 @@ final class DiskFaultTest {
   }
 
   @Test
+  @Tag("expects:journal_read_failed")
   void aReadErrorIsToldToWhoReadsAndPassesByItself() {
     Journal journal = open(disk);
     append(journal, Records.publish(0, "zero"));
@@ -84,6 +86,7 @@ final class DiskFaultTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
   void aBadRecordThatIsReadBackIsPassedOverAndNamed() {
     Journal journal = open(disk);
     append(journal, ORDERS);
@@ -106,6 +109,8 @@ final class DiskFaultTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
+  @Tag("expects:journal_messages_lost")
   void damageThatAStartFindsIsNamedByTopicAndOffsets() {
     Journal journal = open(disk);
     append(journal, ORDERS);
@@ -128,6 +133,7 @@ final class DiskFaultTest {
   }
 
   @Test
+  @Tag("expects:journal_failed")
   void aFolderThatVanishesIsNoticedThoughItsFilesCanStillBeWritten() throws Exception {
     var nanos = new AtomicLong();
     Path place = folder.resolve("wal");
@@ -152,6 +158,7 @@ final class DiskFaultTest {
   }
 
   @Test
+  @Tag("expects:journal_failed")
   void missingPermissionIsSaid() {
     disk.onCall((call, name) -> {
       if (call.equals("create")) {

@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Event loops write what they append, and share that with the journal's thread. */
@@ -232,6 +233,7 @@ final class EventLoopWritesTest {
   }
 
   @Test
+  @Tag("expects:journal_full")
   void leavesAFailedWriteToTheJournalsThread() throws IOException {
     Journal journal = open("none");
     assertThat(written(journal, "a")).containsExactly("a");
@@ -246,6 +248,7 @@ final class EventLoopWritesTest {
 
   /** Each waits for its answers before it goes on, so that nobody makes up for a lost wake-up. */
   @Test
+  @Tag("expects:journal_full")
   void everyAppendIsAnsweredInTheOrderOfTheLogWhoeverWrites() {
     for (int faults : List.of(0, 1)) {
       var device = new MemoryDisk();

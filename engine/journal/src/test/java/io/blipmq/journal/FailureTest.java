@@ -16,6 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a journal does when its disk fails, fills up or stalls. */
@@ -37,6 +38,7 @@ final class FailureTest {
   }
 
   @Test
+  @Tag("expects:journal_failed")
   void refusesEverythingAfterAFailedWriteAndTakesBackWhatItRefused() {
     for (String policy : List.of("always", "none")) {
       var device = new MemoryDisk();
@@ -62,6 +64,7 @@ final class FailureTest {
   }
 
   @Test
+  @Tag("expects:journal_failed")
   void neverBelievesASyncAfterOneFailed() {
     var failing = new AtomicBoolean();
     fail(disk, "sync", failing);
@@ -80,6 +83,7 @@ final class FailureTest {
   }
 
   @Test
+  @Tag("expects:journal_failed")
   void aFailedIntervalSyncRefusesWhatComesAfter() {
     // A new journal would sync its first header before it confirms anything.
     disk.put(
@@ -129,6 +133,7 @@ final class FailureTest {
   }
 
   @Test
+  @Tag("expects:journal_full")
   void comesBackByItselfWhenAFullDiskHasSpaceAgain() {
     var nanos = new AtomicLong();
     JournalConfig config =
@@ -165,6 +170,7 @@ final class FailureTest {
   }
 
   @Test
+  @Tag("expects:journal_full")
   void staysFullWhileThereIsNoSpace() {
     var nanos = new AtomicLong();
     JournalConfig config = LogOnDisk.config("none").withNanos(nanos::get);
@@ -181,6 +187,7 @@ final class FailureTest {
   }
 
   @Test
+  @Tag("expects:journal_listener_failed")
   void aListenerThatThrowsHarmsNobody() {
     try (Journal journal = LogOnDisk.open(LogOnDisk.config("none"), disk)) {
       journal.append(

@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -36,6 +37,9 @@ final class FaultPropertyTest {
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  @Tag("expects:journal_close_failed")
+  @Tag("expects:journal_failed")
+  @Tag("expects:journal_full")
   void keepsWhatWasConfirmed() {
     var seeds = new Random(seed);
     for (int i = 0; i < HISTORIES; i++) {

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A broker whose disk is filled by a runaway topic, with another queue's jobs in every segment. */
+@Tag("expects:journal_full")
 final class FullDiskTest {
   /** Large enough that the reserve for acknowledgements cannot hold a copy. */
   private static final int SEGMENT = 16 << 20;

@@ -14,9 +14,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What groups are told of messages that their broker's journal has lost. */
+@Tag("expects:messages_lost")
 final class LostMessagesTest {
   private static final int MESSAGES = 600;
   private static final int READ = 200;

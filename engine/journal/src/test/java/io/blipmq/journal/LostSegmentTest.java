@@ -16,11 +16,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Segments before the last checkpoint that are not what they were: a start does not read them. */
+@Tag("expects:journal_damaged")
+@Tag("expects:journal_messages_lost")
 final class LostSegmentTest {
   private static final JournalConfig SALVAGE = LogOnDisk.config("none");
   private static final JournalConfig STRICT = SALVAGE.withRecovery(RecoveryPolicy.STRICT);

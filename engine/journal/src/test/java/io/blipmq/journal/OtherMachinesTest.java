@@ -33,6 +33,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -167,6 +168,7 @@ final class OtherMachinesTest {
   }
 
   @Test
+  @Tag("expects:journal_messages_lost")
   void damageIsRepairedOnWindows() throws IOException {
     Path folder = windows.of(temp.resolve("wal"));
     written(folder, "always", 20).close();
@@ -205,6 +207,7 @@ final class OtherMachinesTest {
     "デバイスに空き領域がありません, 0",
     "Se ha excedido la cuota de disco, 1000000000"
   })
+  @Tag("expects:journal_full")
   void aFullDiskPassesInAnyLanguage(String text, long freeBytes) throws IOException {
     Path folder = windows.of(temp.resolve("wal"));
     try (Journal journal = written(folder, "always", 3)) {
@@ -230,6 +233,7 @@ final class OtherMachinesTest {
   }
 
   @Test
+  @Tag("expects:journal_failed")
   void anotherFailureIsNoFullDisk() throws IOException {
     try (Journal journal = written(windows.of(temp.resolve("wal")), "always", 3)) {
       windows.failWrites("Datenfehler (CRC-Prüfung)", 1L << 40);
@@ -238,6 +242,8 @@ final class OtherMachinesTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
+  @Tag("expects:journal_messages_lost")
   void filesHaveTheSameNamesInEveryLocale() throws IOException {
     Locale before = Locale.getDefault(Locale.Category.FORMAT);
     Locale.setDefault(Locale.Category.FORMAT, Locale.forLanguageTag("ar-EG"));

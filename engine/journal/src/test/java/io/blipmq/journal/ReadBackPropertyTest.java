@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -34,6 +35,7 @@ final class ReadBackPropertyTest {
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  @Tag("expects:journal_full")
   void readsWhatWasConfirmed() throws Exception {
     var seeds = new Random(seed);
     for (int i = 0; i < HISTORIES; i++) {

@@ -168,6 +168,8 @@ final class ReclaimTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
+  @Tag("expects:journal_messages_lost")
   void fallsBackToTheCheckpointBeforeADamagedOne() throws Exception {
     publish(1, 0, 6);
     needs.from.put(1, Long.MAX_VALUE);
@@ -219,6 +221,7 @@ final class ReclaimTest {
   }
 
   @Test
+  @Tag("expects:journal_failed")
   void nothingGoesIfTheSyncBeforeItFails() throws Exception {
     publish(1, 0, 9);
     checkpoint();

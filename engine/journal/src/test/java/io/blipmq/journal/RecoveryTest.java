@@ -12,9 +12,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a start makes of a log that did not end well. */
+@Tag("expects:journal_damaged")
+@Tag("expects:journal_messages_lost")
 final class RecoveryTest {
   private static final String FIRST = "00000000000000000001.wal";
   private static final JournalConfig SALVAGE = LogOnDisk.config("none");

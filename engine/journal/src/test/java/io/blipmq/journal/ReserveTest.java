@@ -12,9 +12,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A disk that is really full, and what is kept for that. */
+@Tag("expects:journal_full")
 final class ReserveTest {
   private static final String TEXT = "x".repeat(1_000);
 

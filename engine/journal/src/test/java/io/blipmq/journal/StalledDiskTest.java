@@ -15,9 +15,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What waits for a disk that takes no writes stays bounded. The writer runs only when stepped. */
+@Tag("expects:journal_stalled")
 final class StalledDiskTest {
   private static final int LIMIT_BYTES = 40_000;
 

@@ -10,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Results that a full journal refuses, and that their workers send again at QoS 0. */
@@ -97,6 +98,7 @@ final class UnwrittenResultsTest {
   }
 
   @Test
+  @Tag("expects:journal_full")
   void takeHalfOfTheReserveOfAFullDiskInACleanStop() {
     at.subscribe("t", GROUP);
     at.publish("results/t", result("early", 1));

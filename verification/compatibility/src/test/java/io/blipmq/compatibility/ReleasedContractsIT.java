@@ -30,6 +30,7 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +73,7 @@ final class ReleasedContractsIT {
   @ParameterizedTest
   @MethodSource("io.blipmq.compatibility.Release#all")
   @Timeout(300)
+  @Tag("expects:IllegalStateException")
   void passes(Release release) throws Exception {
     Path sources = Archives.unpack(release.file("contracts.zip"), folder.resolve("sources"));
     List<String> contracts = compile(sources);

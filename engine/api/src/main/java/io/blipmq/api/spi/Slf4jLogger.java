@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.slf4j.helpers.NOPLogger;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /** Logs to SLF4J 1.7 or 2, and keeps its exceptions from the caller. Fails to load without it. */
@@ -15,7 +16,8 @@ record Slf4jLogger(org.slf4j.Logger target) implements Logger {
           .anyMatch(each -> each.getName().equals("atInfo"));
 
   static Logger of(Class<?> type) {
-    return new Slf4jLogger(LoggerFactory.getLogger(type));
+    org.slf4j.Logger target = LoggerFactory.getLogger(type);
+    return target instanceof NOPLogger ? new SilentLogger() : new Slf4jLogger(target);
   }
 
   @Override

@@ -19,6 +19,7 @@ import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.core.admin.Caller;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -136,6 +137,7 @@ final class GapTest extends BacklogFixture {
 
   @ParameterizedTest(name = "away: {0}")
   @ValueSource(booleans = {false, true})
+  @Tag("expects:messages_lost")
   void aDamagedRecordIsToldInItsPlace(boolean away) {
     log().damage(500);
     assertThat(afterLoss(away, () -> publish("o/a", 0, 3_000)))

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -106,6 +107,7 @@ final class ReturningPagesTest {
   }
 
   @Test
+  @Tag("expects:backlog_unreadable")
   void pagesJoinAReadAndAllTryAgainIfItFails() {
     List<Page> pages = away(3);
     Queue<Runnable> reads = new ArrayDeque<>();

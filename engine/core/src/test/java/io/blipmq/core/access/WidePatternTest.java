@@ -288,6 +288,7 @@ final class WidePatternTest {
   }
 
   @Test
+  @Tag("expects:backlog_unreadable")
   void waitingForTheJournalDoesNotUseUpATurn() {
     round(QoS.AT_MOST_ONCE, 0);
     List<Page> pages = pages();
@@ -310,6 +311,7 @@ final class WidePatternTest {
   }
 
   @Test
+  @Tag("expects:backlog_unreadable")
   void fewerViewersCatchUpFromTheJournalAtOnce() {
     round(QoS.AT_MOST_ONCE, 0);
     List<Page> pages = pages();

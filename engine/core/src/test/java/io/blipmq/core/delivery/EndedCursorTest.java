@@ -12,6 +12,7 @@ import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class EndedCursorTest extends MemoryFixture {
   @ParameterizedTest
   @ValueSource(strings = {"evict", "maintain", "wake", "purge", "arrive"})
+  @Tag("expects:backlog_unreadable")
   void aLateCallToAReaderOfTheJournalReturnsAndChangesNothing(String call) {
     Reader session = engine.setReader("", "a", "b");
     publish("a", 3, 1_000, QOS1);

@@ -12,6 +12,7 @@ import io.blipmq.core.runtime.Timeout;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -251,6 +252,7 @@ final class TailTurnTest extends TailFixture {
   }
 
   @Test
+  @Tag("expects:backlog_unreadable")
   void aWholeSliceFollowsTheLastWaitForTheJournal() {
     fallBehind();
     evictHistory(0);

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -207,6 +208,7 @@ final class WaitingPositionsTest {
   }
 
   @Test
+  @Tag("expects:backlog_unreadable")
   void aFailedReadIsRepeated() {
     blockKey(1);
     kill(true);

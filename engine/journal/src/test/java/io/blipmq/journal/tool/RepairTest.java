@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** That a repair mends, and loses nothing that it did not have to. */
 @Timeout(60)
+@Tag("expects:journal_messages_lost")
 final class RepairTest {
   @TempDir private Path temp;
 

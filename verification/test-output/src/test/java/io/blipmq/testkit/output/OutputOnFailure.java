@@ -3,28 +3,38 @@ package io.blipmq.testkit.output;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.DynamicTestInvocationContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 
 /**
- * Adds the end of a failed test's output to its stack trace. Maven writes all output to files, so
- * that errors which passing tests provoke stay out of its log. The root POM compiles this class and
- * puts it on the class path of every module's tests.
+ * Fails a test on {@link UndeclaredErrors} in its output, and adds the end of a failed test's
+ * output to its stack trace. Maven writes all output to files, so that errors which passing tests
+ * provoke stay out of its log. The root POM compiles this class and puts it on the class path of
+ * every module's tests.
  */
 public final class OutputOnFailure
-    implements BeforeAllCallback, AfterEachCallback, AfterAllCallback, InvocationInterceptor {
+    implements BeforeAllCallback,
+        BeforeEachCallback,
+        AfterEachCallback,
+        AfterAllCallback,
+        InvocationInterceptor {
   private static final int MAX_BYTES = 32 << 10;
 
   /** The standard streams belong to the JVM, and so does the copy of their output. */
   private static final Tail TAIL = new Tail();
 
+  private static final UndeclaredErrors ERRORS = new UndeclaredErrors();
+
   static {
-    System.setOut(new PrintStream(new Tee(System.out), true, StandardCharsets.UTF_8));
-    System.setErr(new PrintStream(new Tee(System.err), true, StandardCharsets.UTF_8));
+    ERRORS.install();
+    System.setOut(new PrintStream(new Tee(System.out, ERRORS.out), true, StandardCharsets.UTF_8));
+    System.setErr(new PrintStream(new Tee(System.err, ERRORS.err), true, StandardCharsets.UTF_8));
   }
 
   @Override
@@ -33,14 +43,28 @@ public final class OutputOnFailure
   }
 
   @Override
+  public void beforeEach(ExtensionContext context) {
+    // For each test, because Awaitility replaces the handler while it waits.
+    Thread.setDefaultUncaughtExceptionHandler(UndeclaredErrors::printUncaught);
+  }
+
+  @Override
   public void afterEach(ExtensionContext context) {
-    context.getExecutionException().ifPresent(TAIL::attachTo);
-    TAIL.clear();
+    finish(context, ERRORS.afterTest(context.getTags()));
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
-    context.getExecutionException().ifPresent(TAIL::attachTo);
+    boolean nested = context.getRequiredTestClass().isMemberClass();
+    finish(context, ERRORS.afterClass(context.getTags(), nested));
+  }
+
+  private static void finish(ExtensionContext context, Optional<AssertionError> undeclared) {
+    context.getExecutionException().or(() -> undeclared).ifPresent(TAIL::attachTo);
+    TAIL.clear();
+    if (undeclared.isPresent()) {
+      throw undeclared.get();
+    }
   }
 
   @Override
@@ -92,8 +116,10 @@ public final class OutputOnFailure
 
   private static final class Tee extends OutputStream {
     private final PrintStream original;
+    private final LoggedErrors errors;
 
-    Tee(PrintStream original) {
+    Tee(PrintStream original, LoggedErrors errors) {
+      this.errors = errors;
       this.original = original;
     }
 
@@ -105,6 +131,7 @@ public final class OutputOnFailure
     @Override
     public void write(byte[] bytes, int from, int length) {
       TAIL.add(bytes, from, length);
+      errors.add(bytes, from, length);
       original.write(bytes, from, length);
     }
 

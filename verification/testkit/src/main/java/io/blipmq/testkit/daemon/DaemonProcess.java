@@ -2,8 +2,11 @@ package io.blipmq.testkit.daemon;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ConnectOptions;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,11 +22,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A real broker in its own process, started as the launcher does, and perhaps restarted. One thread
- * starts and stops it.
+ * starts and stops it. When a process has ended, whatever it printed apart from routine events is
+ * copied to standard error, where an undeclared error fails the test or the campaign.
  */
 public class DaemonProcess implements AutoCloseable {
   private static final Pattern STARTED =
       Pattern.compile("event=started .*listen=[\\d.]+:(\\d+) http=[\\d.]+:(\\d+)");
+  private static final Pattern ROUTINE =
+      Pattern.compile("^\\S+ (DEBUG|INFO|WARN event=)|\"level\":\"(DEBUG|INFO|WARN\",\"event)");
   private static final long POLL_NANOS = 2_000_000;
   private static final long END_SECONDS = 60;
 
@@ -35,6 +41,7 @@ public class DaemonProcess implements AutoCloseable {
   private final List<String> arguments = new ArrayList<>(List.of("start"));
   private Path jar;
   private int lives;
+  private int relayedLives;
   private int port;
   private int httpPort;
   private @Nullable Process process;
@@ -89,6 +96,7 @@ public class DaemonProcess implements AutoCloseable {
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
     builder.environment().putAll(settings);
+    relayOutput();
     lives++;
     builder.redirectOutput(file("out").toFile()).redirectError(file("err").toFile());
     try {
@@ -189,6 +197,7 @@ public class DaemonProcess implements AutoCloseable {
   /** Kills the daemon with SIGKILL. */
   public final void kill() {
     process().destroyForcibly().onExit().join();
+    relayOutput();
   }
 
   /** Sends SIGTERM, waits for the daemon to exit, and returns its exit code. */
@@ -202,13 +211,34 @@ public class DaemonProcess implements AutoCloseable {
     if (!process().waitFor(END_SECONDS, TimeUnit.SECONDS)) {
       throw new AssertionError("the broker does not end: " + output());
     }
+    relayOutput();
     return process().exitValue();
   }
 
   @Override
   public void close() {
     if (process != null) {
-      process.destroyForcibly().onExit().join();
+      kill();
+    }
+  }
+
+  @SuppressWarnings("SystemOut") // the tests and the scripts check this stream
+  private synchronized void relayOutput() {
+    if (relayedLives == lives) {
+      return;
+    }
+    relayedLives = lives;
+    for (Path file : List.of(file("out"), file("err"))) {
+      if (Files.isRegularFile(file)) {
+        // This reader accepts a character that a kill has cut in half.
+        try (var reader =
+            new BufferedReader(
+                new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
+          reader.lines().filter(ROUTINE.asPredicate().negate()).forEach(System.err::println);
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
     }
   }
 }

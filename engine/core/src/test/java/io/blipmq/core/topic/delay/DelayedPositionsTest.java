@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Delayed messages stay in the log, and memory and checkpoints hold only their positions. */
@@ -128,6 +129,7 @@ class DelayedPositionsTest {
   }
 
   @Test
+  @Tag("expects:messages_lost")
   void aDamagedMessageDoesNotHoldBackTheOthers() {
     publish(3, 1);
     checkpoint();
