@@ -6,9 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A damaged node whose Raft log ends at entry 3 copies a journal that ends at entry 7. */
+@Tag("expects:cluster_journal_damaged")
 final class CopierTest {
   private final OtherNodes others = new OtherNodes(List.of(new Member("a", "127.0.0.1:1")));
   private final List<Long> committedAtCopies = new ArrayList<>();

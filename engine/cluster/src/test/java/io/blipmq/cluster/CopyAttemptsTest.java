@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Node b copies from a or c: which source it takes, on which terms, and when it tries again. */
+@Tag("expects:cluster_journal_damaged")
 final class CopyAttemptsTest {
   private static final LogPosition STORED = new LogPosition(1, 7);
 

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,6 +82,7 @@ final class OwnJournalTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
   void checksEachCopyOfTheJournalOnce() throws IOException {
     List<Runnable> checks = new ArrayList<>();
     threads.executor = checks::add;
@@ -120,6 +122,7 @@ final class OwnJournalTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
   void handsOnDamageOnlyWhileNoHealthyNodeHasCaughtUp() throws IOException {
     own.opened(store);
     damage();

@@ -22,6 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Brokers of three nodes in one process, over sockets. */
 @Tag("slow")
+@Tag("expects:backlog_unreadable")
+@Tag("expects:cluster_journal_damaged")
+@Tag("expects:cluster_log_damaged")
+@Tag("expects:journal_damaged")
+@Tag("expects:journal_end_lost")
+@Tag("expects:journal_messages_lost")
+@Tag("expects:messages_lost")
 class ClusterNodeIT {
   @TempDir Path folder;
   private final List<BrokerNode> nodes = new ArrayList<>();
@@ -199,6 +206,7 @@ class ClusterNodeIT {
   }
 
   @Test
+  @Tag("expects:cluster_journal_diverged")
   void aMemberThatRanAloneStaysOutUntilItsJournalIsMovedAway() throws Exception {
     BrokerNode founder = nodes.getFirst();
     founder.runAlone(() -> founder.publish("orders", 0, 100));
@@ -357,6 +365,7 @@ class ClusterNodeIT {
   }
 
   @Test
+  @Tag("expects:cluster_journal_diverged")
   void theJournalOfALostClusterIsNotReplacedByThatOfANewOne() throws Exception {
     start();
     BrokerNode restored = nodes.getLast();

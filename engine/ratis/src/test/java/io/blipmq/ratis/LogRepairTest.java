@@ -15,6 +15,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -120,6 +121,7 @@ class LogRepairTest {
     "zeros in a closed segment,      log_1-3,          2560, 3072, 0, 0",
     "a closed segment that is short, log_1-4,             0,    0, 0, 0"
   })
+  @Tag("expects:cluster_log_damaged")
   void setsDamageAside(String what, String name, int from, int to, int value, long applied)
       throws IOException {
     Path file = segment(name);

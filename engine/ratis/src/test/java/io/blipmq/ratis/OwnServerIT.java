@@ -114,6 +114,7 @@ class OwnServerIT {
 
   @Test
   @Tag("slow")
+  @Tag("expects:cluster_log_damaged")
   void joinsAnewWhenItWasKilledBeforeItCouldNoteItsTerm() throws IOException {
     Path meta = closeInTermOne();
     byte[] intact = Files.readAllBytes(meta);

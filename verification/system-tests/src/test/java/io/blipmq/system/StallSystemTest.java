@@ -27,6 +27,7 @@ class StallSystemTest {
   @TempDir Path folder;
 
   @Test
+  @Tag("expects:stalled")
   void aJournalWithoutDescriptorsIsReportedAndContinuesWithoutARestart() throws Exception {
     assumeTrue(Programs.runs("prlimit", "--version"), "prlimit is not installed");
     try (Daemon daemon =

@@ -147,6 +147,9 @@ class StorageFaultsSystemTest {
   }
 
   @Test
+  @Tag("expects:journal_damaged")
+  @Tag("expects:journal_messages_lost")
+  @Tag("expects:messages_lost")
   void aSegmentThatVanishedIsNamedByEverythingThatLooksAtTheJournal() throws Exception {
     int messages = 300;
     try (Daemon broker = small().start()) {

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -125,6 +126,7 @@ final class BackupCommandTest {
   }
 
   @Test
+  @Tag("expects:journal_messages_lost")
   void theAdviceForADamagedJournalMakesAStrictBackupPass() throws Exception {
     Path live = folder.resolve("live");
     try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(live))) {
