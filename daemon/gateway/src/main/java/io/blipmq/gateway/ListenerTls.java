@@ -62,7 +62,11 @@ record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
   void watch(EventLoop loop) {
     for (Tls tls : own.values()) {
       ClientAuthority authority = tls.authority().orElseThrow();
-      var ignored = loop.scheduleWithFixedDelay(authority::refresh, 1, 1, TimeUnit.SECONDS);
+      Runnable refresh =
+          () -> {
+            var ignored = authority.refresh();
+          };
+      var ignored = loop.scheduleWithFixedDelay(refresh, 1, 1, TimeUnit.SECONDS);
     }
   }
 

@@ -134,20 +134,19 @@ final class CertificateLoginSystemTest {
   @Tag("slow")
   void worksForTheCommandLineAndABridge(@TempDir Path edge) throws Exception {
     files.device("house");
-    String bridge =
-        "name=%s;url=%s://127.0.0.1:%d;out=fleet/house/%1$s;tls_ca=%s;tls_certificate=%s;tls_key=%s";
     String bridges =
         String.join(
             ",",
             List.of("blips", "mqtts").stream()
                 .map(scheme ->
-                    bridge.formatted(
-                        scheme,
-                        scheme,
-                        port,
-                        files.file("server.pem"),
-                        files.file("house.pem"),
-                        files.file("house.key")))
+                    "name=%s;url=%s://127.0.0.1:%d;out=fleet/house/%1$s;tls_ca=%s;tls_certificate=%s;tls_key=%s"
+                        .formatted(
+                            scheme,
+                            scheme,
+                            port,
+                            files.file("server.pem"),
+                            files.file("house.pem"),
+                            files.file("house.key")))
                 .toList());
     try (Daemon gateway = Daemon.in(edge).with("BLIPMQ_CONNECTORS_BRIDGES", bridges).start();
         BlipMQ local = gateway.client()) {

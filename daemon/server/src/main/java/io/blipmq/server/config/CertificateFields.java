@@ -95,8 +95,7 @@ record CertificateFields(Map<String, String> values) {
   public String toString() {
     return NAMES.stream()
         .filter(values::containsKey)
-        .map(name ->
-            "&" + name + "=" + (values.get(name).contains(RawValue.PEM) ? "…" : values.get(name)))
+        .map(name -> "&" + name + "=" + file(name).map(any -> values.get(name)).orElse("…"))
         .collect(Collectors.joining());
   }
 }
