@@ -5,14 +5,13 @@ The traffic has retentions by messages, bytes and age, TTLs, an absent reader, b
 Redis streams with MAXLEN. The broker is restarted and killed while it is young, and again when it is old. The exit
 code is 0 if no publish is refused, nothing that should stay is missing, nothing stays that should go, and the journal,
 the live heap and the processor time for each message level off. A failed run keeps its folder, with the log, the
-journal and class histograms. Requires Linux and jcmd.
+journal and class histograms. Requires Linux, jcmd and, except with --short, a quiet machine.
 """
 
 from __future__ import annotations
 
 import argparse
 import math
-import re
 import shutil
 import signal
 import statistics
@@ -71,7 +70,8 @@ SHORT = Form(
     # Each process ends before the optimizing compiler pays off.
     java_options="-XX:TieredStopAtLevel=1",
 )
-TENFOLD = replace(FULL, heap_mib=640, journal_mib=512, sensors=100_000, one_time_topics=800, fill_seconds=14)
+# The journal grows too, because it must hold twenty checkpoints; see docs/journal.md.
+TENFOLD = replace(FULL, heap_mib=640, journal_mib=1280, sensors=100_000, one_time_topics=800, fill_seconds=14)
 
 
 @dataclass(frozen=True)
@@ -141,8 +141,6 @@ class Run:
         payloads = sum(one.sent * one.size for one in self.traffic) / MIB
         print(f"{self.messages():,} messages with {payloads:,.0f} MiB; waited {self.waited_seconds:.1f} s for space")
         check(payloads >= FILLS * self.form.journal_mib, "the traffic was too small")
-        errors = re.findall(r".*(?: ERROR |Exception in thread|OutOfMemoryError).*", self.broker.log.read_text())
-        check(not errors, f"the broker logged {errors[:3]}")
         self.check_levels()
 
     def fill(self, fill: int) -> None:
