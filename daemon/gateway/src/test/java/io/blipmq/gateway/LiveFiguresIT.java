@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -86,6 +87,7 @@ final class LiveFiguresIT {
   }
 
   @Test
+  @Tag("expects:live_figures_failed")
   void goesOnAfterAFailure() {
     AtomicBoolean failed = new AtomicBoolean();
     server

@@ -24,6 +24,7 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -86,6 +87,7 @@ final class ServedRoutesIT {
     "GET /metrics HTTP/1.0, 200",
     "GET  HTTP/9.9 x, 400",
   })
+  @Tag("expects:http_request_failed")
   void answersEachRequestWithItsStatus(String line, int status) throws Exception {
     String answer = exchange(line + "\r\nConnection: close\r\n\r\n");
 
