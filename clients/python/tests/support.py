@@ -13,6 +13,7 @@ import time
 import unittest
 import uuid
 from pathlib import Path
+from typing import ClassVar
 
 from blipmq import Client, Unavailable
 from blipmq._client import path
@@ -79,10 +80,14 @@ class Broker:
 class LoggedErrors(logging.Handler):
     """Collects the errors that this process logs, and the exceptions that end its threads."""
 
-    def __init__(self):
+    # A test does not wait for its workers to stop, so they may report later that their broker is gone.
+    ended_topics: ClassVar[list[str]] = []
+
+    def __init__(self, topic):
         super().__init__(logging.ERROR)
+        self.topic = topic
         self.errors = []
-        self.expected = []
+        self.expected = list(self.ended_topics)
 
     def __enter__(self):
         self.previous_hook, threading.excepthook = threading.excepthook, self.uncaught
@@ -92,6 +97,7 @@ class LoggedErrors(logging.Handler):
 
     def __exit__(self, *_):
         threading.excepthook = self.previous_hook
+        self.ended_topics.append(self.topic)
         for name in ("blipmq", "asyncio"):
             logging.getLogger(name).removeHandler(self)
         errors = [error for error in self.errors if not any(text in error for text in self.expected)]
@@ -156,9 +162,9 @@ class BrokerTest(unittest.TestCase):
         cls.addClassCleanup(cls.broker.close)
 
     def setUp(self):
-        self.logged = LoggedErrors().__enter__()
-        self.addCleanup(self.logged.__exit__)
         self.name = uuid.uuid4().hex[:8]
+        self.logged = LoggedErrors(self.name).__enter__()
+        self.addCleanup(self.logged.__exit__)
         self.client = Client(self.broker.address, api_key=self.api_key)
         self.addCleanup(self.client.close)
 

@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import logging
 import os
 import socket
 import threading
@@ -14,8 +13,6 @@ from blipmq import Client, Job, JobFailed, Queue, Refused, Topic, Unavailable
 from blipmq._transport import Transport
 from blipmq.testing import start_broker
 from support import LAUNCHER, PATIENCE, BrokerTest, until
-
-logging.getLogger("blipmq").setLevel(logging.CRITICAL)
 
 
 class ApplicationsTest(BrokerTest):
@@ -108,6 +105,7 @@ class ApplicationsTest(BrokerTest):
             self.queue.enqueue_many([0, {1}])
 
     def test_the_producer_learns_why_a_result_is_missing(self):
+        self.expect_errors("cannot store the result")
         self.work(lambda job: "x" * 2_000_000)
         with self.assertRaisesRegex(JobFailed, r"could not store it: .*2,?000,?002"):
             self.queue.enqueue(1, keep_result=True).result(PATIENCE)

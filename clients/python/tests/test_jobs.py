@@ -2,7 +2,6 @@
 
 import asyncio
 import http.client
-import logging
 import os
 import signal
 import socket
@@ -13,8 +12,6 @@ from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 from blipmq import Client, JobFailed, Queue, Refused, Reject, RetryLater, Topic, Unavailable
 from blipmq._client import path
 from support import PATIENCE, BrokerTest, until
-
-logging.getLogger("blipmq").setLevel(logging.CRITICAL)
 
 
 class JobsTest(BrokerTest):
@@ -101,6 +98,7 @@ class JobsTest(BrokerTest):
         self.assertEqual([job.result(PATIENCE) for job in jobs], list(range(0, 40, 2)))
 
     def test_an_error_is_retried_and_reaches_the_producer(self):
+        self.expect_errors("KeyError", "Reject: never")
         self.configure(self.name, max_retries=2, retry_backoff_ms=1)
         attempts = []
 
@@ -116,6 +114,7 @@ class JobsTest(BrokerTest):
         self.assertEqual(attempts, [1, 2, 3, 1])
 
     def test_jobs_with_one_key_stay_in_order_through_failures(self):
+        self.expect_errors("OSError: once")
         self.configure(self.name, retry_backoff_ms=1)
         done, failed = {key: [] for key in "abc"}, set()
 
@@ -152,6 +151,7 @@ class JobsTest(BrokerTest):
         self.assertEqual(self.queue.enqueue(3, delay=0.01, keep_result=True).result(PATIENCE), 2)
 
     def test_a_job_that_exceeds_its_timeout_fails(self):
+        self.expect_errors("has exceeded its timeout")
         self.configure(self.name, max_retries=0)
 
         async def hang(job):
@@ -237,6 +237,7 @@ class JobsTest(BrokerTest):
         self.assertEqual([self.queue.enqueue(n, headers=own).result(PATIENCE) for n in (4, 5)], [4, 4])
 
     def test_a_generator_does_not_finish_its_job(self):
+        self.expect_errors("it is a generator")
         def plain(job):
             yield
 

@@ -1,12 +1,9 @@
 """What a restricted API key can ask of a queue."""
 
-import logging
 import unittest
 
 from blipmq import Client, JobFailed, Queue, Refused, Reject
 from support import PATIENCE, Broker
-
-logging.getLogger("blipmq").setLevel(logging.CRITICAL)
 
 
 def reject(job):

@@ -1,7 +1,6 @@
 """What a program can ask of a queue: retries, dead letters, duplicates and schedules."""
 
 import asyncio
-import logging
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from unittest import mock
@@ -10,8 +9,6 @@ from blipmq import Job, JobFailed, Queue, Refused, Reject, RetryLater, Unavailab
 from blipmq._client import path
 from blipmq._transport import Transport
 from support import PATIENCE, BrokerTest, until
-
-logging.getLogger("blipmq").setLevel(logging.CRITICAL)
 
 
 def reject(job):
@@ -24,6 +21,7 @@ class QueuesTest(BrokerTest):
         self.queue = Queue(self.name, self.client)
 
     def fail_all(self, queue, jobs, handler=reject):
+        self.expect_errors("Reject: no ")
         with queue.work(handler):
             for job in jobs:
                 with self.assertRaises(JobFailed):
@@ -34,6 +32,7 @@ class QueuesTest(BrokerTest):
         return {each["name"]: each["topic"] for each in found if self.name in each["topic"]}
 
     def test_retries_are_set_for_all_workers(self):
+        self.expect_errors("ZeroDivisionError")
         self.queue.set_retries(max_retries=2, backoff=0.001)
         self.queue.set_retries(max_backoff=timedelta(minutes=1))
         attempts = []
@@ -145,6 +144,7 @@ class QueuesTest(BrokerTest):
         self.assertEqual([self.queue.enqueue(5, **retained).duplicate for _ in "ab"], [False, True])
 
     def test_failures_count_only_failed_attempts_also_through_a_restart(self):
+        self.expect_errors("OSError: on purpose")
         self.queue.set_retries(max_retries=2, backoff=3600, max_backoff=3600)
         seen = []
 
