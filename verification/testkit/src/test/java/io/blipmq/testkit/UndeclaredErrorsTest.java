@@ -102,14 +102,12 @@ final class UndeclaredErrorsTest {
   }
 
   private void runBrokerThatPrints(Path log) {
-    var _ =
-        new DaemonProcess(folder, log, Duration.ZERO) {
-          {
-            wrapper().addAll(List.of("sh", "-c", "cat \"$0\"", log.toString()));
-            begin().onExit().join();
-            close();
-          }
-        };
+    new DaemonProcess(folder, log, Duration.ZERO) {
+      {
+        wrapper().addAll(List.of("sh", "-c", "cat \"$0\"", log.toString()));
+        begin().onExit().join();
+      }
+    }.close();
   }
 
   private static List<Integer> scriptsExitCodes(Path log, String expected) throws Exception {
