@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures every figure of docs/performance.md and the README, in about 21 minutes on two quiet cores.
+"""Measures every figure of docs/performance.md, in about 21 minutes on two quiet cores.
 
 Prints each row when it is done, and all Markdown tables at the end. After each row, it writes figures.tsv and
 figures.svg in docs/images. A run of named rows keeps the other rows of that file. A row fails if a broker loses a
@@ -22,13 +22,11 @@ from statistics import median
 from typing import NamedTuple
 
 from chart import chart, rounded
-from workloads import OURS, RATE, SMOKE, TAIL, WORKLOADS, Sample, Scale
+from workloads import OURS, RATE, SMOKE, WORKLOADS, Sample, Scale
 
 HERE = Path(__file__).resolve().parent
 IMAGES = HERE.parents[2] / "docs/images"
 BROKERS = [OURS, "NATS", "FlashMQ", "Valkey", "mosquitto"]
-README_BROKERS = BROKERS[:3]
-README_LINES = [*((row, RATE) for row in ("one-topic", "fan-out", "topics", "qos1", "stored")), ("steady", TAIL)]
 
 
 class Figure(NamedTuple):
@@ -79,12 +77,8 @@ def print_tables(figures: list[Figure]) -> None:
     tables: dict[str, list[Figure]] = {}
     for figure in figures:
         tables.setdefault(f"docs/performance.md: {WORKLOADS[figure.row].table}", []).append(figure)
-    for key in README_LINES:
-        line = lines(figures).get(key, {})
-        tables.setdefault("README.md", []).extend(line[broker] for broker in README_BROKERS if broker in line)
     for heading, its in tables.items():
-        if its:
-            print(f"## {heading}\n\n{table(its)}")
+        print(f"## {heading}\n\n{table(its)}")
 
 
 def load(folder: Path) -> list[Figure]:
