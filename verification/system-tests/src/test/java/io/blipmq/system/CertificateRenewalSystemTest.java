@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -77,7 +78,7 @@ final class CertificateRenewalSystemTest {
         device.awaitEnd();
       }
       // The JDK offers the session that it has for the first port.
-      Socket plain = new Socket("127.0.0.1", others);
+      Socket plain = new Socket(InetAddress.getLoopbackAddress(), others);
       try (TlsPeer stray =
           new TlsPeer(
               (SSLSocket) d1.getSocketFactory().createSocket(plain, "127.0.0.1", port, true))) {
