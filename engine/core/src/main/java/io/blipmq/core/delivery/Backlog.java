@@ -309,7 +309,8 @@ public final class Backlog extends BacklogPosition {
   private void retire(long from, long to) {
     if (from < to) {
       if (readsLog()) {
-        cursor.counters().countDropped(DropReason.RETENTION, to - from);
+        // After a restart, messages ahead of the position may be settled.
+        cursor.counters().countDropped(DropReason.RETENTION, cursor.settled().missing(from, to));
       }
       cursor.end(from, to, Outcome.RETENTION);
     }
