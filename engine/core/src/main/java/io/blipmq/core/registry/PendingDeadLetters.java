@@ -201,6 +201,13 @@ public final class PendingDeadLetters implements TopicRules.DeadLetterRetention 
     return isHeld(topic.name()) && count(topic.partitions().getFirst()) > 0;
   }
 
+  /** Whether this is the broker's group for tracking pending dead letters, without consumers. */
+  static boolean isIdleGroup(Subscription group) {
+    return group.pattern().startsWith(DeadLetters.PREFIX)
+        && group.name().equals(DeadLetters.RESENDING)
+        && !group.hasConsumers();
+  }
+
   private boolean isHeld(String topic) {
     return resends.get(topic) != null;
   }

@@ -3,7 +3,6 @@ package io.blipmq.core.registry;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.TopicOptions;
-import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.UnreadQos0;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
@@ -55,7 +54,7 @@ public final class TopicExpiry {
   /** A topic with more unread messages than this is never deleted early. */
   private static final int MAX_EVICTED_MESSAGES = 64;
 
-  /** After a search through all topics has freed little, only recent ones are searched so long. */
+  /** After a search through all topics has freed little, recent ones are searched first so long. */
   private static final long SEARCH_PAUSE_MILLIS = 100;
 
   /** A search has freed little if it has freed less than this fraction of the memory for state. */
@@ -85,6 +84,9 @@ public final class TopicExpiry {
 
   /** During replay no topic is deleted: only the engine that wrote the log decides that. */
   private boolean recovering = true;
+
+  /** Whether the last search through all topics freed any, so that another may end a pause. */
+  private boolean searchFreed;
 
   private long nextSearchMillis = Long.MIN_VALUE;
   private long nextQos0SearchMillis = Long.MIN_VALUE;
@@ -280,6 +282,11 @@ public final class TopicExpiry {
       freed |= paused ? searchRecent(target) : searchAll(target);
     }
     freed |= !recovering && dormant.evictOldest(target);
+    if (paused && !freed && searchFreed) {
+      nextSearchMillis = Long.MIN_VALUE;
+      return search(before);
+    }
+    searchFreed = paused ? searchFreed : freed;
     if (!paused && hasFreedLittle(start)) {
       nextSearchMillis = millis() + SEARCH_PAUSE_MILLIS;
     }
@@ -436,8 +443,7 @@ public final class TopicExpiry {
     }
     List<Subscription> own =
         topic.isSubscribed() ? registry.subscriptions().of(topic.name()) : List.of();
-    if (!own.stream().allMatch(TopicExpiry::isIdleDeadLetterGroup)
-        || !partition(topic).close(end)) {
+    if (!own.stream().allMatch(PendingDeadLetters::isIdleGroup) || !partition(topic).close(end)) {
       return false;
     }
     if (topic.hasDeadLetters()) {
@@ -454,13 +460,6 @@ public final class TopicExpiry {
   /** Whether the topic has a retained message, or a publish would not create it again. */
   boolean mustStay(String name) {
     return !registry.mayCreate(name) || retained.get(name) != null;
-  }
-
-  /** Whether this is the broker's group for tracking pending dead letters, without consumers. */
-  private static boolean isIdleDeadLetterGroup(Subscription group) {
-    return group.pattern().startsWith(DeadLetters.PREFIX)
-        && group.name().equals(DeadLetters.RESENDING)
-        && !group.hasConsumers();
   }
 
   private boolean sleep(BrokerTopic topic, long end) {

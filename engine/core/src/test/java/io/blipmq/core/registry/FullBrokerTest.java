@@ -196,6 +196,20 @@ class FullBrokerTest {
   }
 
   @Test
+  void theRoomThatASlowWorkerFreesIsFoundAtOnce() {
+    engine = journaled(16 << 20);
+    Engine.Reader worker = engine.reader("status/#", SubscribeOptions.group("slow"));
+    int topics = fill(i -> accepts(status(i), message("v", QoS.AT_LEAST_ONCE)));
+    time.advance(LONGER_THAN_A_PAUSE);
+
+    for (int i = 0; i < 200; i++) {
+      worker.ackAll(worker.poll(2));
+      assertThat(accepts(status(topics + i), message("v", QoS.AT_LEAST_ONCE))).as("%d", i).isTrue();
+      time.advance(Duration.ofMillis(10));
+    }
+  }
+
+  @Test
   void aForgottenSessionKeepsItsQos1Messages() {
     forgetSession();
 
