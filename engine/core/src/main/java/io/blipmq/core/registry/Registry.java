@@ -229,12 +229,14 @@ public final class Registry {
   public BrokerTopic make(String name, TopicOptions options, TopicOrigin origin) {
     refuseIfClosed();
     creatingTopic.run();
-    return expiry.withRoomForTopic(() -> {
-      if (origin == TopicOrigin.IMPLICIT) {
-        crowdedNames.check(name);
-      }
-      return topics.create(name, options, origin);
-    });
+    return expiry.withRoomForTopic(
+        options.partitions(),
+        () -> {
+          if (origin == TopicOrigin.IMPLICIT) {
+            crowdedNames.check(name);
+          }
+          return topics.create(name, options, origin);
+        });
   }
 
   // ---- subscriptions

@@ -170,20 +170,22 @@ public final class TopicExpiry {
   }
 
   /**
-   * Like {@link #withRoom}, but what keeps idle topics in use gives way too: first the QoS 0
-   * messages of absent readers, then passive readers.
+   * Like {@link #withRoom}, but what keeps idle topics in use gives way too: first passive readers,
+   * then the QoS 0 messages of absent readers. Those stay if the topic has several partitions,
+   * because it might not fit even after all are lost.
    */
-  BrokerTopic withRoomForTopic(Supplier<BrokerTopic> create) {
-    return budget.withRetries(() -> retryWithoutReaders(create));
+  BrokerTopic withRoomForTopic(int partitions, Supplier<BrokerTopic> create) {
+    return budget.withRetries(() -> retryWithoutReaders(partitions == 1, create));
   }
 
-  private BrokerTopic retryWithoutReaders(Supplier<BrokerTopic> create) {
+  private BrokerTopic retryWithoutReaders(boolean mayDrop, Supplier<BrokerTopic> create) {
     while (true) {
       long refusals = budget.refusals();
       try {
         return retryWithRoom(create);
       } catch (BlipException.QueueFull e) {
-        if (budget.refusals() == refusals || !(dropUnreadQos0() || evictPassiveReaders())) {
+        if (budget.refusals() == refusals
+            || !(evictPassiveReaders() || (mayDrop && dropUnreadQos0()))) {
           throw e;
         }
       }
