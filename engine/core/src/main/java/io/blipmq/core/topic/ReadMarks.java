@@ -16,9 +16,6 @@ import java.util.List;
 final class ReadMarks {
   private static final int MAX_RANGES = 64;
 
-  /** The ranges that any partition may have without counting their memory. */
-  private static final int UNCOUNTED_RANGES = 4;
-
   private static final long[] EMPTY = {};
 
   /** Rising pairs of from (inclusive) and to (exclusive). No range touches another. */
@@ -78,11 +75,6 @@ final class ReadMarks {
 
   private long length(int at) {
     return ranges[at + 1] - ranges[at];
-  }
-
-  /** Returns the memory that is counted. */
-  long memoryBytes() {
-    return (long) Math.max(0, ranges.length - 2 * UNCOUNTED_RANGES) * Long.BYTES;
   }
 
   /** Whether all offsets from one (inclusive) to another (exclusive) have been read. */

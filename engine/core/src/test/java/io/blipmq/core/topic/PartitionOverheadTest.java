@@ -47,16 +47,13 @@ final class PartitionOverheadTest extends MemoryFixture {
   }
 
   @Test
-  void theMarksOfReadersThatComeAndGoAreCounted() {
+  void theMarksOfReadersThatComeAndGoTakeNoRoomFromMessages() {
     publish("t", 200, 200, QOS1);
     leaveMemory();
     long before = usedBytes();
     for (int i = 0; i < 100; i++) {
       partition("t").markRead(2L * i + 1, 2L * i + 2);
     }
-    leaveMemory();
-    assertThat(usedBytes() - before).isEqualTo(60 * 16);
-    partition("t").markRead(0, 200);
     leaveMemory();
     assertThat(usedBytes()).isEqualTo(before);
   }
