@@ -14,6 +14,7 @@ import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationAge;
 import io.blipmq.journal.SimulationClients;
 import io.blipmq.journal.SimulationGroup;
+import io.blipmq.journal.SimulationLeftovers;
 import io.blipmq.journal.SimulationPublisher;
 import io.blipmq.journal.SimulationTime;
 import io.blipmq.journal.SimulationTrace;
@@ -52,6 +53,7 @@ final class ClusterSimulation implements SimulationWorld {
   private final SimulatedRaft raft;
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final int steps;
+  private final Duration historyAge;
 
   /** Whether leaders begin with their counters near the end. */
   private final boolean aged;
@@ -83,13 +85,14 @@ final class ClusterSimulation implements SimulationWorld {
     random = new Random(new SplittableRandom(~seed).nextLong());
     steps = 200 + random.nextInt(3_000);
     aged = random.nextInt(3) == 0;
+    historyAge = SimulationWorld.historyAge(seed);
     time = new SimulationTime(random);
     fibers = new Fibers(random, time);
     List<Member> members =
         List.of(new Member("n1", "1"), new Member("n2", "2"), new Member("n3", "3"));
     raft = new SimulatedRaft(random, members);
     for (Member member : members) {
-      nodes.add(new SimulatedNode(member, members, raft, fibers, time, random));
+      nodes.add(new SimulatedNode(member, members, raft, fibers, this, random));
     }
     victims = nodes.subList(0, random.nextBoolean() ? 0 : 1 + random.nextInt(2));
     if (victims.size() == 2) {
@@ -97,7 +100,7 @@ final class ClusterSimulation implements SimulationWorld {
       raft.keepForAll();
     }
     publisher = new SimulationPublisher(this, random);
-    boolean messages = random.nextBoolean();
+    boolean messages = random.nextBoolean() && !isAging();
     topics = messages ? List.of(TOPICS) : List.of();
     actions = new SimulationActions(random);
     clients = new SimulationClients(this, random, !messages);
@@ -134,6 +137,8 @@ final class ClusterSimulation implements SimulationWorld {
       led.crash(true);
       led.start();
     }
+    findLeader();
+    new SimulationLeftovers(this).check();
     nodes.forEach(node -> node.crash(false));
   }
 
@@ -460,9 +465,14 @@ final class ClusterSimulation implements SimulationWorld {
     ConsumerState reader = broker().subscribe(topic, earliest, () -> woken.set(true));
     List<Got> all = new ArrayList<>();
     reader.addCredit(Integer.MAX_VALUE, 0);
+    // Each poll but the first and the last follows a page with at least one offset.
+    long pollsLeft = 2 * (broker().admin().describe(topic).depth() + 2);
     int got;
     // A page may have only expired messages, so an empty poll is the last only if nothing wakes it.
     do {
+      if (pollsLeft-- == 0) {
+        throw new AssertionError("the late reader of " + topic + " is woken without end");
+      }
       woken.set(false);
       got =
           reader.poll(
@@ -476,6 +486,17 @@ final class ClusterSimulation implements SimulationWorld {
   }
 
   // ---- for publishers and groups
+
+  @Override
+  public Duration historyAge() {
+    return historyAge;
+  }
+
+  @Override
+  public boolean keepsHistory() {
+    // Other clients can fill the journal.
+    return isAging();
+  }
 
   @Override
   public Broker broker() {

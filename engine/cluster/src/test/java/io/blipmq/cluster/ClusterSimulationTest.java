@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("expects:journal_read_failed")
 @Tag("expects:journal_reclaim_failed")
 final class ClusterSimulationTest {
-  private static final int STANDARD_HISTORIES = 200;
+  private static final int STANDARD_HISTORIES = 230;
   private static final int HISTORIES = Sizes.count(STANDARD_HISTORIES, 10_000);
   private static final int MAX_FAILURES = 100;
 

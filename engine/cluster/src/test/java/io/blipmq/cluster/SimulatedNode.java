@@ -21,6 +21,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.LongConsumer;
@@ -53,12 +54,12 @@ final class SimulatedNode {
       List<Member> members,
       SimulatedRaft raft,
       Fibers fibers,
-      SimulationTime time,
+      SimulationWorld world,
       Random random) {
     name = member.node();
     this.raft = raft;
     this.fibers = fibers;
-    this.time = time;
+    this.time = world.time();
     this.random = random;
     Path unused = Path.of("unused");
     config =
@@ -71,7 +72,9 @@ final class SimulatedNode {
             .withHistoryPercent(100)
             .withNanos(time::nanos);
     brokerConfig =
-        Configs.with(BrokerConfig.defaults(4 << 20), "historyMessages", 50)
+        Configs.with(
+                BrokerConfig.defaults(4 << 20),
+                Map.of("historyMessages", 50, "historyAge", world.historyAge()))
             .withDedupWindow(SimulationWorld.DEDUP_WINDOW);
     disk = new SimulationDisk(random);
   }

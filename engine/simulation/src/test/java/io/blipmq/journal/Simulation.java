@@ -85,7 +85,7 @@ final class Simulation implements SimulationWorld {
     promises = new Promises(plan.worth(), true);
     disk = new SimulationDisk(random);
     publisher = new SimulationPublisher(this, random);
-    boolean messages = random.nextBoolean();
+    boolean messages = random.nextBoolean() && !isAging();
     topics = messages ? List.of(TOPICS) : List.of();
     actions = new SimulationActions(random);
     clients = new SimulationClients(this, random, !messages);
@@ -118,6 +118,10 @@ final class Simulation implements SimulationWorld {
       operations = life == 0 ? disk.operations() : operations;
       if (last) {
         drain();
+        if (endAfter < 0) {
+          new SimulationLeftovers(this).check();
+        }
+        broker.close();
       } else {
         end();
       }
@@ -464,7 +468,6 @@ final class Simulation implements SimulationWorld {
     pump();
     promises.checkNothingOwed();
     checkSpace();
-    broker.close();
   }
 
   /**
@@ -494,6 +497,16 @@ final class Simulation implements SimulationWorld {
   }
 
   // ---- for publishers and groups
+
+  @Override
+  public Duration historyAge() {
+    return plan.historyAge();
+  }
+
+  @Override
+  public boolean keepsHistory() {
+    return plan.maxBytes() == 0 && plan.calm();
+  }
 
   @Override
   public Broker broker() {

@@ -1,11 +1,13 @@
 package io.blipmq.journal;
 
+import io.blipmq.journal.workload.AgingWorkload;
 import io.blipmq.journal.workload.ConnectedWorkload;
 import io.blipmq.journal.workload.ExpiringBacklogWorkload;
 import io.blipmq.journal.workload.ExpiringValueWorkload;
 import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.MemoryWorkload;
+import io.blipmq.journal.workload.OneTimeTopicWorkload;
 import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
@@ -21,16 +23,41 @@ import java.util.Random;
 
 /** The workloads that a seed has chosen. A single broker and a cluster run the same ones. */
 public final class SimulationClients {
+  private static final int SHORT_SPAN = 16;
+
+  /** As many chunks as fill the index of a partition several times. */
+  private static final int LONG_SPAN = 300;
+
   private final SimulationWorld world;
   private final SimulationActions actions;
   private final List<SimulationWorkload> workloads = new ArrayList<>();
 
-  /** Chooses workloads; a history without other clients always gets jobs. */
+  /** Chooses workloads; a history without other clients always gets jobs, unless it is aging. */
   public SimulationClients(SimulationWorld world, Random random, boolean alone) {
     this.world = world;
     actions = new SimulationActions(random);
     SimulationThread.current().begin(world);
     actions.always(1, () -> world.advance(Duration.ofMillis(random.nextInt(3_000))));
+    if (world.isAging()) {
+      addAging(random);
+    } else {
+      addMix(random, alone);
+    }
+  }
+
+  private void addAging(Random random) {
+    if (random.nextInt(3) == 0) {
+      add(new AgingWorkload(world, random, "long", LONG_SPAN).withoutReaders());
+      return;
+    }
+    add(new AgingWorkload(world, random, "short", SHORT_SPAN));
+    add(new OneTimeTopicWorkload(world, random));
+    if (random.nextInt(3) == 0) {
+      add(new AgingWorkload(world, random, "long", LONG_SPAN));
+    }
+  }
+
+  private void addMix(Random random, boolean alone) {
     if (alone || random.nextInt(3) == 0) {
       add(new JobWorkload(world, random));
     }
@@ -69,6 +96,8 @@ public final class SimulationClients {
       add(new TrimWorkload(world, random));
     } else if (extra == 3) {
       add(new ExpiringBacklogWorkload(world, random));
+    } else if (extra == 4) {
+      add(new AgingWorkload(world, random, "short", SHORT_SPAN));
     }
   }
 

@@ -7,6 +7,7 @@ import io.blipmq.journal.recovery.RecoveryPolicy;
 import io.blipmq.testkit.Configs;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -22,6 +23,7 @@ import java.util.random.RandomGenerator;
  * @param steps what is done in a life, at most
  * @param faultPermille how many disk calls of a thousand fail
  * @param room whether the disk is full now and then
+ * @param historyAge how long the journal keeps history
  */
 record SimulationPlan(
     String policy,
@@ -31,7 +33,8 @@ record SimulationPlan(
     int lives,
     int steps,
     int faultPermille,
-    boolean room) {
+    boolean room,
+    Duration historyAge) {
   private static final String[] POLICIES = {"always", "every_n:5", "interval_ms:20", "none"};
 
   static SimulationPlan random(long seed) {
@@ -44,14 +47,23 @@ record SimulationPlan(
         1 + random.nextInt(4),
         50 + random.nextInt(random.nextInt(10) == 0 ? 2_000 : 300),
         random.nextInt(4) == 0 ? 1 + random.nextInt(20) : 0,
-        random.nextInt(5) == 0);
+        random.nextInt(5) == 0,
+        SimulationWorld.historyAge(seed));
   }
 
   /** A history of one life that may end at each of its operations, and no other trouble. */
   static SimulationPlan brief(long seed) {
     RandomGenerator random = new SplittableRandom(seed);
     return new SimulationPlan(
-        POLICIES[random.nextInt(POLICIES.length)], 4_096, 131_072, 131_072, 2, 400, 0, false);
+        POLICIES[random.nextInt(POLICIES.length)],
+        4_096,
+        131_072,
+        131_072,
+        2,
+        400,
+        0,
+        false,
+        BrokerConfig.DEFAULT_HISTORY_AGE);
   }
 
   Durability worth() {
@@ -77,7 +89,7 @@ record SimulationPlan(
 
   BrokerConfig broker() {
     BrokerConfig defaults = BrokerConfig.defaults(memoryBytes);
-    return Configs.with(defaults, "historyMessages", 50)
+    return Configs.with(defaults, Map.of("historyMessages", 50, "historyAge", historyAge))
         .withSubscriptions(
             Configs.with(defaults.subscriptions(), "recordsQos0Offsets", steps % 2 == 0))
         .withDedupWindow(SimulationWorld.DEDUP_WINDOW);

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("expects:journal_reclaim_failed")
 @Tag("expects:messages_lost")
 final class SimulationTest {
-  private static final int HISTORIES = Sizes.count(600, 100_000);
+  private static final int HISTORIES = Sizes.count(700, 100_000);
   private static final int BRIEF_HISTORIES = Sizes.count(5, 200);
   private static final int MAX_FAILURES = Integer.getInteger("blipmq.failures", 100);
   private static final int PROGRESS = 1_000;

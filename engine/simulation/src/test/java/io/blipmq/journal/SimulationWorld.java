@@ -7,6 +7,7 @@ import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
 import io.blipmq.core.Broker;
+import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.keyspace.Keyspace;
@@ -31,6 +32,26 @@ import org.jspecify.annotations.Nullable;
 /** Gives simulated clients the current broker, and lets them wait for it. One thread. */
 public interface SimulationWorld {
   Duration DEDUP_WINDOW = Duration.ofSeconds(20);
+
+  Duration SHORT_HISTORY_AGE = Duration.ofSeconds(30);
+
+  /** Chooses how long the journal keeps history. */
+  static Duration historyAge(long seed) {
+    return seed % 7 == 3 ? SHORT_HISTORY_AGE : BrokerConfig.DEFAULT_HISTORY_AGE;
+  }
+
+  Duration historyAge();
+
+  /**
+   * Returns whether this history is only about what must go away. The models of the other clients
+   * do not expect the journal's history to end so soon.
+   */
+  default boolean isAging() {
+    return historyAge().equals(SHORT_HISTORY_AGE);
+  }
+
+  /** Whether the journal has so much space that history leaves only by its age. */
+  boolean keepsHistory();
 
   Broker broker();
 

@@ -7,6 +7,9 @@
  * set (<i>truth</i>), and then narrows it. A job that is certainly ready must reach a free worker
  * (<i>progress</i>).
  *
+ * <p>What must go away is checked too: {@code AgingWorkload} holds a topic and its readers to upper
+ * bounds, and {@code Overdue} gives the broker the time that it needs to meet them.
+ *
  * <p>To add an action for jobs, write a method that calls the broker and moves the affected {@code
  * JobCopy} objects, and register it in {@code addActions} of {@code JobProducer}, {@code
  * JobWorkers} or {@code JobOperator}. A new reason to hold jobs back belongs in {@code
