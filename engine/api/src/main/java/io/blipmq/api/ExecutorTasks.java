@@ -317,6 +317,7 @@ final class ExecutorTasks {
   /** Virtual threads cannot be listed. */
   private boolean hasVirtualWorkers() {
     return executor instanceof ThreadPoolExecutor pool
+        // style: only names the class of that factory
         && Thread.ofVirtual().factory().getClass().isInstance(pool.getThreadFactory());
   }
 

@@ -4,6 +4,7 @@ import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.RefusedWaits;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.internal.UncaughtExceptions;
 import io.blipmq.api.internal.Warnings;
 import io.blipmq.api.internal.WorkTracker;
@@ -124,6 +125,7 @@ public final class Listening implements AutoCloseable {
   }
 
   private Listening open() {
+    Supervisor.load();
     declare(consumer.options().maxProcessingTime(), options.concurrency());
     if (intake instanceof ThreadIntake own) {
       tasks.submit(own::run, own::ended);
@@ -331,7 +333,7 @@ public final class Listening implements AutoCloseable {
         handling(delivery, true);
         begin(delivery);
       } catch (RuntimeException | Error e) {
-        giveBack(List.of(delivery), e);
+        giveBack(delivery, e);
       }
     }
 
@@ -355,8 +357,16 @@ public final class Listening implements AutoCloseable {
 
     @Override
     final void ended(@Nullable Throwable reason) {
-      if (reason != null && !DeliveryIterator.isOrderly(reason)) {
-        failure.compareAndSet(null, reason);
+      while (true) {
+        try {
+          if (reason != null && !DeliveryIterator.isOrderly(reason)) {
+            failure.compareAndSet(null, reason);
+          }
+          break;
+        } catch (OutOfMemoryError e) {
+          // The first call loads a class.
+          Supervisor.awaitMemory();
+        }
       }
       leave();
     }
@@ -368,7 +378,12 @@ public final class Listening implements AutoCloseable {
 
     void run() {
       while (active.get() > 0) {
-        scheduled.acquireUninterruptibly();
+        try {
+          scheduled.acquireUninterruptibly();
+        } catch (OutOfMemoryError e) {
+          Supervisor.awaitMemory();
+          continue;
+        }
         loop();
       }
     }
@@ -441,7 +456,7 @@ public final class Listening implements AutoCloseable {
       try {
         var ignored = call(delivery);
       } catch (RuntimeException | Error e) {
-        giveBack(List.of(delivery), e);
+        giveBack(delivery, e);
       }
       running = List.of();
       leave();
@@ -453,6 +468,18 @@ public final class Listening implements AutoCloseable {
     if (active.decrementAndGet() > 0) {
       return;
     }
+    // A program whose heap is full for a moment must still learn of the end.
+    while (true) {
+      try {
+        end();
+        return;
+      } catch (OutOfMemoryError e) {
+        Supervisor.awaitMemory();
+      }
+    }
+  }
+
+  private void end() {
     Throwable reason = failure.get();
     try {
       declare(Duration.ZERO, -options.concurrency());
@@ -503,10 +530,26 @@ public final class Listening implements AutoCloseable {
 
   /** Stops the listener, and returns a lane's deliveries. The intake may still add one to it. */
   private void abandon(Delivery delivery, Throwable reason) {
-    for (Delivery first = delivery; first != null; first = lanes.next(first)) {
-      giveBack(lanes.clear(first), reason);
+    for (Delivery first = delivery; first != null; ) {
+      try {
+        giveBack(lanes.clear(first), reason);
+        first = lanes.next(first);
+      } catch (OutOfMemoryError e) {
+        Supervisor.awaitMemory();
+      }
     }
     leave();
+  }
+
+  private void giveBack(Delivery delivery, Throwable reason) {
+    while (true) {
+      try {
+        giveBack(List.of(delivery), reason);
+        return;
+      } catch (OutOfMemoryError e) {
+        Supervisor.awaitMemory();
+      }
+    }
   }
 
   private void giveBack(List<Delivery> deliveries, Throwable reason) {

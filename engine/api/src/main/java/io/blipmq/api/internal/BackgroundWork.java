@@ -23,7 +23,7 @@ public final class BackgroundWork {
     if (avoidsCarriers) {
       LibraryThreads.dispatch(() -> runDispatched(task));
     } else {
-      Thread.startVirtualThread(task);
+      var ignored = Supervisor.startTask("blipmq-work", task);
     }
   }
 
@@ -36,6 +36,8 @@ public final class BackgroundWork {
     DISPATCHED.set(true);
     try {
       task.run();
+    } catch (Throwable e) {
+      Supervisor.taskFailed("blipmq-work", e);
     } finally {
       DISPATCHED.remove();
     }

@@ -155,7 +155,7 @@ public final class BackupDownload {
   private static <T> T uninterruptibly(Supplier<T> request) {
     try {
       return CompletableFuture.supplyAsync(
-              request, Thread.ofPlatform().daemon().name("blipmq-backup")::start)
+              request, task -> Supervisor.startPlatformTask("blipmq-backup", task))
           .join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;

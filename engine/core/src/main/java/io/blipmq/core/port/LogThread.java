@@ -6,6 +6,7 @@ import io.blipmq.api.internal.RefusedWaits;
  * The thread that confirms a log's appends. It must never wait for a confirmation, because it would
  * be waiting for itself.
  */
+// style: only marks the thread; its body comes from Supervisor
 public final class LogThread extends Thread {
   /** Creates a daemon thread, without starting it. */
   public LogThread(String name, Runnable body) {

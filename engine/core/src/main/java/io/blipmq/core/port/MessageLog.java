@@ -2,6 +2,8 @@ package io.blipmq.core.port;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
+import io.blipmq.api.internal.Supervisor;
+import java.util.function.Consumer;
 
 /**
  * The port to durable storage: one append-only sequence of {@link LogRecord}s for all topics.
@@ -60,6 +62,9 @@ public interface MessageLog extends AutoCloseable {
   default boolean needsCurrentThread() {
     return !LogThread.mayWait();
   }
+
+  /** Sets who is told if one of the log's threads fails, or a listener runs out of memory. */
+  default void whenFailed(Consumer<Supervisor.Failure> listener) {}
 
   /** Returns the durability of a confirmed append under the configured policy. */
   Durability durability();

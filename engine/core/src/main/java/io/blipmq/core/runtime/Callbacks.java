@@ -36,8 +36,15 @@ public final class Callbacks {
 
   /** Runs an action, releases a lock that the caller holds, and runs the action's callbacks. */
   public static <T> T unlockAfter(Lock held, Supplier<T> action) {
-    List<Runnable> deferred = new ArrayList<>();
-    Collection<Runnable> outer = deferTo(deferred);
+    List<Runnable> deferred;
+    Collection<Runnable> outer;
+    try {
+      deferred = new ArrayList<>();
+      outer = deferTo(deferred);
+    } catch (OutOfMemoryError e) {
+      held.unlock();
+      throw e;
+    }
     try {
       return action.get();
     } finally {

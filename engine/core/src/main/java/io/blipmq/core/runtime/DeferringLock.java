@@ -117,9 +117,13 @@ public final class DeferringLock {
       only.run();
       return;
     }
-    List<Runnable> due = List.copyOf(later);
-    later.clear();
-    lock.unlock();
+    List<Runnable> due;
+    try {
+      due = List.copyOf(later);
+      later.clear();
+    } finally {
+      lock.unlock();
+    }
     runAll(due);
   }
 

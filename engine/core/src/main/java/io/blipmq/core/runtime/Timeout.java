@@ -13,6 +13,14 @@ public abstract class Timeout {
   @Nullable Timeout next;
   boolean scheduled;
 
-  /** Called once when the time has come, on the thread that advances the wheel. Must not block. */
+  /**
+   * Called when the time has come, on the thread that advances the wheel. Must not block. If it
+   * throws, it is called again a second later.
+   */
   protected abstract void fire();
+
+  /** Returns whether {@link #fire} leaves nothing half done if it runs out of memory. */
+  protected boolean survivesShortage() {
+    return false;
+  }
 }

@@ -1,7 +1,10 @@
 package io.blipmq.core.runtime;
 
+import io.blipmq.api.internal.Supervisor;
+import io.blipmq.core.port.Heartbeat;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +33,16 @@ public final class TimerThread implements AutoCloseable {
     return wheel;
   }
 
+  /** Returns the heartbeat, which is idle unless a timeout is firing. */
+  public Heartbeat heartbeat() {
+    return wheel.heartbeat;
+  }
+
+  /** Sets who is told if the thread fails, or a timeout runs out of memory. */
+  public void whenFailed(Consumer<Supervisor.Failure> listener) {
+    wheel.owner = listener;
+  }
+
   /** Ends the thread; timeouts that are left do not fire. */
   @Override
   public void close() {
@@ -39,17 +52,33 @@ public final class TimerThread implements AutoCloseable {
 
   private void wake() {
     if (!closed && started.compareAndSet(false, true)) {
-      Thread created = Thread.ofPlatform().name("blipmq-timer").daemon().unstarted(this::run);
-      thread = created;
-      created.start();
+      start();
     }
     LockSupport.unpark(thread);
+  }
+
+  private void start() {
+    try {
+      Runnable loop = this::run;
+      Thread created =
+          Supervisor.essential(
+              "blipmq-timer",
+              () -> Supervisor.outlastShortage(loop),
+              failure -> wheel.owner.accept(failure));
+      thread = created;
+      created.start();
+    } catch (OutOfMemoryError noThread) {
+      started.set(false);
+      throw noThread;
+    }
   }
 
   private void run() {
     while (!closed) {
       wheel.advance(nanos.getAsLong());
       long next = wheel.nextNanos();
+      // A callback may have set the interrupt flag, which would end every wait at once.
+      Thread.interrupted();
       if (next == Long.MAX_VALUE) {
         LockSupport.park(this);
       } else {

@@ -1,12 +1,14 @@
 package io.blipmq.core.runtime;
 
-import io.blipmq.api.spi.Logger;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.port.Blocking;
+import io.blipmq.core.port.Heartbeat;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,15 +17,25 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: every scheduled timeout is in the slot of its tick, and its tick is later than
  * {@code current}. The advancing thread detaches the due timeouts under the lock and fires them
- * outside it, so a timeout may schedule and cancel others.
+ * outside it, so a timeout may schedule and cancel others. A timeout that throws fires again a
+ * second later, unless it has been scheduled meanwhile.
  */
 public final class TimerWheel {
-  private static final Logger LOG = Logger.of(TimerWheel.class);
+
   private static final int SLOTS = 1_024;
   private static final long TICK_NANOS = 1_000_000;
 
+  private static final long RETRY_NANOS = 1_000_000_000;
+
+  /** Idle unless a timeout is firing. */
+  final Heartbeat heartbeat = new Heartbeat();
+
+  volatile Consumer<Supervisor.Failure> owner = failure -> {};
+
+  private final Supervisor supervisor = new Supervisor("event=timer_failed");
   private final ReentrantLock lock = new ReentrantLock();
   private final @Nullable Timeout[] slots = new @Nullable Timeout[SLOTS];
+  private final Comparator<Timeout> byTick = Comparator.comparingLong(this::tick);
   private final Runnable earlier;
   private long current;
   private long nextTick = Long.MAX_VALUE;
@@ -85,14 +97,39 @@ public final class TimerWheel {
 
   /** Fires all timeouts that are due at this time, ordered by tick and then by scheduling order. */
   public void advance(long nowNanos) {
-    for (Timeout timeout : due(nowNanos / TICK_NANOS)) {
+    List<Timeout> due = due(nowNanos / TICK_NANOS);
+    // An iterator would need memory, and these timeouts have already left the wheel.
+    for (int i = 0; i < due.size(); i++) {
+      heartbeat.working();
       try {
-        timeout.fire();
-      } catch (RuntimeException e) {
-        LOG.error("event=timer_failed a timer task failed; other timers are not affected", e);
-        Blocking.survived(e);
+        due.get(i).fire();
+      } catch (Throwable e) {
+        failed(due.get(i), e, nowNanos);
       }
     }
+    heartbeat.idle();
+  }
+
+  private void failed(Timeout timeout, Throwable cause, long nowNanos) {
+    lock.lock();
+    try {
+      if (!timeout.scheduled) {
+        timeout.tick = Math.max((nowNanos + RETRY_NANOS) / TICK_NANOS, current + 1);
+        link(timeout);
+      }
+    } finally {
+      lock.unlock();
+    }
+    supervisor.failed(timeout.getClass(), cause);
+    Blocking.survived(cause);
+    if (!timeout.survivesShortage()) {
+      checkShortage(cause);
+    }
+  }
+
+  /** Tells the owner if a task has run out of memory in the middle of a change. */
+  public void checkShortage(Throwable cause) {
+    Supervisor.checkShortage(cause, owner);
   }
 
   /** The earliest time at which {@link #advance} may have work; {@code Long.MAX_VALUE} if never. */
@@ -100,6 +137,7 @@ public final class TimerWheel {
     lock.lock();
     try {
       if (size == 0) {
+        nextTick = Long.MAX_VALUE;
         return Long.MAX_VALUE;
       }
       for (long tick = current + 1; tick <= current + SLOTS; tick++) {
@@ -114,31 +152,36 @@ public final class TimerWheel {
     }
   }
 
+  /** Detaches the due timeouts. If it runs out of memory, the wheel is unchanged. */
   private List<Timeout> due(long now) {
     List<Timeout> due = new ArrayList<>();
     lock.lock();
     try {
       long last = Math.min(now, current + SLOTS);
-      for (long tick = current + 1; tick <= last && size > 0; tick++) {
-        Timeout timeout = slots[slot(tick)];
-        while (timeout != null) {
-          Timeout following = timeout.next;
+      for (long tick = last; tick > current && size > 0; tick--) {
+        for (Timeout timeout = slots[slot(tick)]; timeout != null; timeout = timeout.next) {
           if (timeout.tick <= now) {
-            unlink(timeout);
             due.add(timeout);
           }
-          timeout = following;
         }
+      }
+      // A slot lists its newest timeout first, and the sort is stable within a tick.
+      Collections.reverse(due);
+      due.sort(byTick);
+      for (int i = 0; i < due.size(); i++) {
+        unlink(due.get(i));
       }
       current = Math.max(current, now);
       nextTick = Long.MAX_VALUE;
     } finally {
       lock.unlock();
     }
-    // A slot lists its newest timeout first, and the sort is stable within a tick.
-    Collections.reverse(due);
-    due.sort(Comparator.comparingLong(timeout -> timeout.tick));
     return due;
+  }
+
+  private long tick(Timeout timeout) {
+    assert lock.isHeldByCurrentThread() : "another thread may move the timeout during a sort";
+    return timeout.tick;
   }
 
   private void link(Timeout timeout) {

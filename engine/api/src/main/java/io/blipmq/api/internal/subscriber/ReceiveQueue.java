@@ -511,7 +511,9 @@ public abstract class ReceiveQueue {
       } finally {
         lock.unlock();
         // A thread that was woken under the lock would park again to get it.
-        waking.forEach(receiver -> receiver.woken().countDown());
+        for (int i = 0; i < waking.size(); i++) {
+          waking.get(i).woken().countDown();
+        }
       }
       finish(completion);
     }
@@ -532,8 +534,9 @@ public abstract class ReceiveQueue {
   @GuardedBy("lock")
   private List<Blocked> removeBlocked() {
     List<Blocked> removed = new ArrayList<>(0);
-    for (Blocked next = blocked.poll(); next != null; next = next.picks() ? blocked.poll() : null) {
+    for (Blocked next = blocked.peek(); next != null; next = next.picks() ? blocked.peek() : null) {
       removed.add(next);
+      blocked.remove();
     }
     return removed;
   }
