@@ -2,6 +2,28 @@
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
+  - name: a failed thread, a failed task, and a task that failed long ago
+    interval: 1m
+    input_series:
+      - series: 'blipmq_threads_failed_total{instance="a"}'
+        values: '1x20'
+      - series: 'blipmq_tasks_failed_total{instance="b"}'
+        values: '0x15 1x5'
+      - series: 'blipmq_tasks_failed_total{instance="c"}'
+        values: '1x20'
+    alert_rule_test:
+      - alertname: BlipMQInternalFailure
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: a has had an internal failure
+              description: See the errors in its log. If a thread has failed, restart the broker.
+          - exp_labels: {severity: warning, instance: b}
+            exp_annotations:
+              summary: b has had an internal failure
+              description: See the errors in its log. If a thread has failed, restart the broker.
+
   - name: a certificate near its end, and one that is renewed every few days
     interval: 1m
     input_series:

@@ -17,6 +17,13 @@ groups:
           summary: "{{ $labels.instance }} has stalled: {{ $labels.part }}"
           description: "See /healthz for the cause and the fix."
 
+      - alert: BlipMQInternalFailure
+        expr: blipmq_threads_failed_total > 0 or increase(blipmq_tasks_failed_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has had an internal failure"
+          description: "See the errors in its log. If a thread has failed, restart the broker."
+
       - alert: BlipMQLogLinesDropped
         expr: increase(blipmq_log_lines_dropped_total[10m]) > 0
         labels: {severity: warning}

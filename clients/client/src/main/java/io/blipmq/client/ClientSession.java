@@ -3,6 +3,8 @@ package io.blipmq.client;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.internal.RefusedWaits;
+import io.blipmq.api.internal.Supervisor;
+import io.blipmq.api.internal.UncaughtExceptions;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.DeliverDecoder;
@@ -51,6 +53,7 @@ final class ClientSession implements ConnectionListener {
 
   private static final int MAX_FAILURES = 16;
 
+  private final Supervisor supervisor = new Supervisor();
   private final EventLoop loop;
   private final Timing timing;
   private final ClientConfig config;
@@ -90,11 +93,11 @@ final class ClientSession implements ConnectionListener {
     this.loop = loop;
     this.options = options;
     this.config = config;
-    timing = config.timing().orElseGet(Timing::real);
+    timing = config.timing().orElseGet(Timing::real).guardedBy(this::guarded);
     List<Address> hosts = Address.parse(options.address());
     address = hosts.stream().map(Address::toString).collect(Collectors.joining(","));
     report = new ConnectionReport(options.listener());
-    dialer = new Dialer(loop, hosts, tls);
+    dialer = new Dialer(loop, hosts, tls, this::guarded);
     relayFallback = new RelayFallback(hosts);
     backoff = new Backoff(config.firstBackoff(), config.maxBackoff(), random);
     SendQuota quota = new SendQuota(options.bufferBytes());
@@ -124,10 +127,68 @@ final class ClientSession implements ConnectionListener {
   /** Runs a task on the event loop; returns false if the loop has stopped. Any thread. */
   boolean execute(Runnable task) {
     try {
-      loop.execute(task);
+      timing.execute(loop, task);
       return true;
     } catch (RejectedExecutionException e) {
       return false;
+    }
+  }
+
+  private Runnable guarded(Runnable task) {
+    return () -> {
+      try {
+        task.run();
+      } catch (RuntimeException | Error e) {
+        failed(e);
+      }
+    };
+  }
+
+  /**
+   * Replaces the connection after a failure on the event loop, because a new one restores all
+   * state. Without a connection, the failure may have ended the attempts to connect, so the session
+   * ends.
+   */
+  @Override
+  public void failed(Throwable cause) {
+    if (cause instanceof OutOfMemoryError) {
+      Supervisor.awaitMemory();
+    }
+    supervisor.failed("client", cause);
+    try {
+      Connection current = connection;
+      if (current != null && ended == null) {
+        current.abandon("the client had an internal error: " + cause);
+        return;
+      }
+    } catch (RuntimeException | Error again) {
+      supervisor.failed("client", again);
+    }
+    broken(cause);
+  }
+
+  /** Ends the session after a failure from which it cannot recover. */
+  @Override
+  public void broken(Throwable cause) {
+    while (true) {
+      try {
+        BlipException reason = ended;
+        if (reason == null) {
+          reason =
+              new BlipException.Disconnected(
+                  "the client of "
+                      + address
+                      + " has stopped after "
+                      + UncaughtExceptions.describe(cause)
+                      + "; close it and connect again");
+          reason.initCause(cause);
+        }
+        end(reason);
+        closed.complete(null);
+        return;
+      } catch (OutOfMemoryError e) {
+        Supervisor.awaitMemory();
+      }
     }
   }
 
@@ -203,11 +264,18 @@ final class ClientSession implements ConnectionListener {
           if (reason != null) {
             future.completeExceptionally(reason);
           } else {
-            task.run();
+            try {
+              task.run();
+            } catch (RuntimeException | Error e) {
+              future.completeExceptionally(e);
+              throw e;
+            }
           }
         });
     if (!handedOver) {
-      future.completeExceptionally(closedByProgram());
+      BlipException reason = ended;
+      future.completeExceptionally(
+          reason != null && reason.getCause() != null ? reason : closedByProgram());
     }
   }
 

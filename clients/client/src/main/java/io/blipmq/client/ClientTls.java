@@ -18,6 +18,7 @@ import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
@@ -120,7 +121,12 @@ final class ClientTls {
   }
 
   /** Starts TLS on a channel, and reports the outcome on the event loop. */
-  void encrypt(Channel channel, Address address, int timeoutMillis, Dialer.Outcome outcome) {
+  void encrypt(
+      Channel channel,
+      Address address,
+      int timeoutMillis,
+      Dialer.Outcome outcome,
+      UnaryOperator<Runnable> guard) {
     SslHandler handler;
     try {
       handler = contexts.get().netty().newHandler(channel.alloc(), address.host(), address.port());
@@ -138,9 +144,9 @@ final class ClientTls {
             var ignored = ctx.close();
           }
         };
-    handler
-        .handshakeFuture()
-        .addListener(done -> {
+    var done = handler.handshakeFuture();
+    Runnable whenDone =
+        guard.apply(() -> {
           if (done.isSuccess()) {
             channel.pipeline().remove(failures);
             outcome.connected(channel);
@@ -149,6 +155,7 @@ final class ClientTls {
             outcome.failed(ConnectFailures.handshake(address, done.cause()));
           }
         });
+    done.addListener(ignored -> whenDone.run());
     channel.pipeline().addFirst(handler, failures);
     channel.config().setAutoRead(true);
   }

@@ -2,6 +2,7 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ClientFrameEncoder;
 import io.blipmq.wire.DeliverDecoder;
@@ -318,12 +319,31 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (cause instanceof Error && !lost) {
+      listener.failed(cause);
+      return;
+    }
     broken |= whyClosed == null && cause instanceof IOException;
     close(ConnectFailures.refusedCertificate(cause).orElse(String.valueOf(cause.getMessage())));
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
+    try {
+      reportLoss();
+    } catch (RuntimeException | Error e) {
+      Supervisor.taskFailed("client", e);
+      listener.broken(e);
+    }
+  }
+
+  /** Closes the connection, and reports its loss at once: Netty may lack the memory to do that. */
+  void abandon(String why) {
+    close(why);
+    reportLoss();
+  }
+
+  private void reportLoss() {
     if (lost) {
       return;
     }

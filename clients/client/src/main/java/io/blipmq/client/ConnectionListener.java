@@ -6,7 +6,7 @@ import io.blipmq.wire.ServerFrame;
 import java.util.List;
 
 /** Receives the events of a {@link Connection}, except responses to requests. Event loop only. */
-interface ConnectionListener {
+interface ConnectionListener extends FailureListener {
   /** The broker has responded to the publish frame with this sequence number. */
   void confirmed(long sequence, List<ServerFrame.Run> runs);
 

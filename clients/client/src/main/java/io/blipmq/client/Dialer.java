@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.api.internal.Supervisor;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -20,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +45,7 @@ final class Dialer {
   private static final long FIRST_ATTEMPT_NANOS = 1_000_000_000;
 
   private final EventLoop loop;
+  private final UnaryOperator<Runnable> guard;
   private final List<Address> hosts;
   private final Optional<ClientTls> tls;
 
@@ -65,7 +68,9 @@ final class Dialer {
   /** The IP address of the current host that last accepted a socket. */
   private @Nullable InetSocketAddress accepting;
 
-  Dialer(EventLoop loop, List<Address> hosts, Optional<ClientTls> tls) {
+  Dialer(
+      EventLoop loop, List<Address> hosts, Optional<ClientTls> tls, UnaryOperator<Runnable> guard) {
+    this.guard = guard;
     this.loop = loop;
     this.hosts = new ArrayList<>(hosts);
     this.tls = tls;
@@ -110,7 +115,7 @@ final class Dialer {
 
   /** Returns a dialer of the same hosts, with rounds of its own. */
   Dialer separate() {
-    return new Dialer(loop, hosts, tls);
+    return new Dialer(loop, hosts, tls, guard);
   }
 
   /**
@@ -200,10 +205,8 @@ final class Dialer {
       if (next.isLiteral()) {
         resolve(next, maxNanos, outcome);
       } else {
-        Thread.ofPlatform()
-            .daemon()
-            .name("blipmq-client-resolve")
-            .start(() -> resolve(next, maxNanos, outcome));
+        Supervisor.startPlatformTask(
+            "blipmq-client-resolve", () -> resolve(next, maxNanos, outcome));
       }
     }
   }
@@ -227,7 +230,7 @@ final class Dialer {
     if (loop.inEventLoop()) {
       task.run();
     } else if (!loop.isShuttingDown()) {
-      loop.execute(task);
+      loop.execute(guard.apply(task));
     }
   }
 
@@ -252,17 +255,19 @@ final class Dialer {
       noticeDeadMachines(bootstrap);
     }
     ChannelFuture attempt = bootstrap.connect(to);
-    attempt.addListener(done -> {
-      if (done.isSuccess()) {
-        accepting = to;
-        tls.ifPresentOrElse(
-            each -> each.encrypt(attempt.channel(), host, timeoutMillis, outcome),
-            () -> outcome.connected(attempt.channel()));
-      } else {
-        unreachable();
-        outcome.failed(why(done.cause()));
-      }
-    });
+    Runnable whenDone =
+        guard.apply(() -> {
+          if (attempt.isSuccess()) {
+            accepting = to;
+            tls.ifPresentOrElse(
+                each -> each.encrypt(attempt.channel(), host, timeoutMillis, outcome, guard),
+                () -> outcome.connected(attempt.channel()));
+          } else {
+            unreachable();
+            outcome.failed(why(attempt.cause()));
+          }
+        });
+    attempt.addListener(done -> whenDone.run());
   }
 
   /**

@@ -175,7 +175,12 @@ final class Publisher {
   void wake(PublishLane lane) {
     wakened.add(lane);
     if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
-      loop.execute(this::sendWakened);
+      try {
+        timing.execute(loop, this::sendWakened);
+      } catch (OutOfMemoryError e) {
+        scheduled.set(false);
+        throw e;
+      }
     }
   }
 

@@ -23,9 +23,7 @@ import io.blipmq.wire.Tags;
 import io.blipmq.wire.TokenCall;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.nio.NioEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -62,7 +60,7 @@ final class RemoteBroker
 
   private RemoteBroker(ConnectOptions options, ClientConfig config, Optional<ClientTls> tls) {
     this.config = config;
-    loop = newLoop(this::thread);
+    loop = newLoop(this::thread, this::loopFailed);
     clientSession = new ClientSession(loop, options, config, tls, new SecureRandom(), () -> claim);
     admin = new RemoteAdmin(clientSession);
   }
@@ -97,9 +95,10 @@ final class RemoteBroker
    * because its end starts a thread that keeps the program alive for another second.
    */
   @SuppressWarnings("deprecation") // Netty 4.1 has no other way
-  private static EventLoop newLoop(ThreadFactory threads) {
+  private static EventLoop newLoop(
+      ThreadFactory threads, java.util.function.Consumer<Throwable> failed) {
     try {
-      return new SingleThreadIoEventLoop(null, threads, NioIoHandler.newFactory());
+      return ClientLoop.create(threads, failed);
     } catch (NoClassDefFoundError olderNetty) {
       // Only the interface declares next() alike in both versions.
       EventLoopGroup group = new NioEventLoopGroup(1, threads);
@@ -107,9 +106,21 @@ final class RemoteBroker
     }
   }
 
+  private void loopFailed(Throwable cause) {
+    clientSession.broken(cause);
+  }
+
   /** Called by the event loop when it gets its first task. */
   private Thread thread(Runnable task) {
-    Thread made = new FastThreadLocalThread(task, "blipmq-client-event-loop");
+    Runnable body =
+        () -> {
+          task.run();
+          if (clientSession.ended == null) {
+            loopFailed(new IllegalStateException("the event loop has ended; see Netty's log"));
+          }
+        };
+    // style: Netty needs this class, and the end of the thread ends the session
+    Thread made = new FastThreadLocalThread(body, "blipmq-client-event-loop");
     made.setDaemon(true);
     thread = made;
     return made;

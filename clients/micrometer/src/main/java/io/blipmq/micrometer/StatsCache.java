@@ -5,6 +5,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
+import io.blipmq.api.internal.Supervisor;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +73,7 @@ final class StatsCache {
     if (question == null) {
       question =
           CompletableFuture.supplyAsync(
-              this::ask, task -> Thread.ofPlatform().daemon().name("blipmq-metrics").start(task));
+              this::ask, task -> Supervisor.startPlatformTask("blipmq-metrics", task));
       asked = question;
     }
     try {

@@ -3,6 +3,7 @@ package io.blipmq.spring;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
+import io.blipmq.api.internal.Supervisor;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -34,10 +35,9 @@ final class BlipHealth extends AbstractHealthIndicator {
       return;
     }
     CompletableFuture<BrokerStats> answer = new CompletableFuture<>();
-    Thread.ofPlatform()
-        .daemon()
-        .name("blipmq-health")
-        .start(() -> {
+    Supervisor.startPlatformTask(
+        "blipmq-health",
+        () -> {
           try {
             answer.complete(broker.stats());
           } catch (RuntimeException e) {

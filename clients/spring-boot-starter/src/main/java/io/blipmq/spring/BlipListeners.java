@@ -55,6 +55,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
 
   /** Starts a thread without inherited context: an embedded broker calls from the publisher's. */
   private void startThread(Runnable task) {
+    // style: runs the application's listener, whose failures go to its own handler
     Thread thread =
         Thread.ofVirtual()
             .name("blipmq-listener-" + threadCount.getAndIncrement())

@@ -6,6 +6,7 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.Supervisor;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +102,7 @@ final class RunningListener implements AutoCloseable {
   /** Subscribes as soon as the broker answers. */
   synchronized void startInBackground() {
     if (!closed) {
-      waiter = Thread.ofPlatform().daemon().name("blipmq-subscriber").start(this::keepTrying);
+      waiter = Supervisor.startPlatformTask("blipmq-subscriber", this::keepTrying);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.ChannelExecutor;
@@ -83,6 +84,11 @@ final class ClientAuthority implements X509TrustManager {
     if (!stamps.equals(loaded.stamps())
         && (!stamps.equals(attempt.stamps()) || now - attempt.begunNanos() >= RETRY_NANOS)) {
       var done = CompletableFuture.runAsync(this::reloadIfChanged, GlobalEventExecutor.INSTANCE);
+      var ignored =
+          done.exceptionally(cause -> {
+            Supervisor.taskFailed("revocation-lists", cause);
+            return null;
+          });
       attempt = new Attempt(stamps, now, done);
     }
     return attempt.done();

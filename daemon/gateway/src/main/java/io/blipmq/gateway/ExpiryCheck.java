@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.explain.Check;
 import io.blipmq.core.explain.Finding;
@@ -43,7 +44,9 @@ final class ExpiryCheck implements Check {
   /** Warns now, and then checks every minute until the event loop ends. */
   void start(EventLoop loop) {
     warn();
-    var ignored = loop.scheduleWithFixedDelay(this::warn, 1, 1, TimeUnit.MINUTES);
+    var supervisor = new Supervisor();
+    Runnable check = () -> supervisor.attempt("certificate-expiry", this::warn);
+    var ignored = loop.scheduleWithFixedDelay(check, 1, 1, TimeUnit.MINUTES);
   }
 
   /** Returns one entry for each file and kind. Of several uses, the first to expire counts. */

@@ -142,8 +142,10 @@ public final class Gateway implements AutoCloseable {
       GatewayConfig config, Broker broker, Authenticator authenticator, List<Route> more)
       throws IOException {
     Protocols protocols = Protocols.all(config, more);
-    return start(config, protocols, () -> broker, authenticator, false, Transport.best())
-        .explaining(broker.explainer());
+    Gateway gateway =
+        start(config, protocols, () -> broker, authenticator, false, Transport.best());
+    gateway.loops.whenFailed(broker::fail);
+    return gateway.explaining(broker.explainer());
   }
 
   /** Creates a gateway without listening sockets, for the connections from {@link NodeGateway}. */

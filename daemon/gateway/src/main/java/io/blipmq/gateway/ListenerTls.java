@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.Supervisor;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.util.HashMap;
@@ -62,10 +63,8 @@ record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
   void watch(EventLoop loop) {
     for (Tls tls : own.values()) {
       ClientAuthority authority = tls.authority().orElseThrow();
-      Runnable refresh =
-          () -> {
-            var ignored = authority.refresh();
-          };
+      var supervisor = new Supervisor();
+      Runnable refresh = () -> supervisor.attempt("revocation-lists", authority::refresh);
       var ignored = loop.scheduleWithFixedDelay(refresh, 1, 1, TimeUnit.SECONDS);
     }
   }

@@ -74,6 +74,8 @@ public final class BlipServer implements AutoCloseable {
     StatusPages pages =
         new StatusPages(config.metrics().maxSubscriptions(), config.metrics().maxTopics());
     try (StartupResources opened = new StartupResources()) {
+      pages.watchThreads();
+      opened.add(pages);
       Optional<Gateway> status = openPages(config, pages);
       status.ifPresent(opened::add);
       check(config.gateway());

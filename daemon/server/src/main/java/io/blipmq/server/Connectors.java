@@ -250,6 +250,7 @@ final class Connectors implements AutoCloseable, Check {
   /** Closes the connectors, and waits for their requests in flight. */
   @Override
   public void close() {
+    // style: the threads end within this call
     try (ExecutorService all = Executors.newVirtualThreadPerTaskExecutor()) {
       webhooks.values().forEach(webhook -> all.execute(webhook::close));
       bridges.values().forEach(bridge -> all.execute(bridge::close));

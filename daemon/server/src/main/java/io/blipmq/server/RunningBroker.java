@@ -1,6 +1,7 @@
 package io.blipmq.server;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.console.Console;
 import io.blipmq.core.Broker;
@@ -118,6 +119,8 @@ final class RunningBroker implements BlipServer.Serving {
       requests.connectors(connectors::stats);
       Gateway gateway = listen(process, broker, keys, requests.routes());
       opened.add(gateway);
+
+      broker.afterFailure(() -> Supervisor.startPlatformTask("blipmq-stop", gateway::abort));
       keys.whenRevoked(gateway::disconnect);
       process.users().whenChanged(gateway::disconnectAll);
       requests.listening(gateway.addresses());
@@ -221,7 +224,7 @@ final class RunningBroker implements BlipServer.Serving {
 
   /** Closes the connectors on another thread, because they wait for their requests in flight. */
   private void endConnectors() {
-    Thread.ofVirtual().name("blipmq-connectors-end").start(connectors::close);
+    Supervisor.startTask("blipmq-connectors-end", connectors::close);
   }
 
   /** Lets deliveries in flight be settled, closes all connections, and then the journal. */

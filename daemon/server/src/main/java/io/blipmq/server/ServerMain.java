@@ -1,5 +1,6 @@
 package io.blipmq.server;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.LogFormat;
 import io.blipmq.server.config.ServerConfig;
@@ -28,6 +29,9 @@ public final class ServerMain {
 
   /** The configuration is wrong. */
   public static final int USAGE = 2;
+
+  /** An essential thread has failed. The JVM exits with the same code if the heap is full. */
+  private static final int BROKEN = 3;
 
   /** The variables that may name the configuration file; the first that is set wins. */
   private static final List<String> CONFIG = List.of("BLIPMQ_CONFIG", "CONFIG");
@@ -117,6 +121,8 @@ public final class ServerMain {
     LongSupplier droppedLines =
         LogSetup.daemon(config.log().level().name(), config.log().format() == LogFormat.JSON);
     config.warnings().forEach(each -> logger().warn("event=config_warning reason=\"{}\"", each));
+    Thread.setDefaultUncaughtExceptionHandler(Supervisor::uncaught);
+    Runnable unwatch = Supervisor.watch(ServerMain::exitIfEssential);
     StopSignals signals = new StopSignals();
     try (BlipServer server = start(config, signals)) {
       server.reportDroppedLogLines(droppedLines);
@@ -130,6 +136,16 @@ public final class ServerMain {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return FAILED;
+    } finally {
+      unwatch.run();
+    }
+  }
+
+  /** Exits without a graceful shutdown, which would wait for the thread that has failed. */
+  @SuppressWarnings("SystemExitOutsideMain") // this is the daemon's main class
+  private static void exitIfEssential(Supervisor.Failure failure) {
+    if (failure.essential()) {
+      System.exit(BROKEN);
     }
   }
 

@@ -29,6 +29,7 @@ final class ServerProcess implements AutoCloseable {
   public static void main(String... arguments) {
     Optional<Path> file =
         arguments.length == 0 ? Optional.empty() : Optional.of(Path.of(arguments[0]));
+    FailedThreadIT.injectIfAsked();
     System.exit(ServerMain.run(file, System.getenv(), Map.of()));
   }
 
@@ -98,6 +99,10 @@ final class ServerProcess implements AutoCloseable {
 
   void signal(String name) throws Exception {
     new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid())).start().waitFor();
+  }
+
+  void endInput() throws IOException {
+    process.getOutputStream().close();
   }
 
   int exitCode() throws InterruptedException {

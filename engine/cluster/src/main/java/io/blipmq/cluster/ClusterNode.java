@@ -2,6 +2,7 @@ package io.blipmq.cluster;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Standing.Role;
 import io.blipmq.core.port.MessageLog;
@@ -202,8 +203,8 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   void start() {
-    threads.start("blipmq-node", this::run);
-    threads.start("blipmq-cluster", this::supervise);
+    threads.startEssential("blipmq-node", this::run);
+    threads.startEssential("blipmq-cluster", Supervisor.duty("cluster-health", this::supervise));
   }
 
   // --- one engine after the other ---------------------------------------------------------------

@@ -39,7 +39,7 @@ final class Exchange {
         () -> {
           try {
             answer.complete(answer(question));
-          } catch (RuntimeException e) {
+          } catch (RuntimeException | Error e) {
             answer.completeExceptionally(e);
           }
         });

@@ -45,8 +45,11 @@ final class JournalProof {
     threads.start(
         "blipmq-proof",
         () -> {
-          checkFrom(journal, next);
-          done.complete(null);
+          try {
+            checkFrom(journal, next);
+          } finally {
+            done.complete(null);
+          }
         });
     monitor.untilDone(done, patience);
   }

@@ -10,8 +10,13 @@ import java.time.InstantSource;
  * not work, because a follower's replay has to block.
  */
 interface NodeThreads {
-  /** Starts a named thread. */
+  /** Starts a named thread for one task. */
   void start(String name, Runnable body);
+
+  /** Starts a thread without which the node cannot work. */
+  default void startEssential(String name, Runnable body) {
+    start(name, body);
+  }
 
   Monitor monitor();
 

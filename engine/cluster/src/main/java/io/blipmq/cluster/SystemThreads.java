@@ -1,5 +1,6 @@
 package io.blipmq.cluster;
 
+import io.blipmq.api.internal.Supervisor;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -9,7 +10,12 @@ import java.util.function.Supplier;
 final class SystemThreads implements NodeThreads {
   @Override
   public void start(String name, Runnable body) {
-    Thread.ofPlatform().name(name).daemon().start(body);
+    var ignored = Supervisor.startPlatformTask(name, body);
+  }
+
+  @Override
+  public void startEssential(String name, Runnable body) {
+    Supervisor.essential(name, body, failure -> {}).start();
   }
 
   @Override

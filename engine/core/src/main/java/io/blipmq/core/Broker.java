@@ -10,6 +10,7 @@ import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.MistakeLog;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.access.ProtocolState;
 import io.blipmq.core.access.SubscribeCheck;
@@ -25,6 +26,7 @@ import io.blipmq.core.explain.Explainer;
 import io.blipmq.core.explain.ScheduleCheck;
 import io.blipmq.core.explain.UnreadTopicCheck;
 import io.blipmq.core.port.Environment;
+import io.blipmq.core.port.Heartbeat;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
@@ -101,7 +103,9 @@ public final class Broker implements AutoCloseable {
   private final Instant opened;
   private volatile boolean abandoned;
   private volatile boolean draining;
+  private volatile boolean stopsAtShortage;
   private volatile Runnable beforeClose = () -> {};
+  private volatile Runnable afterFailure = () -> {};
 
   /** How many records and messages were replayed from the journal at startup, and in what time. */
   public record Recovered(long records, long messages, Duration took) {}
@@ -151,6 +155,8 @@ public final class Broker implements AutoCloseable {
     this.jumps = new ClockJumps(registry);
     this.maintenance = new Maintenance(registry, checkpoint, needs, jumps, this::noteActivity);
     this.admin = new Administration(registry, scheduler, explainer);
+    timers.whenFailed(this::fail);
+    log.ifPresent(one -> one.whenFailed(this::fail));
     this.recovered = recover();
     start();
   }
@@ -639,6 +645,7 @@ public final class Broker implements AutoCloseable {
 
   /** Throws {@link BlipException.ShuttingDown} after {@link #beginDrain}. */
   public void refuseIfDraining() {
+    refuseIfFailed();
     if (draining) {
       throw new BlipException.ShuttingDown("the broker is shutting down; connect again later");
     }
@@ -652,6 +659,40 @@ public final class Broker implements AutoCloseable {
   /** Refuses publishes from now on; deliveries continue and can be settled. */
   public void beginShutdown() {
     registry.beginShutdown();
+  }
+
+  /**
+   * Throws {@link BlipException.StorageFailed} with the cause if an essential thread has failed.
+   */
+  public void refuseIfFailed() {
+    registry.refuseIfFailed();
+  }
+
+  /** Sets an action that runs after an essential thread has failed. It must not block. */
+  public void afterFailure(Runnable action) {
+    afterFailure = action;
+  }
+
+  /** Returns the heartbeat of the timer's thread. */
+  public Heartbeat timerHeartbeat() {
+    return timers.heartbeat();
+  }
+
+  /**
+   * Stops the broker if one of its threads runs out of memory in the middle of a change. This is
+   * for an embedded broker, whose program may survive a full heap.
+   */
+  public void stopAtShortage() {
+    stopsAtShortage = true;
+  }
+
+  /** Ends every consumer and refuses all calls, unless the broker can go on after the failure. */
+  public void fail(Supervisor.Failure failure) {
+    if (failure.essential() || stopsAtShortage) {
+      timers.close();
+      registry.fail(failure);
+      afterFailure.run();
+    }
   }
 
   /** Sets an action that each call of {@link #close} runs before it ends the subscriptions. */
@@ -673,6 +714,9 @@ public final class Broker implements AutoCloseable {
       services.log().ifPresent(this::recordOffsets);
       timers.close();
       registry.epochs().stop();
+      services.log().ifPresent(MessageLog::close);
+      services.unwritten().close();
+    } else if (registry.hasFailed()) {
       services.log().ifPresent(MessageLog::close);
       services.unwritten().close();
     }

@@ -1,6 +1,6 @@
 package io.blipmq.core;
 
-import io.blipmq.api.spi.Logger;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogStats;
 import io.blipmq.core.port.MessageLog;
@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * releases memory and starts checkpoints.
  */
 final class Maintenance extends Timeout {
-  private static final Logger LOG = Logger.of(Maintenance.class);
-  private static final long FAILURE_LOG_PERIOD_NANOS = 60_000_000_000L;
   private static final long PERIOD_NANOS = 1_000_000_000;
 
   /** Bridges get this long after a start to see which retained values have expired meanwhile. */
@@ -38,13 +36,12 @@ final class Maintenance extends Timeout {
   private final Runnable noteActivity;
   private final long historyAgeMillis;
   private final AtomicBoolean started = new AtomicBoolean();
+  private final Supervisor supervisor = new Supervisor("event=maintenance_failed");
   private final TopicRounds rounds = new TopicRounds();
   private final StretchScans scans = new StretchScans();
   private final BusyLog busyLog = new BusyLog();
   private volatile @Nullable HistoryPacker packer;
   private volatile long startedNanos;
-  private long failures;
-  private long lastFailureLogNanos;
 
   Maintenance(
       Registry registry,
@@ -103,6 +100,11 @@ final class Maintenance extends Timeout {
     }
   }
 
+  @Override
+  protected boolean survivesShortage() {
+    return true;
+  }
+
   private void sweepRetained() {
     if (registry.services().nanos() - startedNanos >= SWEEP_DELAY_NANOS
         && !registry.isShuttingDown()) {
@@ -137,6 +139,11 @@ final class Maintenance extends Timeout {
         stepsLeft = STEPS;
       }
       lastBytes = stats.bytes();
+    }
+
+    @Override
+    protected boolean survivesShortage() {
+      return true;
     }
 
     private void scheduleStep() {
@@ -194,13 +201,9 @@ final class Maintenance extends Timeout {
   private void attempt(Runnable step) {
     try {
       step.run();
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
+      supervisor.failed("maintenance", e);
       Blocking.survived(e);
-      long now = registry.services().nanos();
-      if (failures++ == 0 || now - lastFailureLogNanos >= FAILURE_LOG_PERIOD_NANOS) {
-        lastFailureLogNanos = now;
-        LOG.error("event=maintenance_failed failures={} retrying in the next round", failures, e);
-      }
     }
   }
 }

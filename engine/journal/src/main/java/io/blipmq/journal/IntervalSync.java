@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.internal.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -30,13 +31,23 @@ final class IntervalSync {
   private volatile long lingerUntilNanos;
   private boolean stopped;
 
-  /** Calls {@code failed} once, on the sync thread, if a sync fails. */
-  IntervalSync(Syncer syncer, Duration interval, LongSupplier nanos, Consumer<IOException> failed) {
+  /**
+   * Calls {@code failed} once, on the sync thread, if a sync fails. Any other failure ends the
+   * thread, because it is unknown what has reached the disk.
+   */
+  IntervalSync(
+      Syncer syncer,
+      Duration interval,
+      LongSupplier nanos,
+      Consumer<IOException> failed,
+      Consumer<Supervisor.Failure> owner) {
     this.syncer = syncer;
     this.intervalNanos = interval.toNanos();
     this.nanos = nanos;
     this.failed = failed;
-    thread = Thread.ofPlatform().daemon().name("blipmq-journal-sync").unstarted(this::run);
+    thread =
+        Supervisor.essential(
+            "blipmq-journal-sync", () -> Supervisor.outlastShortage(this::run), owner);
   }
 
   void start() {
@@ -64,11 +75,14 @@ final class IntervalSync {
   }
 
   private void run() {
-    try {
-      while (awaitDue() && step()) {}
-    } catch (InterruptedException e) {
-      // Nothing interrupts this thread; closing the journal syncs the remaining writes.
-      Thread.currentThread().interrupt();
+    while (true) {
+      try {
+        if (!(awaitDue() && step())) {
+          return;
+        }
+      } catch (InterruptedException e) {
+        // Only stop() ends this thread.
+      }
     }
   }
 
@@ -85,6 +99,9 @@ final class IntervalSync {
     } catch (IOException e) {
       failed.accept(e);
       return false;
+    } catch (OutOfMemoryError e) {
+      pending = true;
+      throw e;
     }
   }
 

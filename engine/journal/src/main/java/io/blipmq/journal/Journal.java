@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.internal.JournalMarker;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.EventLoopThread;
 import io.blipmq.core.port.Heartbeat;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * The write-ahead log on a local disk. Any thread may append. Listeners are called in the order of
@@ -62,6 +64,7 @@ public final class Journal implements MessageLog {
   private final Reclaimer reclaimer;
   private final Compactor compactor;
   private final Scrubber scrubber;
+  private volatile Consumer<Supervisor.Failure> owner = failure -> {};
   private final Identity identity;
   private final DefinitionSaver definitions;
   private final SpaceLimit space;
@@ -91,7 +94,12 @@ public final class Journal implements MessageLog {
     Optional<IntervalSync> intervalSync =
         config.policy() instanceof FsyncPolicy.Interval interval
             ? Optional.of(
-                new IntervalSync(syncer, interval.interval(), config.nanos(), this::syncFailed))
+                new IntervalSync(
+                    syncer,
+                    interval.interval(),
+                    config.nanos(),
+                    this::syncFailed,
+                    this::threadFailed))
             : Optional.empty();
     var queue = new AppendQueue(config, space, waitsForSync && threaded ? SPIN_NANOS : 0);
     context =
@@ -107,10 +115,11 @@ public final class Journal implements MessageLog {
             health,
             reserve);
     segments = new SegmentWriter(config, context, waitsForSync);
-    writer = new JournalWriter(config, context, segments);
+    var listeners = new ListenerFailures(failure -> owner.accept(failure));
+    writer = new JournalWriter(config, context, segments, listeners);
     writeHere = writer::writeHere;
-    reading = new ReadingThread(threaded);
-    pageReads = new PageReads(config, context, reading);
+    reading = new ReadingThread(threaded, this::threadFailed);
+    pageReads = new PageReads(config, context, reading, listeners);
     // A stepped journal must be repeatable.
     identity = new Identity(disk, threaded ? () -> new SecureRandom().nextLong() : config.nanos());
     definitions = new DefinitionSaver(context, identity, reading, config.nanos());
@@ -120,7 +129,11 @@ public final class Journal implements MessageLog {
     compactor = new Compactor(context, pageReads.indexes(), remover, reading, config.nanos());
     reclaimer = new Reclaimer(context, pageReads.indexes(), space, remover, compactor, reading);
     scrubber = new Scrubber(config, context, pageReads.indexes(), reading);
-    thread = threaded ? Optional.of(new LogThread("blipmq-journal", writer)) : Optional.empty();
+    thread =
+        threaded
+            ? Optional.of(
+                new LogThread("blipmq-journal", Supervisor.essential(writer, this::threadFailed)))
+            : Optional.empty();
   }
 
   /**
@@ -355,6 +368,16 @@ public final class Journal implements MessageLog {
     return List.of(writer.heartbeat, context.syncer().heartbeat);
   }
 
+  /** Returns the heartbeat of the thread that reads, reclaims and compacts. */
+  public Heartbeat readerHeartbeat() {
+    return reading.heartbeat;
+  }
+
+  @Override
+  public void whenFailed(Consumer<Supervisor.Failure> listener) {
+    owner = listener;
+  }
+
   /** Returns the distribution of sync times. Any thread; does not block. */
   public SyncLatency syncLatency() {
     return context.counters().syncLatency();
@@ -416,6 +439,11 @@ public final class Journal implements MessageLog {
     } catch (IOException e) {
       LOG.error("event=journal_unlock_failed folder={}", context.disk().place(), e);
     }
+  }
+
+  private void threadFailed(Supervisor.Failure failure) {
+    context.health().fail(DiskFailures.failed(context.disk(), failure.cause()));
+    owner.accept(failure);
   }
 
   private void syncFailed(IOException cause) {

@@ -3,8 +3,8 @@ package io.blipmq.journal;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
-import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.Heartbeat;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.journal.disk.Disk;
@@ -73,6 +73,8 @@ final class JournalWriter implements Runnable {
   private final Disk disk;
   private final AppendQueue queue;
   private final SegmentWriter segments;
+  private final ListenerFailures listeners;
+  private final Runnable ending = this::end;
   private final Syncer syncer;
   private final Optional<IntervalSync> intervalSync;
   private final JournalHealth health;
@@ -108,7 +110,12 @@ final class JournalWriter implements Runnable {
 
   private boolean spaceFound;
 
-  JournalWriter(JournalConfig config, JournalContext context, SegmentWriter segments) {
+  JournalWriter(
+      JournalConfig config,
+      JournalContext context,
+      SegmentWriter segments,
+      ListenerFailures listeners) {
+    this.listeners = listeners;
     this.config = config;
     checkedAtNanos = config.nanos().getAsLong();
     slowUntilNanos = checkedAtNanos;
@@ -132,19 +139,24 @@ final class JournalWriter implements Runnable {
         step();
       }
     } finally {
-      // Even after an unexpected failure, no listener may be left waiting.
-      queue.close();
-      writing.lock();
-      try {
-        if (leftFailure != null) {
-          storeGroup();
-        }
-        take(queue.poll(spare()));
-        refuseGroup(new BlipException.ShuttingDown("the journal is closed; connect again later"));
-        finish();
-      } finally {
-        writing.unlock();
+      // Even after an unexpected failure, no listener may be left waiting, and the folder is
+      // unlocked.
+      Supervisor.outlastShortage(ending);
+    }
+  }
+
+  private void end() {
+    queue.close();
+    writing.lock();
+    try {
+      if (leftFailure != null) {
+        storeGroup();
       }
+      take(queue.poll(spare()));
+      refuseGroup(new BlipException.ShuttingDown("the journal is closed; connect again later"));
+      finish();
+    } finally {
+      writing.unlock();
     }
   }
 
@@ -337,8 +349,7 @@ final class JournalWriter implements Runnable {
       try {
         listener.appended(durability);
       } catch (RuntimeException | Error e) {
-        LOG.error("event=journal_listener_failed told=stored", e);
-        Blocking.survived(e);
+        listeners.failed(e);
       }
     }
   }
@@ -350,14 +361,27 @@ final class JournalWriter implements Runnable {
         try {
           listener.failed(reason);
         } catch (RuntimeException | Error e) {
-          LOG.error("event=journal_listener_failed told=refused", e);
-          Blocking.survived(e);
+          listeners.failed(e);
         }
       }
     }
   }
 
   private void failed(Throwable cause) {
+    while (true) {
+      try {
+        refuseAfter(cause);
+        return;
+      } catch (OutOfMemoryError e) {
+        Supervisor.awaitMemory();
+      } catch (RuntimeException | Error e) {
+        refuseGroup(DiskFailures.failed(disk, cause));
+        throw e;
+      }
+    }
+  }
+
+  private void refuseAfter(Throwable cause) {
     boolean cutBack = rollBack(cause);
     boolean mayPass = cause instanceof DiskFullException && cutBack && !syncer.hasFailed();
     if (mayPass) {

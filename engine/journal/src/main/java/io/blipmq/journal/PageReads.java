@@ -1,8 +1,8 @@
 package io.blipmq.journal;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
-import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
@@ -22,8 +22,14 @@ final class PageReads {
   private final ReadingThread thread;
   private final SegmentIndexes indexes;
   private final LogReader reader;
+  private final ListenerFailures listeners;
 
-  PageReads(JournalConfig config, JournalContext context, ReadingThread thread) {
+  PageReads(
+      JournalConfig config,
+      JournalContext context,
+      ReadingThread thread,
+      ListenerFailures listeners) {
+    this.listeners = listeners;
     this.thread = thread;
     disk = context.disk();
     health = context.health();
@@ -62,21 +68,32 @@ final class PageReads {
       health.readFailed("");
     } catch (IOException | RuntimeException | Error e) {
       // The listener must be notified of any failure, or it would wait forever.
-      LOG.error("event=journal_read_failed folder={}", disk.place(), e);
-      BlipException reason = DiskFailures.notRead(disk, e);
-      health.readFailed(String.valueOf(reason.getMessage()));
-      tell(() -> listener.failed(reason));
+      failed(listener, e);
       return;
     }
-    tell(() -> listener.read(page));
+    try {
+      listener.read(page);
+    } catch (RuntimeException | Error e) {
+      listeners.failed(e);
+    }
   }
 
-  private static void tell(Runnable answer) {
+  private void failed(MessageLog.PageListener listener, Throwable cause) {
+    BlipException reason = null;
+    while (reason == null) {
+      try {
+        LOG.error("event=journal_read_failed folder={}", disk.place(), cause);
+        BlipException described = DiskFailures.notRead(disk, cause);
+        health.readFailed(String.valueOf(described.getMessage()));
+        reason = described;
+      } catch (OutOfMemoryError e) {
+        Supervisor.awaitMemory();
+      }
+    }
     try {
-      answer.run();
+      listener.failed(reason);
     } catch (RuntimeException | Error e) {
-      LOG.error("event=journal_listener_failed told=page", e);
-      Blocking.survived(e);
+      listeners.failed(e);
     }
   }
 }

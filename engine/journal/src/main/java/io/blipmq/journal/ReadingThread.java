@@ -1,7 +1,12 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.internal.Supervisor;
+import io.blipmq.core.port.Blocking;
+import io.blipmq.core.port.Heartbeat;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.LinkedList;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,20 +15,30 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadingThread {
   interface Task {
-    /** Runs the task. Must not throw. */
+    /** Runs the task. If somebody waits for it, the task must report its own failure. */
     void run();
 
     /** Called instead of {@link #run} if the journal is closed. */
     void refuse();
   }
 
+  /** Idle while no task runs. A long task reports each of its steps. */
+  final Heartbeat heartbeat = new Heartbeat();
+
+  private final Supervisor supervisor = new Supervisor();
+  private final Consumer<Supervisor.Failure> owner;
   private final boolean threaded;
-  private final Deque<Task> tasks = new ArrayDeque<>();
+
+  /** An array deque would lose its tasks if it ran out of memory while it grows. */
+  @SuppressWarnings("JdkObsolete")
+  private final Deque<Task> tasks = new LinkedList<>();
+
   private @Nullable Thread thread;
   private boolean closed;
 
   /** Without {@code threaded}, tasks run only in {@link #step}. */
-  ReadingThread(boolean threaded) {
+  ReadingThread(boolean threaded, Consumer<Supervisor.Failure> owner) {
+    this.owner = owner;
     this.threaded = threaded;
   }
 
@@ -31,11 +46,14 @@ final class ReadingThread {
   void submit(Task task) {
     synchronized (this) {
       if (!closed) {
-        tasks.add(task);
         if (threaded && thread == null) {
-          thread = Thread.ofPlatform().daemon().name("blipmq-journal-reader").unstarted(this::run);
-          thread.start();
+          Thread created =
+              Supervisor.essential(
+                  "blipmq-journal-reader", () -> Supervisor.outlastShortage(this::run), owner);
+          created.start();
+          thread = created;
         }
+        tasks.add(task);
         notifyAll();
         return;
       }
@@ -43,9 +61,7 @@ final class ReadingThread {
     task.refuse();
   }
 
-  /**
-   * Queues work that nobody waits for, and that closing may drop. It must not throw. Any thread.
-   */
+  /** Queues work that nobody waits for, and that closing may drop. Any thread. */
   void background(Runnable work) {
     submit(
         new Task() {
@@ -61,8 +77,19 @@ final class ReadingThread {
 
   private void run() {
     for (Task task = take(); task != null; task = take()) {
-      task.run();
+      run(task);
     }
+  }
+
+  private void run(Task task) {
+    heartbeat.working();
+    try {
+      task.run();
+    } catch (Throwable e) {
+      supervisor.failed(task.getClass(), e);
+      Blocking.survived(e);
+    }
+    heartbeat.idle();
   }
 
   private synchronized @Nullable Task take() {
@@ -85,7 +112,7 @@ final class ReadingThread {
     if (task == null) {
       return false;
     }
-    task.run();
+    run(task);
     return true;
   }
 

@@ -79,7 +79,12 @@ final class Reclaimer {
   /** Schedules a round on the reading thread, unless one is already queued. */
   void submit(LogNeeds needs) {
     if (waiting.getAndSet(needs) == null) {
-      thread.background(() -> run(Objects.requireNonNull(waiting.getAndSet(null))));
+      try {
+        thread.background(() -> run(Objects.requireNonNull(waiting.getAndSet(null))));
+      } catch (OutOfMemoryError e) {
+        waiting.set(null);
+        throw e;
+      }
     }
   }
 
@@ -120,6 +125,7 @@ final class Reclaimer {
       if (segment == null || segment.index() != null) {
         continue;
       }
+      thread.heartbeat.working();
       Held held = held(segment, needs);
       segments.add(new SegmentUsage(id, context.log().bytes(id), held.need()));
       if (held.need() == LogNeeds.Need.REQUIRED) {
@@ -239,6 +245,7 @@ final class Reclaimer {
       }
       List<Long> unneeded = new ArrayList<>();
       for (long id : segments) {
+        thread.heartbeat.working();
         LogSegments.View segment = context.log().view(id);
         if (segment != null
             && !compactor.uses(id)

@@ -59,7 +59,12 @@ final class Scrubber {
     if (intervalNanos > 0
         && nanos.getAsLong() - idleUntilNanos >= 0
         && busy.compareAndSet(false, true)) {
-      thread.background(this::step);
+      try {
+        thread.background(this::step);
+      } catch (OutOfMemoryError e) {
+        busy.set(false);
+        throw e;
+      }
     }
   }
 
@@ -74,6 +79,17 @@ final class Scrubber {
   }
 
   private void step() {
+    try {
+      advance();
+    } finally {
+      busy.set(false);
+    }
+    if (pass != null) {
+      tick();
+    }
+  }
+
+  private void advance() {
     long now = nanos.getAsLong();
     CheckPass running = pass == null ? begin(now) : pass;
     pass = running;
@@ -86,10 +102,6 @@ final class Scrubber {
         now - creditNanos + (running.readBytes() - before) * SECOND_NANOS / bytesPerSecond;
     if (running.isDone()) {
       finish(running, now);
-    }
-    busy.set(false);
-    if (pass != null) {
-      tick();
     }
   }
 
@@ -132,6 +144,15 @@ final class Scrubber {
         new ReadingThread.Task() {
           @Override
           public void run() {
+            try {
+              step();
+            } catch (RuntimeException | Error e) {
+              done.completeExceptionally(e);
+              throw e;
+            }
+          }
+
+          private void step() {
             one.step();
             String failure = one.failures().get(segment);
             if (!one.isDone()) {

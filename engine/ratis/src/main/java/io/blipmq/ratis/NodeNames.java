@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.cluster.Member;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -78,7 +79,7 @@ final class NodeNames extends NameResolverProvider {
     public void refresh() {
       if (!running && !closed) {
         running = true;
-        Thread.ofVirtual().name("blipmq-node-lookup").start(lookUp);
+        Supervisor.startTask("blipmq-node-lookup", lookUp);
       }
     }
 

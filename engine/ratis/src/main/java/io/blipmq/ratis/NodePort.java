@@ -1,6 +1,7 @@
 package io.blipmq.ratis;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Member;
 import java.io.IOException;
@@ -72,7 +73,7 @@ final class NodePort {
     protected int doReadMessages(List<Object> accepted) throws IOException {
       SocketChannel socket = javaChannel().accept();
       if (socket != null) {
-        Thread.ofVirtual().name("blipmq-node-port").start(() -> dispatch(socket));
+        Supervisor.startTask("blipmq-node-port", () -> dispatch(socket));
       }
       return 0;
     }

@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.cluster.Member;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -140,9 +141,9 @@ final class Peers implements AutoCloseable {
           // Reset the connection, or later requests fail even after the node returns. Only the
           // first failure on a connection does so; the others would close its replacement.
           if (failure != null && connection.compareAndSet(used, used + 1)) {
-            Thread.ofVirtual()
-                .name("blipmq-reconnect")
-                .start(() -> connections.handleException(request.getServerId(), failure, true));
+            Supervisor.startTask(
+                "blipmq-reconnect",
+                () -> connections.handleException(request.getServerId(), failure, true));
           }
         })
         .thenCompose(reply ->

@@ -3,6 +3,7 @@ package io.blipmq.ratis;
 import io.blipmq.api.BlipException.Conflict;
 import io.blipmq.api.BlipException.InvalidRequest;
 import io.blipmq.api.BlipException.StorageFailed;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Applier;
 import io.blipmq.cluster.Change;
@@ -124,7 +125,7 @@ final class RatisReplicator implements Replicator {
       throw new UncheckedIOException(e);
     }
     own = started;
-    Thread.ofVirtual().name("blipmq-connections").start(this::keepConnections);
+    Supervisor.startDuty("blipmq-connections", this::keepConnections);
     Path joining = config.folder().resolve("joining");
     if (started.isMember()) {
       return;
@@ -140,7 +141,7 @@ final class RatisReplicator implements Replicator {
             .toList();
     var joins = new Membership(self, others, peers, questions, started, joining);
     membership = joins;
-    Thread.ofVirtual().name("blipmq-membership").start(joins);
+    Supervisor.startDuty("blipmq-membership", joins);
   }
 
   private void keepConnections() {
@@ -276,9 +277,9 @@ final class RatisReplicator implements Replicator {
   @Override
   public CompletableFuture<Void> change(Change wanted) {
     var done = new CompletableFuture<Void>();
-    Thread.ofVirtual()
-        .name("blipmq-change")
-        .start(() -> {
+    Supervisor.startTask(
+        "blipmq-change",
+        () -> {
           try {
             carryOut(wanted, group());
             done.complete(null);

@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Applier;
 import io.blipmq.cluster.ClusterConfig;
@@ -205,7 +206,7 @@ final class ReplicatedMachine extends BaseStateMachine {
   @Override
   public void notifyLogFailed(Throwable cause, LogEntryProto entry) {
     LOG.error("cannot write the Raft log; this node has stopped replicating", cause);
-    Thread.ofVirtual().name("blipmq-log-failed").start(() -> division().close());
+    Supervisor.startTask("blipmq-log-failed", () -> division().close());
   }
 
   private RaftServer.Division division() {
@@ -243,7 +244,7 @@ final class ReplicatedMachine extends BaseStateMachine {
     String leader = roles.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8();
     LOG.info("the log of the leader, {}, begins at entry {}; copying its journal", leader, first);
     var copied = new CompletableFuture<TermIndex>();
-    Thread.ofVirtual().name("blipmq-copy").start(() -> copy(leader, copied));
+    Supervisor.startTask("blipmq-copy", () -> copy(leader, copied));
     return copied;
   }
 

@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import java.io.IOException;
 import java.time.Duration;
@@ -118,9 +119,9 @@ final class SilentConnections {
   /** Reconnects on another thread, because Ratis waits some seconds for old connections to end. */
   private static void replace(Division group, RaftPeerId node) {
     LOG.debug("replacing the connections to {}", node);
-    Thread.ofVirtual()
-        .name("blipmq-reconnect")
-        .start(() ->
+    Supervisor.startTask(
+        "blipmq-reconnect",
+        () ->
             group
                 .getRaftServer()
                 .getServerRpc()

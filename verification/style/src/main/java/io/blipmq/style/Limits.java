@@ -4,8 +4,10 @@ import com.sun.source.tree.CaseTree;
 import com.sun.source.tree.ClassTree;
 import com.sun.source.tree.CompilationUnitTree;
 import com.sun.source.tree.DefaultCaseLabelTree;
+import com.sun.source.tree.MemberReferenceTree;
 import com.sun.source.tree.MethodInvocationTree;
 import com.sun.source.tree.MethodTree;
+import com.sun.source.tree.NewClassTree;
 import com.sun.source.tree.SwitchExpressionTree;
 import com.sun.source.tree.SwitchTree;
 import com.sun.source.tree.Tree;
@@ -25,6 +27,20 @@ final class Limits extends TreePathScanner<Void, Void> {
   private static final int PARAMETERS = 6;
   private static final int INTERFACE_METHODS = 8;
   private static final Pattern EMPTY_NAME = Pattern.compile(".*(Impl|Manager|Helper|Utils?)");
+
+  private static final Pattern STARTS_THREAD =
+      Pattern.compile(
+          "(.*\\.)?(Thread\\.(ofPlatform|ofVirtual|startVirtualThread)|Executors\\.new\\w+)");
+  private static final Pattern THREAD_TYPE =
+      Pattern.compile(
+          "(.*\\.)?(Thread|FastThreadLocalThread|Timer|ForkJoinPool|\\w*ThreadPoolExecutor)");
+
+  /**
+   * The main code of the product, except for commands, and for the two classes that start threads.
+   */
+  private static final Pattern SUPERVISED =
+      Pattern.compile(
+          "(^|/)(engine|daemon|clients)/(?!cli/|bench/)[^/]+/src/main/(?!.*/(Supervisor|LibraryThreads)\\.java)");
 
   // style: names the very marks that it looks for
   private static final Pattern LEFT_OVER = Pattern.compile("(//|\\*).*\\b(TODO|FIXME|XXX)\\b");
@@ -144,7 +160,35 @@ final class Limits extends TreePathScanner<Void, Void> {
     if (call.getMethodSelect().toString().equals("Thread.sleep")) {
       complain(call, "sleeping: wait for a condition, or move the clock by hand");
     }
+    if (STARTS_THREAD.matcher(call.getMethodSelect().toString()).matches()) {
+      checkThread(call);
+    }
     return super.visitMethodInvocation(call, null);
+  }
+
+  @Override
+  public Void visitNewClass(NewClassTree creation, Void unused) {
+    if (THREAD_TYPE.matcher(creation.getIdentifier().toString()).matches()) {
+      checkThread(creation);
+    }
+    return super.visitNewClass(creation, null);
+  }
+
+  @Override
+  public Void visitMemberReference(MemberReferenceTree reference, Void unused) {
+    String type = reference.getQualifierExpression().toString();
+    if (reference.getMode() == MemberReferenceTree.ReferenceMode.NEW
+        ? THREAD_TYPE.matcher(type).matches()
+        : STARTS_THREAD.matcher(type + "." + reference.getName()).matches()) {
+      checkThread(reference);
+    }
+    return super.visitMemberReference(reference, null);
+  }
+
+  private void checkThread(Tree tree) {
+    if (SUPERVISED.matcher(file.toString().replace('\\', '/')).find()) {
+      complain(tree, "a thread that could fail unseen: start it with Supervisor");
+    }
   }
 
   private void complain(Tree tree, String what) {

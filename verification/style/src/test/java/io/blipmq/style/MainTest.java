@@ -186,6 +186,24 @@ final class MainTest {
     assertThat(check("// style: no\nfinal class TopicManager {}\n")).hasSize(1);
   }
 
+  @Test
+  void letsTheProductStartThreadsOnlyThroughTheSupervisor() throws IOException {
+    String source = "final class Topic {\n  Object thread = %s;\n}\n";
+    Path main = Files.createDirectories(folder.resolve("engine/core/src/main/java"));
+    for (String way :
+        List.of(
+            "new Thread()",
+            "Thread.ofVirtual()",
+            "Thread::startVirtualThread",
+            "Executors.newCachedThreadPool()",
+            "new ScheduledThreadPoolExecutor(1)")) {
+      Files.writeString(main.resolve("Topic.java"), source.formatted(way));
+      // The same source is allowed outside the product.
+      assertThat(check(source.formatted(way)))
+          .containsExactly("a thread that could fail unseen: start it with Supervisor");
+    }
+  }
+
   private List<String> check(String source) throws IOException {
     write("Topic", source);
     return Main.findings(false, folder, cache()).stream().map(Finding::what).toList();

@@ -8,6 +8,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Topic;
 import io.blipmq.api.internal.BatchOffers;
 import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.group.Waits;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -109,7 +110,7 @@ final class BlipSink implements Sink {
       ready.add(lane);
       if (threads < MAX_THREADS) {
         threads++;
-        Thread.ofVirtual().name("blipmq-bridge-sender").start(this::rounds);
+        Supervisor.startTask("blipmq-bridge-sender", this::rounds);
       }
     }
     lane.waiting().add(incoming);
@@ -167,6 +168,7 @@ final class BlipSink implements Sink {
   }
 
   private void sendByKey(Lane lane, List<Incoming> messages) {
+    // style: each task ends the connection if it fails
     try (ExecutorService keys = Executors.newVirtualThreadPerTaskExecutor()) {
       messages.stream()
           .collect(Collectors.groupingBy(one -> Optional.ofNullable(one.message().keyOrNull())))
@@ -180,6 +182,9 @@ final class BlipSink implements Sink {
       work.run();
     } catch (RuntimeException e) {
       ended.complete(e instanceof BlipException ? String.valueOf(e.getMessage()) : e.toString());
+    } catch (Error e) {
+      ended.complete(e.toString());
+      Supervisor.taskFailed("bridge", e);
     }
   }
 

@@ -7,6 +7,7 @@ import io.blipmq.api.ConnectionEvent;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
@@ -61,7 +62,12 @@ final class ConnectionLoop {
    * @param failed runs after each failure, and returns whether the backoff starts again
    */
   void start(Connection connection, BooleanSupplier failed) {
-    Thread.ofVirtual().name("blipmq-bridge-" + bridge).start(() -> run(connection, failed));
+    Supervisor.startDuty(
+        "blipmq-bridge-" + bridge,
+        () -> {
+          run(connection, failed);
+          stopped.complete(null);
+        });
   }
 
   private void run(Connection connection, BooleanSupplier failed) {
@@ -89,7 +95,6 @@ final class ConnectionLoop {
       }
     } finally {
       connected = false;
-      stopped.complete(null);
     }
   }
 
@@ -103,6 +108,9 @@ final class ConnectionLoop {
       connection.run(ended);
     } catch (IOException | InterruptedException | RuntimeException e) {
       ended.complete(reason(e));
+    } catch (Error e) {
+      ended.complete(reason(e));
+      Supervisor.taskFailed("bridge", e);
     }
     return ended.join();
   }

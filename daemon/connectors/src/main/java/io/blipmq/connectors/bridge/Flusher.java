@@ -6,6 +6,7 @@ import io.blipmq.api.Consumer;
 import io.blipmq.api.DeadLetterSummary;
 import io.blipmq.api.Position;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.Supervisor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -90,7 +91,7 @@ final class Flusher {
     Losses before = reported;
     // Calls to a stalled broker have no timeout, so another thread makes them.
     var crossing = new FutureTask<>(() -> awaitCrossing(stages, deadlineNanos));
-    Thread.ofPlatform().daemon().name("blipmq-bridge-flush").start(crossing);
+    Supervisor.startPlatformTask("blipmq-bridge-flush", crossing);
     try {
       return crossing
           .get(deadlineNanos - System.nanoTime() + GRACE_NANOS, TimeUnit.NANOSECONDS)

@@ -3,6 +3,7 @@ package io.blipmq.connectors.bridge;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.Supervisor;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -26,9 +27,9 @@ final class GroupReader {
   /** Reads until the consumer ends, and then ends the connection. */
   void start(Consumer consumer, java.util.function.Consumer<Delivery> to) {
     running = true;
-    Thread.ofVirtual()
-        .name("blipmq-bridge-reader")
-        .start(() -> {
+    Supervisor.startTask(
+        "blipmq-bridge-reader",
+        () -> {
           try {
             while (running) {
               to.accept(next(consumer));
@@ -36,6 +37,9 @@ final class GroupReader {
             }
           } catch (InterruptedException | RuntimeException e) {
             ended.complete(ConnectionLoop.reason(e));
+          } catch (Error e) {
+            ended.complete(ConnectionLoop.reason(e));
+            throw e;
           } finally {
             running = false;
           }

@@ -9,6 +9,7 @@ import io.blipmq.api.Gap;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
 import java.time.Duration;
@@ -86,7 +87,7 @@ final class Mirror {
       copyValues(consumer);
       loop.established();
       synced = true;
-      Thread.ofVirtual().name("blipmq-bridge-probe").start(() -> probe(remote, ended));
+      Supervisor.startDuty("blipmq-bridge-probe", () -> probe(remote, ended));
       while (!ended.isDone()) {
         List<Delivery> batch = consumer.receiveBatch(MAX_BATCH, IDLE_WAIT);
         lag.received(batch);

@@ -1,6 +1,7 @@
 package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Supervisor;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -117,8 +118,8 @@ final class MqttConnection implements AutoCloseable {
       socket.established(limits.number(MqttProperties.SERVER_KEEP_ALIVE, 0));
       var connection =
           new MqttConnection(session, socket, level == MqttSession.V5, limits, received, ended);
-      Thread.ofVirtual().name("blipmq-bridge-reader").start(connection::read);
-      Thread.ofVirtual().name("blipmq-bridge-publisher").start(connection::publish);
+      Supervisor.startTask("blipmq-bridge-reader", connection::read);
+      Supervisor.startTask("blipmq-bridge-publisher", connection::publish);
       return connection;
     } catch (EOFException e) {
       socket.abort();
@@ -196,6 +197,9 @@ final class MqttConnection implements AutoCloseable {
       end(MqttPublisher.BLAMELESS, String.valueOf(e.getMessage()));
     } catch (InterruptedException | RuntimeException e) {
       end(MqttPublisher.BLAMELESS, e.toString());
+    } catch (Error e) {
+      end(MqttPublisher.BLAMELESS, e.toString());
+      throw e;
     }
   }
 
@@ -279,6 +283,9 @@ final class MqttConnection implements AutoCloseable {
       end(MqttPublisher.BLAMELESS, "the MQTT broker sent a malformed packet");
     } catch (IOException | RuntimeException e) {
       end(MqttPublisher.BLAMELESS, "the connection to the MQTT broker was lost: " + e);
+    } catch (Error e) {
+      end(MqttPublisher.BLAMELESS, e.toString());
+      throw e;
     }
   }
 

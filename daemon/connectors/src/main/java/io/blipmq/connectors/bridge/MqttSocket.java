@@ -1,5 +1,6 @@
 package io.blipmq.connectors.bridge;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.tls.PemTls;
 import io.blipmq.connectors.tls.SendBuffer;
 import io.blipmq.connectors.tls.Sockets;
@@ -110,7 +111,7 @@ final class MqttSocket implements AutoCloseable {
       MqttSocket open =
           new MqttSocket(
               plain, timer, in, out, SendBuffer.of(plain), options.webSocketPath().isPresent());
-      Thread.ofVirtual().name("blipmq-bridge-writer").start(open::write);
+      Supervisor.startTask("blipmq-bridge-writer", open::write);
       return open;
     } catch (IOException | RuntimeException e) {
       plain.close();
@@ -136,6 +137,9 @@ final class MqttSocket implements AutoCloseable {
     } catch (IOException | InterruptedException e) {
       // Closes gracefully, so that the reader can still receive the broker's DISCONNECT.
       close();
+    } catch (RuntimeException | Error e) {
+      close();
+      throw e;
     }
   }
 

@@ -2,6 +2,7 @@ package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.BridgeClient;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.group.Waits;
 import java.time.Duration;
 import java.util.Optional;
@@ -35,9 +36,9 @@ final class NameWatch {
    */
   void start(BridgeClient<?, ?> remote, CompletableFuture<?> ended, Runnable found) {
     var ignored = ended.thenRun(this::wake);
-    Thread.ofVirtual()
-        .name("blipmq-bridge-name")
-        .start(() -> {
+    Supervisor.startDuty(
+        "blipmq-bridge-name",
+        () -> {
           for (long pause = FIRST_PAUSE_MILLIS; !ended.isDone(); ) {
             CompletableFuture<Void> signal = new CompletableFuture<>();
             woken = signal;

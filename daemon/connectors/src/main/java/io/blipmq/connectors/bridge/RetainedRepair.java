@@ -8,6 +8,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.group.Waits;
 import java.time.Duration;
 import java.util.HashMap;
@@ -106,16 +107,13 @@ final class RetainedRepair {
             swept.put(topic, RetainedDigests.of(value));
           }
         });
-    Thread.ofVirtual()
-        .name("blipmq-bridge-retained")
-        .start(() -> {
-          try {
-            while (!end.isDone()) {
-              Waits.atMost(runOrPause(), end);
-            }
-          } finally {
-            unwatch.run();
+    Supervisor.startDuty(
+        "blipmq-bridge-retained",
+        () -> {
+          while (!end.isDone()) {
+            Waits.atMost(runOrPause(), end);
           }
+          unwatch.run();
         });
   }
 

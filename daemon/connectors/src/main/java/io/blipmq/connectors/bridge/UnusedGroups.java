@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.ShellCommand;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.group.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,9 +24,9 @@ record UnusedGroups(BlipMQ broker, String group, boolean remote, Warnings warnin
   /** Keeps the warning up to date in the background, until the groups are gone or the end comes. */
   void watch(List<String> formerPatterns, Future<?> end) {
     List<String> patterns = new ArrayList<>(formerPatterns);
-    Thread.ofVirtual()
-        .name("blipmq-bridge-groups")
-        .start(() -> {
+    Supervisor.startDuty(
+        "blipmq-bridge-groups",
+        () -> {
           while (!patterns.isEmpty() && !end.isDone()) {
             try {
               patterns.removeIf(this::isGone);

@@ -1,5 +1,6 @@
 package io.blipmq.connectors.tls;
 
+import io.blipmq.api.internal.Supervisor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,7 +25,7 @@ public final class Sockets {
    */
   public static List<InetAddress> resolve(String host, Duration timeout) throws IOException {
     FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> InetAddress.getAllByName(host));
-    Thread.ofVirtual().name("blipmq-lookup").start(lookup);
+    Supervisor.startTask("blipmq-lookup", lookup);
     try {
       return List.of(lookup.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS));
     } catch (ExecutionException e) {

@@ -1,5 +1,6 @@
 package io.blipmq.connectors.webhook;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.tls.PemTls;
 import io.blipmq.connectors.tls.SendBuffer;
 import io.blipmq.connectors.tls.Sockets;
@@ -115,7 +116,7 @@ final class HttpExchange {
             }
           }
         });
-    Thread.ofVirtual().name("blipmq-webhook-response").start(reading);
+    Supervisor.startTask("blipmq-webhook-response", reading);
     return reading;
   }
 

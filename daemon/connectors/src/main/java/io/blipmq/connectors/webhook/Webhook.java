@@ -12,6 +12,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
@@ -41,8 +42,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class Webhook implements AutoCloseable {
   private static final Logger LOG = Logger.of(Webhook.class);
-  private static final Executor THREADS =
-      task -> Thread.ofVirtual().name("blipmq-webhook").start(task);
+  private static final Executor THREADS = task -> Supervisor.startTask("blipmq-webhook", task);
 
   /** With the default backoff, the retries span about three days. */
   private static final int RETRIES = 20;
@@ -70,6 +70,7 @@ public final class Webhook implements AutoCloseable {
   private final Queue<Delivery> unsent = new ConcurrentLinkedQueue<>();
 
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final Supervisor supervisor = new Supervisor();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   /** The number of requests in progress. */
@@ -248,14 +249,20 @@ public final class Webhook implements AutoCloseable {
     try {
       Optional<Consumer> consumer = Optional.of(first);
       while (!closed.isDone()) {
-        consumer.ifPresent(this::send);
+        Optional<Consumer> joined = consumer;
+        var ignored = supervisor.attempt("webhook", () -> joined.ifPresent(this::send));
         if (gone.isPresent()) {
           LOG.warn("event=webhook_gone topic={} endpoint={}", topic, endpoint);
           return;
         }
         Waits.atMost(pauseLeft().orElse(REJOIN), closed);
         pauseEndNanos = Optional.empty();
-        consumer = sendUnsent() ? rejoin() : Optional.empty();
+        consumer = Optional.empty();
+        try {
+          consumer = sendUnsent() ? rejoin() : consumer;
+        } catch (RuntimeException | Error e) {
+          supervisor.failed("webhook", e);
+        }
       }
     } finally {
       unsent.forEach(delivery -> drop(delivery, "the webhook stopped before it was sent"));

@@ -1,10 +1,12 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.internal.Supervisor;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.DefaultChannelPromise;
 import io.netty.channel.EventLoop;
+import io.netty.channel.ServerChannel;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.Future;
 import java.util.concurrent.Executor;
@@ -125,12 +127,30 @@ public final class ChannelExecutor implements Executor {
       @Override
       public void run() {
         if (inEventLoop() && (channel.isRegistered() || !channel.isOpen())) {
-          task.run();
+          runOrClose(task);
         } else {
           submit(this);
         }
       }
     };
+  }
+
+  /** The task may be a keep-alive or a delivery, so the client must not wait for it in vain. */
+  void runOrClose(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException | Error e) {
+      failed(e);
+    }
+  }
+
+  /** Reports a failure, and closes the connection. A listener stays open. */
+  void failed(Throwable cause) {
+    Supervisor.taskFailed("connection", cause);
+    if (!(channel instanceof ServerChannel)) {
+      ClientConnection.of(channel).failing(cause);
+      var ignored = channel.close();
+    }
   }
 
   void submit(Runnable bound) {

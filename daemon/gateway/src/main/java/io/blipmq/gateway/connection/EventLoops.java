@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.port.Heartbeat;
 import io.blipmq.gateway.connection.balance.FewestLoops;
 import io.blipmq.gateway.connection.balance.LoopBalance;
@@ -15,6 +16,8 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +33,7 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
 
   private final List<Loop> loops = new ArrayList<>();
   private final LoopBalance balance;
+  private volatile Consumer<Supervisor.Failure> owner = failure -> {};
 
   /** Creates the event loops. Their threads start on first use. */
   public EventLoops(int threads, IoHandlerFactory handlers, LoopBalance balance) {
@@ -49,6 +53,11 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
     return placed.backlog() <= SMALL_BACKLOG
         ? placed
         : Collections.min(loops, Comparator.comparingInt(Loop::backlog));
+  }
+
+  /** Sets who is told if a loop fails. */
+  public void whenFailed(Consumer<Supervisor.Failure> listener) {
+    owner = listener;
   }
 
   /** Returns the heartbeat of each loop. */
@@ -95,6 +104,18 @@ public final class EventLoops extends MultiThreadIoEventLoopGroup {
 
     private EventLoops group() {
       return (EventLoops) parent();
+    }
+
+    @Override
+    protected void run() {
+      Runnable turns = super::run;
+      Supervisor.essential(() -> Supervisor.outlastShortage(turns), this::failed).run();
+    }
+
+    private void failed(Supervisor.Failure failure) {
+      group().owner.accept(failure);
+      var ignored = shutdownGracefully(0, 0, TimeUnit.SECONDS);
+      confirmShutdown();
     }
 
     @Override

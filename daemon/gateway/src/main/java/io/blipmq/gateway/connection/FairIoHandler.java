@@ -116,7 +116,11 @@ final class FairIoHandler implements IoHandler {
     @Override
     final boolean handleEvent() {
       int before = client.publishes;
-      handle.handle(Objects.requireNonNull(registration), Objects.requireNonNull(event));
+      try {
+        handle.handle(Objects.requireNonNull(registration), Objects.requireNonNull(event));
+      } catch (RuntimeException | Error e) {
+        ChannelExecutor.of(channel).failed(e);
+      }
       // The end of a connection can publish its will.
       return client.publishes != before || !channel.isOpen();
     }
@@ -124,7 +128,7 @@ final class FairIoHandler implements IoHandler {
     @Override
     final void run(Runnable due) {
       if (channel.isOpen()) {
-        due.run();
+        ChannelExecutor.of(channel).runOrClose(due);
       }
     }
 

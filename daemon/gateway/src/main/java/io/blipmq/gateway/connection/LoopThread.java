@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.port.EventLoopThread;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocalThread;
@@ -7,7 +8,9 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /** The thread of an event loop. */
+// style: EventLoops puts the body of the loop under Supervisor
 public final class LoopThread extends FastThreadLocalThread implements EventLoopThread {
+  private final Supervisor supervisor = new Supervisor();
   private @Nullable Runnable last;
 
   /** Whether {@link #settle} is running. */
@@ -73,7 +76,7 @@ public final class LoopThread extends FastThreadLocalThread implements EventLoop
       Runnable task = thread.last;
       while (task != null) {
         thread.last = null;
-        task.run();
+        var ignored = thread.supervisor.attempt("event-loop", task);
         task = thread.last;
       }
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Mailbox {
   private final ChannelExecutor executor;
   private final Runnable delivered;
-  private final Consumer<RuntimeException> failed;
+  private final Consumer<Throwable> failed;
   private final Runnable delivery;
   private final AtomicReference<@Nullable Letter> last = new AtomicReference<>();
 
@@ -27,7 +27,7 @@ public final class Mailbox {
    * @param delivered runs on the event loop after notifications have been read
    * @param failed receives an exception from {@link Letter#read}, and must end the connection
    */
-  public Mailbox(ChannelExecutor executor, Runnable delivered, Consumer<RuntimeException> failed) {
+  public Mailbox(ChannelExecutor executor, Runnable delivered, Consumer<Throwable> failed) {
     this.executor = executor;
     this.delivery = executor.bind(this::deliver);
     this.delivered = delivered;
@@ -82,7 +82,7 @@ public final class Mailbox {
         first = next;
       }
       delivered.run();
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       failed.accept(e);
     }
     executor.worked();

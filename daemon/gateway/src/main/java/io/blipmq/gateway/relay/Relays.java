@@ -1,5 +1,6 @@
 package io.blipmq.gateway.relay;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.socket.SocketChannel;
@@ -52,7 +53,7 @@ public final class Relays implements AutoCloseable {
   /** Starts polling for the leader. The sockets must suit the clients' event loops. */
   public static Relays open(Config config, RelayTls tls, ChannelFactory<SocketChannel> sockets) {
     Relays relays = new Relays(config, tls, sockets);
-    Thread.ofPlatform().daemon().name("blipmq-relays").start(relays::watch);
+    var ignored = Supervisor.start("blipmq-relays", Supervisor.duty("relays", relays::watch));
     return relays;
   }
 

@@ -19,7 +19,7 @@ final class MailboxTest {
   private final DefaultEventLoop loop = new DefaultEventLoop();
   private final LocalServerChannel channel = new LocalServerChannel();
   private final List<Numbered> read = new ArrayList<>();
-  private final List<RuntimeException> failures = new ArrayList<>();
+  private final List<Throwable> failures = new ArrayList<>();
   private int tasks;
   private final Mailbox mailbox =
       new Mailbox(ChannelExecutor.of(channel), () -> tasks++, failures::add);

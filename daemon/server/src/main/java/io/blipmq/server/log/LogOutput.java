@@ -1,5 +1,6 @@
 package io.blipmq.server.log;
 
+import io.blipmq.api.internal.Supervisor;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -74,7 +75,7 @@ final class LogOutput extends OutputStream {
    */
   static LogOutput open(OutputStream target, Duration patience, LongFunction<String> notice) {
     LogOutput output = new LogOutput(target, patience, notice);
-    Thread.ofPlatform().daemon().name("blipmq-log").start(output::run);
+    var ignored = Supervisor.start("blipmq-log", Supervisor.duty("log", output::run));
     return output;
   }
 
@@ -185,7 +186,7 @@ final class LogOutput extends OutputStream {
         target.write(bytes, at, Math.min(PIECE_BYTES, bytes.length - at));
       }
       return true;
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException | Error e) {
       return false;
     }
   }

@@ -61,6 +61,7 @@ public class LogSetup extends ContextAwareBase implements Configurator {
             new FileOutputStream(FileDescriptor.out),
             PATIENCE,
             lines -> droppedNotice(context, layout, lines));
+    // style: the JVM starts this thread when it exits
     Runtime.getRuntime().addShutdownHook(new Thread(output::close, "blipmq-log-close"));
     OutputStreamAppender<ILoggingEvent> appender = new OutputStreamAppender<>();
     appender.setContext(context);

@@ -10,11 +10,17 @@ import java.util.Map;
  * @param stalls the stalled parts, with their seconds without progress
  * @param droppedLogLines the lines that nobody read from standard output
  * @param certificates the TLS files in use
+ * @param failedThreads the threads that a failure has ended
+ * @param failedTasks the failures that their threads have survived
  */
 record ProcessFigures(
-    Map<Watchdog.Part, Long> stalls, long droppedLogLines, List<CertificateExpiry> certificates) {
-  /** Creates the figures of a server without TLS. */
+    Map<Watchdog.Part, Long> stalls,
+    long droppedLogLines,
+    List<CertificateExpiry> certificates,
+    long failedThreads,
+    long failedTasks) {
+  /** Creates the figures of a server without TLS or failures. */
   ProcessFigures(Map<Watchdog.Part, Long> stalls, long droppedLogLines) {
-    this(stalls, droppedLogLines, List.of());
+    this(stalls, droppedLogLines, List.of(), 0, 0);
   }
 }

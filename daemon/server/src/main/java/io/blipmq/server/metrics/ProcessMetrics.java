@@ -30,6 +30,14 @@ final class ProcessMetrics {
         "Log lines dropped because standard output was not read.",
         figures.droppedLogLines());
     CertificateMetrics.write(out, figures.certificates(), Instant.now());
+    out.counter(
+        "blipmq_threads_failed_total",
+        "Threads that a failure has ended.",
+        figures.failedThreads());
+    out.counter(
+        "blipmq_tasks_failed_total",
+        "Internal tasks that have failed; their threads went on.",
+        figures.failedTasks());
     Runtime runtime = Runtime.getRuntime();
     out.gauge(
             "process_start_time_seconds",

@@ -5,8 +5,10 @@ import io.blipmq.core.explain.Finding;
 import io.blipmq.core.explain.Severity;
 import java.util.function.Consumer;
 
-/** Reports the watchdog's stalls. They are warnings, so they change no exit code. Any thread. */
-record StallCheck(Watchdog watchdog) implements Check {
+/**
+ * Reports stalls and failed threads. They are warnings, so they change no exit code. Any thread.
+ */
+record StallCheck(Watchdog watchdog, FailedThreads threads) implements Check {
   @Override
   public String name() {
     return "stalls";
@@ -15,6 +17,7 @@ record StallCheck(Watchdog watchdog) implements Check {
   @Override
   public void run(Consumer<Finding> found) {
     watchdog.stalls().forEach((part, seconds) -> found.accept(finding(part.reason(seconds))));
+    threads.finding().ifPresent(found);
   }
 
   /** Builds a finding from a reason of the form {@code problem; remedy}. */

@@ -1,5 +1,6 @@
 package io.blipmq.server.metrics;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.Heartbeat;
 import io.blipmq.core.port.MessageLog;
@@ -33,6 +34,7 @@ public final class StatusPages implements AutoCloseable {
 
   private final MetricsPage metrics;
   private final Watchdog watchdog = new Watchdog(this::heartbeats);
+  private final FailedThreads failedThreads = new FailedThreads();
   private volatile @Nullable Running running;
   private volatile @Nullable Journal following;
   private volatile @Nullable Supplier<ClusterView> cluster;
@@ -119,6 +121,11 @@ public final class StatusPages implements AutoCloseable {
     exchange.answerSlowly(this::metrics);
   }
 
+  /** Starts counting the threads that fail, until {@link #close}. */
+  public void watchThreads() {
+    failedThreads.start();
+  }
+
   /** Starts watching for stalls, until {@link #close}. */
   public void watch() {
     watchdog.start();
@@ -127,6 +134,7 @@ public final class StatusPages implements AutoCloseable {
   @Override
   public void close() {
     watchdog.close();
+    failedThreads.close();
   }
 
   /** Also watches the event loops that a cluster node runs whether it leads or not. */
@@ -147,6 +155,8 @@ public final class StatusPages implements AutoCloseable {
   private List<Heartbeat> heartbeats(Watchdog.Part part) {
     return switch (part) {
       case JOURNAL -> journal().map(Journal::heartbeats).orElse(List.of());
+      case JOURNAL_READER -> journal().map(Journal::readerHeartbeat).stream().toList();
+      case TIMER -> Stream.ofNullable(running).map(now -> now.broker().timerHeartbeat()).toList();
       case EVENT_LOOP ->
           Stream.concat(
                   nodeLoops.stream(),
@@ -168,7 +178,7 @@ public final class StatusPages implements AutoCloseable {
       Supplier<List<ConnectorStats>> connectors,
       Supplier<Optional<String>> staleMirror) {
     running = new Running(broker, journal, gateway, connectors, staleMirror);
-    broker.explainer().add(new StallCheck(watchdog));
+    broker.explainer().add(new StallCheck(watchdog, failedThreads));
     Optional.ofNullable(cluster).map(ClusterCheck::new).ifPresent(broker.explainer()::add);
   }
 
@@ -242,7 +252,9 @@ public final class StatusPages implements AutoCloseable {
         new ProcessFigures(
             watchdog.stalls(),
             droppedLogLines.getAsLong(),
-            now == null ? nodeCertificates.get() : now.gateway().certificates());
+            now == null ? nodeCertificates.get() : now.gateway().certificates(),
+            failedThreads.count(),
+            Supervisor.taskFailures());
     if (now != null) {
       return figures(metrics.text(now.figures(), view, process));
     } else if (view.isPresent()) {
@@ -270,7 +282,8 @@ public final class StatusPages implements AutoCloseable {
 
   private Response health() {
     Running now = running;
-    Map<String, String> problems = now == null ? Map.of() : now.problems();
+    Map<String, String> problems = new TreeMap<>(now == null ? Map.of() : now.problems());
+    failedThreads.reason().ifPresent(reason -> problems.put("threads", reason));
     return health(
         state(), journalHealth(), damages(journal()), problems, view(), watchdog.stalls());
   }

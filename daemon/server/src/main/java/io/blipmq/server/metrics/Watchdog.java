@@ -1,5 +1,6 @@
 package io.blipmq.server.metrics;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.Heartbeat;
 import java.util.EnumMap;
@@ -31,7 +32,15 @@ final class Watchdog implements AutoCloseable {
         "its clients are not served; take a thread dump, and restart the broker if this lasts"),
     JOURNAL(
         "the journal",
-        "messages do not reach the disk; check the disk and the limit on open files");
+        "messages do not reach the disk; check the disk and the limit on open files"),
+    JOURNAL_READER(
+        "the journal's reader",
+        "backlogs are not delivered, and no disk space is freed; check the disk, and take a thread"
+            + " dump"),
+    TIMER(
+        "the timer",
+        "delayed messages, retries and retention wait; take a thread dump, and look for a callback"
+            + " that blocks");
 
     private final String subject;
     private final String advice;
@@ -64,7 +73,7 @@ final class Watchdog implements AutoCloseable {
   }
 
   void start() {
-    Thread.ofPlatform().daemon().name("blipmq-watchdog").start(this::run);
+    var ignored = Supervisor.start("blipmq-watchdog", Supervisor.duty("watchdog", this::run));
   }
 
   /** Returns the stalled parts, each with the seconds for which it has made no progress. */

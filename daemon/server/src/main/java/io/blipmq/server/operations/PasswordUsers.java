@@ -61,6 +61,7 @@ public final class PasswordUsers implements Users {
 
   private static Executor threads() {
     int count = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    // style: the pool replaces its threads, and a login learns of a failure through its future
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             count,
@@ -68,6 +69,7 @@ public final class PasswordUsers implements Users {
             IDLE_SECONDS,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
+            // style: the threads of that pool
             Thread.ofPlatform().daemon().name("blipmq-passwords-", 1).factory());
     pool.allowCoreThreadTimeOut(true);
     return pool;
@@ -147,7 +149,7 @@ public final class PasswordUsers implements Users {
       User user = list.users().get(userName);
       boolean right = user != null && user.hash().matches(attempt.password());
       finish(userName, attempt, right ? user : null);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       attempt.result().completeExceptionally(e);
     }
     hashing.execute(() -> checkNext(userName));

@@ -9,8 +9,10 @@ import io.blipmq.server.metrics.Watchdog.Part;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("expects:stalled")
 final class WatchdogTest {
   private final Heartbeat first = new Heartbeat();
   private final Heartbeat second = new Heartbeat();
@@ -51,11 +53,15 @@ final class WatchdogTest {
     List<Finding> found = new ArrayList<>();
     for (int i = 0; i <= 10; i++) {
       both.check();
-      new StallCheck(both).run(found::add);
+      new StallCheck(both, new FailedThreads()).run(found::add);
     }
-    assertThat(found).extracting(Finding::code).containsExactly("stalled", "stalled");
+    assertThat(found)
+        .extracting(Finding::code)
+        .containsExactly("stalled", "stalled", "stalled", "stalled");
     assertThat(found).extracting(Finding::severity).containsOnly(Severity.WARNING);
-    assertThat(found.getLast().why()).startsWith("The journal has made no progress for 10 seconds");
-    assertThat(found.getLast().remedy()).isEqualTo("Check the disk and the limit on open files.");
+    assertThat(found.get(1).why()).startsWith("The journal has made no progress for 10 seconds");
+    assertThat(found.get(2).why()).startsWith("The journal's reader has made no progress");
+    assertThat(found.get(3).why()).startsWith("The timer has made no progress");
+    assertThat(found.get(1).remedy()).isEqualTo("Check the disk and the limit on open files.");
   }
 }

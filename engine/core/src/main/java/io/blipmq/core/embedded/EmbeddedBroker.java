@@ -51,6 +51,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
       @Nullable BiFunction<List<String>, Duration, String> tokens) {
     this.tokens = tokens;
     this.broker = broker;
+    broker.stopAtShortage();
     this.backlogs = new ListenerBacklogs(broker.mistakes());
     this.worker = worker;
     this.port = port;
@@ -97,6 +98,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   @Override
   public Admin admin() {
+    broker.refuseIfFailed();
     return broker.admin(LocalCaller.PROGRAM);
   }
 
@@ -107,6 +109,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   @Override
   public BrokerStats stats() {
+    broker.refuseIfFailed();
     return broker.stats();
   }
 

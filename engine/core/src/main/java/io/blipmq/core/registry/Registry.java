@@ -7,6 +7,9 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.internal.Printable;
+import io.blipmq.api.internal.Supervisor;
+import io.blipmq.api.internal.Warnings;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.Subscription;
@@ -16,6 +19,7 @@ import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.SubscriptionRegistry.Manner;
 import io.blipmq.core.runtime.Callbacks;
+import io.blipmq.core.runtime.DeferringLock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.IdDeduplication;
@@ -33,6 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The topics and subscriptions of a broker, and the state that is stored beside them. Any thread;
@@ -63,6 +68,7 @@ public final class Registry {
   private final ReentrantLock registryLock = new ReentrantLock();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean shuttingDown;
+  private volatile Supervisor.@Nullable Failure failure;
 
   /**
    * Creates an empty registry.
@@ -275,16 +281,16 @@ public final class Registry {
 
   /** Ends passive readers if messages need their memory. Gives up if the lock stays busy. */
   void reclaimFromPassiveReaders() {
+    Supplier<Boolean> makeRoom =
+        () -> {
+          passiveReaders.makeRoomForMessages();
+          return true;
+        };
     try {
       // A publisher may hold a lock that the holder of the registry lock is waiting for.
       if (services.budget().state().hasLentTooMuch()
           && registryLock.tryLock(RECLAIM_PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
-        Callbacks.unlockAfter(
-            registryLock,
-            () -> {
-              passiveReaders.makeRoomForMessages();
-              return true;
-            });
+        Callbacks.unlockAfter(registryLock, makeRoom);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -476,6 +482,44 @@ public final class Registry {
     return true;
   }
 
+  /**
+   * Ends every consumer, and refuses all calls, because an essential thread has failed. Can be
+   * repeated.
+   */
+  public void fail(Supervisor.Failure cause) {
+    failure = cause;
+    shuttingDown = true;
+    closed.set(true);
+    BlipException reason = refusal(cause);
+    Warnings.warn(
+        Registry.class, "event=broker_failed reason=" + Printable.value(cause.describe()));
+    DeferringLock.runAll(
+        locked(() ->
+            subscriptions.all().stream().<Runnable>map(one -> () -> one.end(reason)).toList()));
+  }
+
+  public boolean hasFailed() {
+    return failure != null;
+  }
+
+  /** Throws after {@link #fail}. */
+  public void refuseIfFailed() {
+    Supervisor.Failure cause = failure;
+    if (cause != null) {
+      throw refusal(cause);
+    }
+  }
+
+  private static BlipException refusal(Supervisor.Failure failure) {
+    var refusal =
+        new BlipException.StorageFailed(
+            "the broker has stopped, because "
+                + failure.describe()
+                + "; close it and open it again");
+    refusal.initCause(failure.cause());
+    return refusal;
+  }
+
   /** Runs an action under the registry lock. */
   public <T> T locked(Supplier<T> action) {
     registryLock.lock();
@@ -495,6 +539,7 @@ public final class Registry {
 
   /** Throws if the broker is closed. */
   public void refuseIfClosed() {
+    refuseIfFailed();
     if (closed.get()) {
       throw new BlipException.ShuttingDown("the broker is closed; open it again");
     }

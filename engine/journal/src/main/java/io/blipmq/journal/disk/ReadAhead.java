@@ -1,5 +1,6 @@
 package io.blipmq.journal.disk;
 
+import io.blipmq.api.internal.Supervisor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -17,7 +18,7 @@ final class ReadAhead {
   private ReadAhead() {}
 
   static void start(Path file) {
-    Thread.ofPlatform().daemon().name("blipmq-journal-ahead").start(() -> read(file));
+    Supervisor.startPlatformTask("blipmq-journal-ahead", () -> read(file));
   }
 
   private static void read(Path file) {

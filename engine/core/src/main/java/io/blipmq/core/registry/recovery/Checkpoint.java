@@ -98,6 +98,16 @@ public final class Checkpoint extends Timeout {
     if (!underWay.compareAndSet(false, true)) {
       return;
     }
+    try {
+      writeBegin(log);
+    } catch (RuntimeException | Error e) {
+      refused = true;
+      soon();
+      throw e;
+    }
+  }
+
+  private void writeBegin(MessageLog log) {
     registry.topics().epochs().checkpoint();
     refused = false;
     phase = Phase.TOPICS;
@@ -136,7 +146,7 @@ public final class Checkpoint extends Timeout {
     }
     try {
       write(log);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       refused = true;
       soon();
       throw e;
@@ -144,6 +154,11 @@ public final class Checkpoint extends Timeout {
     if (phase != Phase.END) {
       soon();
     }
+  }
+
+  @Override
+  protected boolean survivesShortage() {
+    return true;
   }
 
   private void write(MessageLog log) {

@@ -55,6 +55,11 @@ final class Lane extends Timeout {
   }
 
   @Override
+  protected boolean survivesShortage() {
+    return true;
+  }
+
+  @Override
   protected void fire() {
     due.accept(this);
   }

@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
@@ -37,6 +38,7 @@ final class Releases extends Timeout {
 
   private final EngineServices services;
   private final DelayIndex index;
+  private final Supervisor supervisor = new Supervisor("event=timer_failed");
 
   // Guarded by the index.
   private final ArrayDeque<Lane> ready = new ArrayDeque<>();
@@ -53,8 +55,8 @@ final class Releases extends Timeout {
   void due(Lane lane) {
     synchronized (index) {
       if (!lane.active) {
-        lane.active = true;
         ready.add(lane);
+        lane.active = true;
       }
     }
     fire();
@@ -68,14 +70,22 @@ final class Releases extends Timeout {
       }
       running = true;
     }
-    for (Runnable step = next(); step != null; step = next()) {
-      try {
+    try {
+      for (Runnable step = next(); step != null; step = next()) {
         step.run();
-      } catch (RuntimeException e) {
-        Blocking.survived(e);
-        LOG.error("event=timer_failed a delayed message could not be released", e);
       }
+    } catch (RuntimeException | Error e) {
+      synchronized (index) {
+        running = false;
+      }
+      services.timers().schedule(this, services.nanos() + RETRY_NANOS);
+      failed(e);
     }
+  }
+
+  private void failed(Throwable cause) {
+    supervisor.failed(Releases.class, cause);
+    Blocking.survived(cause);
   }
 
   /** Returns the next work to do outside the monitor, or ends this thread's turn. */
@@ -88,20 +98,25 @@ final class Releases extends Timeout {
                   <= Math.min(MAX_UNCONFIRMED_BYTES, services.budget().limitBytes() / 32);
       while (!ready.isEmpty() || (mayRead && !unread.isEmpty())) {
         boolean itsTurnToRead = ready.isEmpty();
-        Lane lane = itsTurnToRead ? unread.remove() : ready.remove();
+        // The lane stays in its queue until nothing can fail.
+        ArrayDeque<Lane> queue = itsTurnToRead ? unread : ready;
+        Lane lane = queue.getFirst();
         Delayed first = lane.firstDue(now);
         if (first == null) {
+          queue.remove();
           lane.active = false;
           index.arm(lane);
         } else if (first.message != null) {
-          ready.add(lane);
+          ready.add(queue.remove());
           return claim(first, first.message, null);
         } else if (itsTurnToRead) {
-          reading = true;
           List<Delayed> batch = batch(first, now);
-          return () -> read(lane, batch);
+          Runnable read = () -> read(lane, batch);
+          queue.remove();
+          reading = true;
+          return read;
         } else {
-          unread.add(lane);
+          unread.add(queue.remove());
         }
       }
       running = false;
@@ -123,30 +138,43 @@ final class Releases extends Timeout {
   }
 
   private void read(Lane lane, List<Delayed> batch) {
-    if (!services.budget().tryTake(PayloadRead.PAGE_BYTES)) {
-      services.reclaimer().makeRoom(PayloadRead.PAGE_BYTES);
-      services.budget().take(PayloadRead.PAGE_BYTES);
+    try {
+      if (!services.budget().tryTake(PayloadRead.PAGE_BYTES)) {
+        try {
+          services.reclaimer().makeRoom(PayloadRead.PAGE_BYTES);
+        } finally {
+          services.budget().take(PayloadRead.PAGE_BYTES);
+        }
+      }
+      var ignored =
+          PayloadRead.begin(
+                  services, lane.topic.id(), batch.getFirst().offset, batch.getLast().offset)
+              .whenComplete((page, failure) -> arrived(lane, batch, page));
+    } catch (RuntimeException | Error e) {
+      arrived(lane, batch, null);
+      throw e;
     }
-    var ignored =
-        PayloadRead.begin(
-                services, lane.topic.id(), batch.getFirst().offset, batch.getLast().offset)
-            .whenComplete((page, failure) -> arrived(lane, batch, page));
   }
 
   /** Receives the page of a batch; null if the log could not be read. */
   private void arrived(Lane lane, List<Delayed> batch, @Nullable LogPage page) {
-    List<Delayed> lost = new ArrayList<>();
-    synchronized (index) {
-      reading = false;
-      ready.add(lane);
-      services.budget().release(PayloadRead.PAGE_BYTES);
-      if (page == null) {
-        pause(lane);
-      } else {
-        attach(batch, page, lost);
+    try {
+      List<Delayed> lost;
+      synchronized (index) {
+        reading = false;
+        ready.add(lane);
+        services.budget().release(PayloadRead.PAGE_BYTES);
+        lost = new ArrayList<>();
+        if (page == null) {
+          pause(lane);
+        } else {
+          attach(batch, page, lost);
+        }
       }
+      lost.forEach(one -> cancel(one, new Lost(one)));
+    } catch (RuntimeException | Error e) {
+      failed(e);
     }
-    lost.forEach(one -> cancel(one, new Lost(one)));
     fire();
   }
 
@@ -182,12 +210,13 @@ final class Releases extends Timeout {
    */
   @Nullable Runnable claim(Delayed one, Message message, @Nullable AppendListener early) {
     synchronized (index) {
+      var release = new Release(one, message, early);
       if (!index.claim(one)) {
         return null;
       }
       index.handOver(one, message);
       unconfirmedBytes += message.memoryBytes();
-      return new Release(one, message, early);
+      return release;
     }
   }
 
@@ -256,6 +285,9 @@ final class Releases extends Timeout {
     private final @Nullable AppendListener early;
     private final BrokerTopic topic;
 
+    /** Guarded by the index. */
+    private boolean done;
+
     Release(Delayed one, Message message, @Nullable AppendListener early) {
       this.one = one;
       this.message = message;
@@ -265,6 +297,17 @@ final class Releases extends Timeout {
 
     @Override
     public void run() {
+      try {
+        append();
+      } catch (RuntimeException | Error e) {
+        services.timers().checkShortage(e);
+        // If the message was appended after all, it is delivered twice.
+        refused(ErrorCode.STORAGE_FAILED, "the broker had an internal error; see its log");
+        throw e;
+      }
+    }
+
+    private void append() {
       // After a restart, the TTL counts from the message's creation.
       long ageMillis =
           one.recovered
@@ -280,6 +323,10 @@ final class Releases extends Timeout {
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
       synchronized (index) {
+        if (done) {
+          return;
+        }
+        done = true;
         index.remove(one);
         answered();
       }
@@ -291,6 +338,10 @@ final class Releases extends Timeout {
     @Override
     public void refused(ErrorCode code, String text) {
       synchronized (index) {
+        if (done) {
+          return;
+        }
+        done = true;
         if (code == ErrorCode.TOPIC_NOT_FOUND) {
           index.remove(one);
         } else if (!one.removed) {

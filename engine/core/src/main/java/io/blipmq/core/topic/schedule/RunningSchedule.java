@@ -115,7 +115,12 @@ final class RunningSchedule extends Timeout {
   protected void fire() {
     Attempt attempt = begin(Instant.ofEpochMilli(services.millis()));
     if (attempt != null) {
-      attempt.publish();
+      try {
+        attempt.publish();
+      } catch (RuntimeException | Error e) {
+        var ignored = failed("the broker had an internal error; see its log");
+        throw e;
+      }
     }
   }
 
@@ -130,8 +135,9 @@ final class RunningSchedule extends Timeout {
     Schedule schedule = definition.schedule();
     Instant oldest = now.minus(schedule.catchUp());
     Instant due = next.isBefore(oldest) ? schedule.nextAfter(oldest.minusMillis(1)) : next;
+    var attempt = new Attempt(schedule, next, due.isAfter(now) ? latest(schedule, next, now) : due);
     publishing = true;
-    return new Attempt(schedule, next, due.isAfter(now) ? latest(schedule, next, now) : due);
+    return attempt;
   }
 
   /** Returns the last due time up to now, by binary search: a clock may jump by decades. */
