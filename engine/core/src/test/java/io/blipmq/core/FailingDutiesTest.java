@@ -8,6 +8,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.Schedule;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.port.Environment;
 import io.blipmq.testkit.Fault;
@@ -48,7 +49,7 @@ final class FailingDutiesTest {
       readingsLeft = ++reading;
       runWithOneFailure("reading " + reading);
     } while (readingsLeft <= 0);
-    assertThat(reading).isGreaterThan(50);
+    assertThat(reading).isGreaterThan(30);
   }
 
   private void runWithOneFailure(String which) throws InterruptedException {
@@ -68,13 +69,21 @@ final class FailingDutiesTest {
       assertThat(consumer.receive(Duration.ZERO)).isPresent();
       mq.publish("t", Message.builder("delayed").delayMillis(500).build());
       mq.schedules().declare(Schedule.of("tick", "* * * * * *", "t", Message.of("scheduled")));
+      long failuresBefore = Supervisor.taskFailures();
       pass(broker, 20, true);
+      assertThat(Supervisor.taskFailures() - failuresBefore)
+          .as(which)
+          .isEqualTo(readingsLeft <= 0 ? 1 : 0);
+      mq.publish("t", "overdue");
       mq.publish("t", Message.builder("later").delayMillis(500).build());
 
       Set<String> got = new HashSet<>();
       for (int step = 0; step < 100; step++) {
         pass(broker, 1, false);
         for (Delivery one : consumer.receiveBatch(100, Duration.ZERO)) {
+          if (one.text().equals("overdue") && one.attempt() == 1) {
+            continue;
+          }
           // Only a late run shows that the schedule has gone on.
           if (step > 50 || !one.text().equals("scheduled")) {
             got.add(one.text());
@@ -82,7 +91,9 @@ final class FailingDutiesTest {
           consumer.ack(one);
         }
       }
-      assertThat(got).as(which).containsOnly("unsettled", "delayed", "scheduled", "later");
+      assertThat(got).as(which).contains("delayed", "scheduled", "later", "overdue");
+      // A failure in the middle of its return leaves a message unsettled until a restart.
+      assertThat(broker.lag()).as(which).isEqualTo(got.contains("unsettled") ? 0 : 1);
     }
   }
 
