@@ -23,6 +23,8 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -155,6 +157,31 @@ final class FailedThreadIT {
         // That ends the connection too.
       }
       assertThatThrownBy(() -> mq.publish("t", "refused")).hasMessageContaining(Fault.TEXT);
+    }
+  }
+
+  /** The JVM exits only if its heap is full, and not if it lacks threads or direct memory. */
+  @Test
+  @Tag("expects:timer_failed")
+  void theDaemonGoesOnAfterAnotherKindOfShortage() throws Exception {
+    var options = Map.of("server.port", "0", "metrics.port", "0", "wal.path", folder.toString());
+    var firings = new AtomicInteger();
+    try (BlipServer server =
+        BlipServer.start(ServerConfig.load(Optional.empty(), Map.of(), options))) {
+      server
+          .broker()
+          .schedule(
+              new Timeout() {
+                @Override
+                protected void fire() {
+                  if (firings.incrementAndGet() == 1) {
+                    throw new OutOfMemoryError("unable to create native thread");
+                  }
+                }
+              },
+              Duration.ZERO);
+      await().until(() -> firings.get() == 2);
+      assertThat(get("127.0.0.1:" + server.port(), "/api/v1/explain").statusCode()).isEqualTo(200);
     }
   }
 }

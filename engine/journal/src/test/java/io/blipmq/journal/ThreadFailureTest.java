@@ -92,6 +92,7 @@ final class ThreadFailureTest {
         Journal.open(JournalConfig.of(folder, policy), failing(Disk.class, FileDisk.open(folder)));
     var environment = new Environment(this::nanos, InstantSource.system(), new Random(1), false);
     broker = Broker.open(BrokerConfig.defaults(8 << 20), Optional.of(journal), environment);
+    broker.stopAtShortage();
     mq = new EmbeddedBroker(broker);
   }
 

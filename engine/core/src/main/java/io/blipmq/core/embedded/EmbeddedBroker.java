@@ -51,7 +51,10 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
       @Nullable BiFunction<List<String>, Duration, String> tokens) {
     this.tokens = tokens;
     this.broker = broker;
-    broker.stopAtShortage();
+    // Without a worker, this may be a daemon's view of its own broker, for its connectors.
+    if (worker != null) {
+      broker.stopAtShortage();
+    }
     this.backlogs = new ListenerBacklogs(broker.mistakes());
     this.worker = worker;
     this.port = port;
