@@ -43,7 +43,7 @@ final class ConnectionReport {
   private void tell(Consumer<ConnectionEvent> told, ConnectionEvent event) {
     try {
       told.accept(event);
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       LOG.warn("connection_listener_failed event={}", event, e);
     }
   }
