@@ -246,8 +246,8 @@ final class PacingTest {
     return confirmed;
   }
 
-  private static void fail(RuntimeException failure) {
-    throw failure;
+  private static void fail(Throwable failure) {
+    throw new AssertionError(failure);
   }
 
   private final class CountingFeed extends Feed {
