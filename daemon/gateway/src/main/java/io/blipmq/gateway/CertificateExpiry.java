@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BinaryOperator;
 
 /**
  * When the contents of a TLS file that is in use expire.
@@ -48,9 +51,16 @@ public record CertificateExpiry(Kind kind, Path file, Instant issued, Instant ex
     return of(Kind.CERTIFICATE, file, Collections.min(chain, BY_END));
   }
 
-  /** A file often keeps a replaced authority beside its successor, so the last one counts. */
+  /**
+   * A file often keeps a replaced authority beside its successor, so only the last root and the
+   * last intermediate count. Clients need both.
+   */
   static CertificateExpiry ofAuthorities(Path file, List<X509Certificate> authorities) {
-    return of(Kind.AUTHORITY, file, Collections.max(authorities, BY_END));
+    Map<Boolean, X509Certificate> last = new HashMap<>();
+    for (X509Certificate one : authorities) {
+      last.merge(ClientTrust.isIntermediate(one, authorities), one, BinaryOperator.maxBy(BY_END));
+    }
+    return of(Kind.AUTHORITY, file, Collections.min(last.values(), BY_END));
   }
 
   private static CertificateExpiry of(Kind kind, Path file, X509Certificate one) {

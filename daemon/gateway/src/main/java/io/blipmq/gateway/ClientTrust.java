@@ -14,6 +14,7 @@ import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -73,7 +74,7 @@ record ClientTrust(
     }
   }
 
-  private static boolean isIntermediate(X509Certificate one, List<X509Certificate> all) {
+  static boolean isIntermediate(X509Certificate one, List<X509Certificate> all) {
     X500Principal issuer = one.getIssuerX500Principal();
     return !issuer.equals(one.getSubjectX500Principal())
         && all.stream().anyMatch(other -> other.getSubjectX500Principal().equals(issuer));
@@ -102,6 +103,7 @@ record ClientTrust(
     X509Certificate own = sent.getFirst();
     checkDates(own);
     List<X509Certificate> path = path(sent);
+    checkDatesOfRoot(path.getLast());
     try {
       usages.checkClientTrusted(
           path.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
@@ -148,6 +150,17 @@ record ClientTrust(
       }
       throw refusal("unknown authority " + own.getIssuerX500Principal().getName(), own);
     }
+  }
+
+  /** The JDK ignores a root's dates, and may pick an old root instead of its renewal. */
+  private void checkDatesOfRoot(X509Certificate root) throws CertificateException {
+    Instant now = Instant.now();
+    checkDates(
+        authorities.stream()
+            .filter(one -> one.getPublicKey().equals(root.getPublicKey()))
+            .filter(one -> !now.isBefore(one.getNotBefore().toInstant()))
+            .max(Comparator.comparing(X509Certificate::getNotAfter))
+            .orElse(root));
   }
 
   private static void checkDates(X509Certificate one) throws CertificateException {

@@ -57,9 +57,18 @@ record Authorities(Path folder) {
     request(name, "-x509 " + options + LEAF + signedBy(issuer), subject);
   }
 
+  /** Creates an authority that was valid in 2020. */
+  void expiredAuthority(String name, String issuer) throws Exception {
+    expired(name, issuer, AUTHORITY);
+  }
+
   /** Issues a certificate that was valid in 2020. */
   void expired(String name, String issuer) throws Exception {
-    request(name, "-addext subjectAltName=IP:127.0.0.1 " + EC, "CN=" + name);
+    expired(name, issuer, " -addext subjectAltName=IP:127.0.0.1");
+  }
+
+  private void expired(String name, String issuer, String extensions) throws Exception {
+    request(name, EC + extensions, "CN=" + name);
     sign(
         issuer,
         "",

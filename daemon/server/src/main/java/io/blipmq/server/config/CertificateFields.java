@@ -4,6 +4,8 @@ import io.blipmq.api.internal.PemFiles;
 import io.blipmq.gateway.ClientCertificates;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,8 +80,17 @@ record CertificateFields(Map<String, String> values) {
   private boolean sharesAnAuthority(Path other) {
     List<X509Certificate> nodes = certificates(other);
     return file(CA).map(CertificateFields::certificates).orElse(List.of()).stream()
-        .anyMatch(
-            one -> nodes.stream().anyMatch(its -> its.getPublicKey().equals(one.getPublicKey())));
+        .anyMatch(one -> nodes.stream().anyMatch(its -> vouchesFor(its.getPublicKey(), one)));
+  }
+
+  /** A device can send its authority's certificate along, so that one's issuer counts too. */
+  private static boolean vouchesFor(PublicKey key, X509Certificate authority) {
+    try {
+      authority.verify(key);
+      return true;
+    } catch (GeneralSecurityException signedByAnother) {
+      return key.equals(authority.getPublicKey());
+    }
   }
 
   private static List<X509Certificate> certificates(Path file) {
