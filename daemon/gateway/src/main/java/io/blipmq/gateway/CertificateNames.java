@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 
 /** Reads the names in a certificate. Stateless. */
@@ -52,10 +53,16 @@ public final class CertificateNames {
         : names;
   }
 
-  /** Returns the alternative IP addresses. */
-  public static List<String> addresses(X509Certificate certificate)
+  /** Returns the hosts and the IP addresses. A common name comes last: it may not resolve. */
+  public static List<String> hostsAndAddresses(X509Certificate certificate)
       throws CertificateParsingException {
-    return alternatives(certificate, IP_ADDRESS);
+    return Stream.of(
+            alternatives(certificate, DNS_NAME),
+            alternatives(certificate, IP_ADDRESS),
+            hosts(certificate))
+        .flatMap(List::stream)
+        .distinct()
+        .toList();
   }
 
   private static List<String> alternatives(X509Certificate certificate, Integer type)

@@ -69,9 +69,7 @@ record TlsAccess(String address, Path certificate, boolean mutual) {
   private static List<String> names(Path file, Path key) {
     try {
       X509Certificate own = PemFiles.identity(file, key).chain().getFirst();
-      return Stream.concat(
-              CertificateNames.hosts(own).stream(), CertificateNames.addresses(own).stream())
-          .toList();
+      return CertificateNames.hostsAndAddresses(own);
     } catch (IOException | CertificateParsingException e) {
       // The file has changed since the gateway read it. A hint is no reason to stop the start.
       return List.of();
