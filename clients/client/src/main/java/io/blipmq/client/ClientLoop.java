@@ -25,11 +25,17 @@ final class ClientLoop extends SingleThreadIoEventLoop {
   @Override
   protected void run() {
     Runnable turns = super::run;
-    Supervisor.essential(() -> Supervisor.outlastShortage(turns), this::end).run();
+    try {
+      Supervisor.outlastShortage(turns);
+    } catch (RuntimeException | Error e) {
+      end(e);
+    }
   }
 
-  private void end(Supervisor.Failure failure) {
-    failed.accept(failure.cause());
+  /** Only this client ends. It may be a bridge's, and its daemon goes on. */
+  private void end(Throwable cause) {
+    Supervisor.taskFailed("client-loop", cause);
+    failed.accept(cause);
     var ignored = shutdownGracefully(0, 0, TimeUnit.SECONDS);
     confirmShutdown();
   }

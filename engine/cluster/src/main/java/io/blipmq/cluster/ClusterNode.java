@@ -220,8 +220,15 @@ public final class ClusterNode implements AutoCloseable {
       }
     }
     try {
-      handOver();
-      leave();
+      // A failure here must not turn a clean stop into a crash.
+      var ignored =
+          new Supervisor()
+              .attempt(
+                  "cluster-leave",
+                  () -> {
+                    handOver();
+                    leave();
+                  });
     } finally {
       monitor.change(() -> ended = true);
     }

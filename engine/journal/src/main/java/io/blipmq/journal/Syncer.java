@@ -133,6 +133,17 @@ final class Syncer {
       folder = folderChanged;
       folderChanged = false;
     }
+    try {
+      sync(segments, folder);
+    } catch (OutOfMemoryError e) {
+      synchronized (open) {
+        folderChanged |= folder;
+      }
+      throw e;
+    }
+  }
+
+  private void sync(List<Segment> segments, boolean folder) throws IOException {
     syncLeft();
     for (Segment segment : segments) {
       boolean sealed = segment.isSealed();

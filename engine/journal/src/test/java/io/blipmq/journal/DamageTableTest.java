@@ -192,7 +192,11 @@ final class DamageTableTest {
     at.restart();
     boolean named = !isTornTail(target, place, harm);
     assertDelivers(at, journal.lost(), named);
-    if (named) {
+    if (named && target == Target.NEWEST && !journal.lost().isEmpty()) {
+      // Without an index, the hole may have held any offsets that a read finds missing. The first
+      // run has read the QoS 0 backlog to learn its age.
+      assertNames(at, journal.lost(), List.of("live partition 0 offsets 0 to 676"));
+    } else if (named) {
       assertNames(at, journal.lost());
     } else {
       assertNamesTheEnd(at);
@@ -339,10 +343,18 @@ final class DamageTableTest {
   }
 
   private static void assertNames(BrokerOnDisk at, Map<String, SortedSet<Long>> lost) {
+    assertNames(at, lost, List.of());
+  }
+
+  private static void assertNames(
+      BrokerOnDisk at, Map<String, SortedSet<Long>> lost, List<String> alsoLogged) {
     assertThat(named(List.of(at.journal().health().reason())))
         .as("health")
         .containsExactlyInAnyOrderElementsOf(texts(lost));
-    assertThat(named(at.logged())).as("the log").containsExactlyInAnyOrderElementsOf(texts(lost));
+    assertThat(named(at.logged()))
+        .as("the log")
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.concat(texts(lost).stream(), alsoLogged.stream()).toList());
   }
 
   /** Returns the losses that the lines name, each once. */

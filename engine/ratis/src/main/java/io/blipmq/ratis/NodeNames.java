@@ -79,7 +79,7 @@ final class NodeNames extends NameResolverProvider {
     public void refresh() {
       if (!running && !closed) {
         running = true;
-        Supervisor.startTask("blipmq-node-lookup", lookUp);
+        Supervisor.startDuty("blipmq-node-lookup", lookUp);
       }
     }
 

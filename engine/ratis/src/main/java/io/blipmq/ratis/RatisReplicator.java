@@ -283,7 +283,7 @@ final class RatisReplicator implements Replicator {
           try {
             carryOut(wanted, group());
             done.complete(null);
-          } catch (IOException | RuntimeException e) {
+          } catch (IOException | RuntimeException | Error e) {
             done.completeExceptionally(e);
           }
         });

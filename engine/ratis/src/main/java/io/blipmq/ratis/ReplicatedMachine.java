@@ -263,7 +263,7 @@ final class ReplicatedMachine extends BaseStateMachine {
       // The node has logged the reason, or is stopping.
       LOG.debug("copying the journal failed", e);
       copied.completeExceptionally(e);
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       LOG.warn("cannot begin to copy the journal", e);
       copied.completeExceptionally(e);
     } finally {

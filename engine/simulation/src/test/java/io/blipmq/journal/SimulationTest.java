@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("expects:journal_read_failed")
 @Tag("expects:journal_reclaim_failed")
 @Tag("expects:messages_lost")
+@Tag("expects:journal_check_failed")
 final class SimulationTest {
   private static final int HISTORIES = Sizes.count(700, 100_000);
   private static final int BRIEF_HISTORIES = Sizes.count(5, 200);
