@@ -105,7 +105,7 @@ final class ExpiryCheck implements Check {
     return one.isOver(now)
         ? new Finding(
             "certificate-expired",
-            Severity.ERROR,
+            Severity.WARNING,
             "A certificate has expired",
             one.describe(now),
             remedy)
