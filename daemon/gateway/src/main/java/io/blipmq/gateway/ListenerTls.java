@@ -64,7 +64,13 @@ record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
     for (Tls tls : own.values()) {
       ClientAuthority authority = tls.authority().orElseThrow();
       var supervisor = new Supervisor();
-      Runnable refresh = () -> supervisor.attempt("revocation-lists", authority::refresh);
+      Runnable refresh =
+          () ->
+              supervisor.attempt(
+                  "revocation-lists",
+                  () -> {
+                    var ignored = authority.refresh();
+                  });
       var ignored = loop.scheduleWithFixedDelay(refresh, 1, 1, TimeUnit.SECONDS);
     }
   }

@@ -204,7 +204,7 @@ public final class ClusterNode implements AutoCloseable {
 
   void start() {
     threads.startEssential("blipmq-node", this::run);
-    threads.startEssential("blipmq-cluster", Supervisor.duty("cluster-health", this::supervise));
+    threads.startDuty("blipmq-cluster", this::supervise);
   }
 
   // --- one engine after the other ---------------------------------------------------------------
@@ -220,15 +220,11 @@ public final class ClusterNode implements AutoCloseable {
       }
     }
     try {
-      // A failure here must not turn a clean stop into a crash.
-      var ignored =
-          new Supervisor()
-              .attempt(
-                  "cluster-leave",
-                  () -> {
-                    handOver();
-                    leave();
-                  });
+      handOver();
+      leave();
+    } catch (RuntimeException e) {
+      // This must not turn a clean stop into a crash.
+      Supervisor.taskFailed("cluster-leave", e);
     } finally {
       monitor.change(() -> ended = true);
     }

@@ -18,6 +18,11 @@ interface NodeThreads {
     start(name, body);
   }
 
+  /** Starts a thread for a loop that begins again after a failure. */
+  default void startDuty(String name, Runnable loop) {
+    start(name, loop);
+  }
+
   Monitor monitor();
 
   /** The monotonic clock. */

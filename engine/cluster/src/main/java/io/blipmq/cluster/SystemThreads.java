@@ -19,6 +19,11 @@ final class SystemThreads implements NodeThreads {
   }
 
   @Override
+  public void startDuty(String name, Runnable loop) {
+    var ignored = Supervisor.start(name, Supervisor.duty(name, loop));
+  }
+
+  @Override
   public Monitor monitor() {
     return new SystemMonitor();
   }

@@ -8,7 +8,6 @@ import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
-import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +38,7 @@ final class HeapShortages {
   private final BlipMQ mq;
   private final Set<String> heard = ConcurrentHashMap.newKeySet();
   private final Listening listening;
+  private volatile Object[] held;
 
   private HeapShortages(String place) {
     mq =
@@ -52,9 +52,8 @@ final class HeapShortages {
   }
 
   public static void main(String[] args) throws InterruptedException {
-    // Loading these classes would fail while the heap is full.
+    // Loading this class would fail while the heap is full.
     LockSupport.parkNanos(1);
-    Reference.reachabilityFence(args);
     int failed = 0;
     HeapShortages program = new HeapShortages(args[0]);
     for (int round = 0; round < Integer.parseInt(args[1]); round++) {
@@ -130,8 +129,8 @@ final class HeapShortages {
   }
 
   /** Keeps the heap full for a moment, so that the other threads meet the shortage too. */
-  private static void fillHeap() {
-    Object[] held = null;
+  private void fillHeap() {
+
     for (int size = 1 << 16; size > 0; size /= 16) {
       try {
         while (true) {
@@ -144,6 +143,6 @@ final class HeapShortages {
       }
     }
     LockSupport.parkNanos(SHORTAGE_NANOS);
-    Reference.reachabilityFence(held);
+    held = null;
   }
 }

@@ -19,6 +19,10 @@ import java.util.stream.Collectors;
  */
 final class LoggedErrors {
   private static final int MAX_LINE_BYTES = 4_096;
+
+  /** Netty reports a random sample of leaked buffers, during whichever test runs much later. */
+  private static final String SAMPLED_LEAK = " LEAK: ";
+
   private static final Pattern ERROR = errorLines();
   private static final Pattern EVENT = Pattern.compile("(?: event=|\"event\":\")(\\w+)");
   private static final Pattern EXCEPTION =
@@ -36,7 +40,7 @@ final class LoggedErrors {
         String text = line.toString(StandardCharsets.UTF_8);
         line.reset();
         recordPending(text);
-        pending = ERROR.matcher(text).find() ? text : "";
+        pending = ERROR.matcher(text).find() && !text.contains(SAMPLED_LEAK) ? text : "";
       } else if (line.size() < MAX_LINE_BYTES) {
         line.write(bytes[i]);
       }
