@@ -5,7 +5,6 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicStats;
-import io.blipmq.api.internal.Supervisor;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +72,8 @@ final class StatsCache {
     if (question == null) {
       question =
           CompletableFuture.supplyAsync(
-              this::ask, task -> Supervisor.startPlatformTask("blipmq-metrics", task));
+              // style: the future passes a failure to the caller
+              this::ask, task -> Thread.ofPlatform().daemon().name("blipmq-metrics").start(task));
       asked = question;
     }
     try {
