@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.explain.Check;
@@ -47,6 +48,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -142,10 +144,8 @@ public final class Gateway implements AutoCloseable {
       GatewayConfig config, Broker broker, Authenticator authenticator, List<Route> more)
       throws IOException {
     Protocols protocols = Protocols.all(config, more);
-    Gateway gateway =
-        start(config, protocols, () -> broker, authenticator, false, Transport.best());
-    gateway.loops.whenFailed(broker::fail);
-    return gateway.explaining(broker.explainer());
+    return start(config, protocols, () -> broker, authenticator, false, Transport.best())
+        .explaining(broker.explainer());
   }
 
   /** Creates a gateway without listening sockets, for the connections from {@link NodeGateway}. */
@@ -283,6 +283,11 @@ public final class Gateway implements AutoCloseable {
               tls.of(listener),
               protocols.servesProbes()));
     }
+  }
+
+  /** Sets who is told if an event loop fails. */
+  public void whenFailed(Consumer<Supervisor.Failure> listener) {
+    loops.whenFailed(listener);
   }
 
   /** Returns the heartbeats of the event loops. */

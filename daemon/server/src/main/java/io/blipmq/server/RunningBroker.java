@@ -120,6 +120,7 @@ final class RunningBroker implements BlipServer.Serving {
       Gateway gateway = listen(process, broker, keys, requests.routes());
       opened.add(gateway);
 
+      gateway.whenFailed(broker::fail);
       broker.afterFailure(() -> Supervisor.startPlatformTask("blipmq-stop", gateway::abort));
       keys.whenRevoked(gateway::disconnect);
       process.users().whenChanged(gateway::disconnectAll);
