@@ -34,11 +34,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.commons.annotation.Testable;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
+import org.junit.platform.commons.support.conversion.ConversionSupport;
 
 /** Each release's own contract tests pass, unchanged, with today's embedded and remote broker. */
 final class ReleasedContractsIT {
@@ -153,6 +156,18 @@ final class ReleasedContractsIT {
 
   /** Lists the arguments of each run; the contracts have only these kinds. */
   private static List<List<?>> arguments(Method test) {
+    EnumSource constants = test.getAnnotation(EnumSource.class);
+    if (constants != null) {
+      List<String> names = List.of(constants.names());
+      return Stream.of(test.getParameterTypes()[0].getEnumConstants())
+          .filter(one -> names.isEmpty() || names.contains(((Enum<?>) one).name()))
+          .<List<?>>map(List::of)
+          .toList();
+    }
+    CsvSource rows = test.getAnnotation(CsvSource.class);
+    if (rows != null) {
+      return Stream.of(rows.value()).<List<?>>map(row -> convert(row.split(","), test)).toList();
+    }
     ValueSource source = test.getAnnotation(ValueSource.class);
     if (source == null) {
       return List.of(List.of());
@@ -165,6 +180,12 @@ final class ReleasedContractsIT {
     Stream.of(source.strings()).forEach(value -> all.add(List.of(value)));
     assertThat(all).as("the arguments of %s", test).isNotEmpty();
     return all;
+  }
+
+  private static List<?> convert(String[] row, Method test) {
+    return IntStream.range(0, row.length)
+        .mapToObj(i -> ConversionSupport.convert(row[i].strip(), test.getParameterTypes()[i], null))
+        .toList();
   }
 
   private boolean runRemote(Case test) throws Exception {

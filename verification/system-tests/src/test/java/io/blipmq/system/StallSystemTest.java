@@ -28,6 +28,7 @@ class StallSystemTest {
 
   @Test
   @Tag("expects:stalled")
+  @Tag("expects:journal_reclaim_failed")
   void aJournalWithoutDescriptorsIsReportedAndContinuesWithoutARestart() throws Exception {
     assumeTrue(Programs.runs("prlimit", "--version"), "prlimit is not installed");
     try (Daemon daemon =
