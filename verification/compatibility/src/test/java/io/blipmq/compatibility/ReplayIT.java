@@ -32,6 +32,7 @@ final class ReplayIT {
 
   @Test
   @Tag("slow")
+  @Tag("expects:IllegalArgumentException")
   void behavesAsTheReleasesDid() throws Exception {
     List<Facts> today = Behaviours.observe(folder);
     List<Executable> checks = new ArrayList<>();
