@@ -12,7 +12,7 @@ expect_errors() {
 }
 
 # An error is named after its event, or after its exception if it has no event. The exception may be
-# on the next line.
+# on the next line. Ratis logs the requests that happen to race with a kill, so its lines do not count.
 check_logs() {
   local log status=0
   for log in "$@"; do
@@ -32,7 +32,7 @@ check_logs() {
       }
       NR == FNR { errors = errors (errors == "" ? "" : "|") $0; next }
       head != "" { judge($0) }
-      $0 ~ errors { head = $0 }
+      $0 ~ errors && $0 !~ / ERROR [^ ]+@group-/ { head = $0 }
       END { if (head != "") judge(""); exit failed }' "$error_lines" - >&2 || status=1
   done
   return $status

@@ -102,5 +102,8 @@ public class LogSetup extends ContextAwareBase implements Configurator {
     context.getLogger("org.apache.ratis").setLevel(details ? Level.INFO : Level.ERROR);
     // This class logs a stack trace for a request to a stopped node; the caller handles that.
     context.getLogger("org.apache.ratis.grpc.client.GrpcClientRpc").setLevel(Level.OFF);
+    if (!details) {
+      appender.addFilter(new StoppingNodeFilter());
+    }
   }
 }

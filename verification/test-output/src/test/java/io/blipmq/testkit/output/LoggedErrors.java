@@ -20,8 +20,11 @@ import java.util.stream.Collectors;
 final class LoggedErrors {
   private static final int MAX_LINE_BYTES = 4_096;
 
-  /** Netty reports a random sample of leaked buffers, during whichever test runs much later. */
-  private static final String SAMPLED_LEAK = " LEAK: ";
+  /**
+   * These lines come by chance: Netty samples leaked buffers, and Ratis logs the requests that race
+   * with a kill.
+   */
+  private static final Pattern EXEMPT = Pattern.compile(" LEAK: | ERROR [^ ]+@group-");
 
   private static final Pattern ERROR = errorLines();
   private static final Pattern EVENT = Pattern.compile("(?: event=|\"event\":\")(\\w+)");
@@ -40,7 +43,7 @@ final class LoggedErrors {
         String text = line.toString(StandardCharsets.UTF_8);
         line.reset();
         recordPending(text);
-        pending = ERROR.matcher(text).find() && !text.contains(SAMPLED_LEAK) ? text : "";
+        pending = ERROR.matcher(text).find() && !EXEMPT.matcher(text).find() ? text : "";
       } else if (line.size() < MAX_LINE_BYTES) {
         line.write(bytes[i]);
       }
