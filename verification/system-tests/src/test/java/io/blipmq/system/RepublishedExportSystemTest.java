@@ -53,9 +53,9 @@ final class RepublishedExportSystemTest {
 
   private String runCommands(int port) throws Exception {
     String page = Files.readString(Path.of("../../docs/journal.md"));
-    int start = page.indexOf("    blipmq wal export FOLDER");
+    int start = page.indexOf("blipmq wal export FOLDER");
     String commands =
-        page.substring(start, page.indexOf("\n\n", start))
+        page.substring(start, page.indexOf("\n```", start))
             .replace("blipmq wal", "\"$0\" -jar \"$1\" wal")
             .replace("FOLDER", "\"$2\"")
             .replaceFirst("> \"\\d{4}", "> \"2000")
