@@ -202,8 +202,8 @@ grep -q 'Tests run: 2, Failures: 0, Errors: 0, Skipped: 0' "$work/maven.err" || 
 boot_prints 'received shoes' "$url"
 boot_prints "add the dependency com.fasterxml.jackson.core:jackson-annotations:$(grep -oE '[0-9][0-9.]+' <<<"$jackson") " "$url" $json
 boot_prints 'needs Netty 4.2' $listen
-# The client has a fallback for these two.
-home=$JAVA_HOME run $'io/netty/channel/SingleThreadIoEventLoop.<init>\nio/netty/channel/nio/NioIoHandler.newFactory' \
+# Only ClientLoop uses these, and the client has a fallback for that class.
+home=$JAVA_HOME run "$(printf 'io/netty/channel/%s\n' 'SingleThreadIoEventLoop.'{'<init>',run} nio/NioIoHandler.newFactory)" \
   -XX:TieredStopAtLevel=1 -cp 'lib/*' "$root/verification/third-party-clients/MissingMembers.java" \
   lib/blipmq-{client,wire,micrometer}-*.jar
 boot_project boot3-json $boot3 "$jackson"
