@@ -28,7 +28,10 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -72,6 +75,17 @@ final class ReleasedContractsIT {
       """;
 
   @TempDir private Path folder;
+
+  /** Otherwise a test that waits would fail on an exception that its neighbor provokes. */
+  @BeforeAll
+  static void leaveUncaughtExceptionsToTheLog() {
+    Awaitility.doNotCatchUncaughtExceptionsByDefault();
+  }
+
+  @AfterAll
+  static void restoreAwaitility() {
+    Awaitility.catchUncaughtExceptionsByDefault();
+  }
 
   @ParameterizedTest
   @MethodSource("io.blipmq.compatibility.Release#all")

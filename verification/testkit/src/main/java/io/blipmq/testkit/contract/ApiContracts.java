@@ -2,6 +2,7 @@ package io.blipmq.testkit.contract;
 
 import io.blipmq.api.BlipMQ;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** All contracts, for a subclass that says how to open a broker. */
 public abstract class ApiContracts {
@@ -33,6 +34,7 @@ public abstract class ApiContracts {
   }
 
   @Nested
+  @Tag("expects:IllegalStateException")
   final class Drains extends DrainContract {
     @Override
     protected BlipMQ open() {

@@ -22,7 +22,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -126,7 +125,6 @@ public abstract class DrainContract extends BrokerContract {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("expects:IllegalStateException")
   void waitsForEveryRetry(boolean grouped) throws InterruptedException {
     var options = options(grouped).withMaxRetries(2).withRetryBackoff(Duration.ofMillis(20));
     Listening failing =
