@@ -20,7 +20,7 @@ final class StretchScan {
   /** A retention may keep this fraction more than requested. */
   private static final int STEP_DIVISOR = 16;
 
-  /** The same for the default history, which gives way anyway when space is short. */
+  /** The default history may keep this fraction more, because it gives way when space is short. */
   private static final int HISTORY_STEP_DIVISOR = 4;
 
   /** More than a chunk, so that a steady flow needs no scans. */
