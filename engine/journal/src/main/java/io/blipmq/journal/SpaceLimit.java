@@ -268,7 +268,7 @@ final class SpaceLimit {
     if (maxBytes > 0
         && log.usedBytes() > maxBytes / 2
         && unneededBytes > maxBytes / 8
-        && checkpoints.sinceBytes() > Math.max(Math.max(segmentBytes, maxBytes / 16), 8 * last)) {
+        && checkpoints.sinceBytes() > Math.max(Math.max(segmentBytes, maxBytes / 16), 3 * last)) {
       return true;
     }
     // Nobody knows what is needed of the active segment until a checkpoint has ended it.

@@ -340,6 +340,33 @@ final class ReclaimTest {
     journal.close();
   }
 
+  /** Each checkpoint takes a 25th of the limit, and an old backlog takes a third. */
+  @Test
+  void freesSpaceInTimeWithLargeCheckpoints() {
+    journal.close();
+    int limit = 1 << 20;
+    config = config.withMaxBytes(limit);
+    disk = new MemoryDisk();
+    journal = open();
+    publish(2, 0, 320);
+    needs.from.put(1, Long.MAX_VALUE);
+    for (int offset = 0; offset < 4_000; offset += 10) {
+      publish(1, offset, 10);
+      reclaim();
+      if (journal.stats().checkpointDue()) {
+        append(new LogRecord.CheckpointBegin(++checkpoint, 2, 0, 0), Durability.MEMORY);
+        long end = journal.stats().storedBytes() + limit / 25;
+        for (int topic = 3; journal.stats().storedBytes() < end; topic++) {
+          append(new LogRecord.PartitionState(topic, 0, 0, 0, 0, List.of()), Durability.MEMORY);
+        }
+        append(new LogRecord.CheckpointEnd(checkpoint), Durability.SYNCED);
+      }
+      assertThat(journal.health().reason()).as("at offset %d", offset).isEmpty();
+    }
+    assertThat(answers.all()).allMatch(Answers.Answer::stored);
+    journal.close();
+  }
+
   /** A crash at every call to the disk of a reclaiming with checkpoints around it. */
   @Test
   @Tag("slow")
