@@ -27,6 +27,10 @@ public record TopicOptions(
   /** The maximum number of partitions in a topic. */
   public static final int MAX_PARTITIONS = 1_024;
 
+  private static final TopicOptions DEFAULTS =
+      new TopicOptions(
+          1, Optional.empty(), WhenFull.EVICT_OLDEST, Duration.ZERO, 0, Optional.empty());
+
   public TopicOptions {
     if (partitions < 1 || partitions > MAX_PARTITIONS) {
       throw new BlipException.InvalidRequest(
@@ -54,8 +58,7 @@ public record TopicOptions(
    * and overflow policy.
    */
   public static TopicOptions defaults() {
-    return new TopicOptions(
-        1, Optional.empty(), WhenFull.EVICT_OLDEST, Duration.ZERO, 0, Optional.empty());
+    return DEFAULTS;
   }
 
   /** Sets the number of partitions, from 1 to {@value #MAX_PARTITIONS}. */

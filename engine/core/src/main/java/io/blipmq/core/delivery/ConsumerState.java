@@ -640,6 +640,11 @@ public final class ConsumerState implements AutoCloseable {
     return subscription.partitionCount();
   }
 
+  /** Returns whether {@link #cursorGone} matters even for a cursor that has nothing left to do. */
+  boolean watchesCursors() {
+    return inFlight.reported || reused != null;
+  }
+
   /** Forgets a cursor whose topic is gone. */
   void cursorGone(Cursor cursor) {
     owed.remove(cursor);

@@ -4,7 +4,6 @@ import io.blipmq.core.delivery.outcome.Outcomes;
 import io.blipmq.core.delivery.tail.PackedColumn;
 import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.port.Outcome;
-import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
@@ -71,16 +70,20 @@ final class PairCounters {
     Outcomes outcomes = cursor.ledger().outcomes();
     outcomes.clearFrom(start);
     outcomes.set(start, forgottenBelow.get(slot), Outcome.FORGOTTEN);
-    List.of(
-            otherDeliveries,
-            acknowledged,
-            undelivered,
-            redelivered,
-            expired,
-            dropped,
-            deadLettered,
-            forgottenBelow)
-        .forEach(column -> column.set(slot, 0));
+    clear(source);
+  }
+
+  /** Sets a pair's counters to zero, so that another partition can have its slot. */
+  void clear(TailPartition source) {
+    int slot = source.slot();
+    otherDeliveries.set(slot, 0);
+    acknowledged.set(slot, 0);
+    undelivered.set(slot, 0);
+    redelivered.set(slot, 0);
+    expired.set(slot, 0);
+    dropped.set(slot, 0);
+    deadLettered.set(slot, 0);
+    forgottenBelow.set(slot, 0);
   }
 
   /** Takes over the counters of a cursor that ends. */

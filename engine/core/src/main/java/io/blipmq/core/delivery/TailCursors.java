@@ -81,6 +81,20 @@ final class TailCursors {
     return id <= highestRenamed && renamed.values().stream().anyMatch(one -> one.id == id);
   }
 
+  /** Returns whether a partition gets no more messages, and a cursor would have nothing to do. */
+  boolean isFinished(TailPartition source) {
+    for (ConsumerState consumer : subscription.consumers.all()) {
+      if (consumer.watchesCursors()) {
+        return false;
+      }
+    }
+    return source.partition().isClosed()
+        && !member.isParked(source)
+        && member.firstUnread(source) == null
+        && named(source) instanceof TailPartition
+        && memberships.window.of(source.id()).isEmpty();
+  }
+
   /** Returns a partition's cursor, and makes it if there is none. */
   Cursor require(TailPartition source) {
     assert subscription.lock.isHeld();

@@ -211,7 +211,7 @@ final class TailMember extends TailPosition {
   @Override
   protected void closing(TailPartition source) {
     subscription.lock.run(() -> {
-      if (!subscription.hasEnded()) {
+      if (!subscription.hasEnded() && !cursors.isFinished(source)) {
         cursors.require(source);
       }
     });
@@ -219,6 +219,9 @@ final class TailMember extends TailPosition {
 
   @Override
   protected void closed(TailPartition source) {
-    subscription.lock.run(() -> forget(source));
+    subscription.lock.run(() -> {
+      forget(source);
+      cursors.counters.clear(source);
+    });
   }
 }

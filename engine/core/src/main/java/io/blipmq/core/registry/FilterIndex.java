@@ -92,6 +92,11 @@ final class FilterIndex {
     return !withCursors(subscription, topic).isEmpty();
   }
 
+  /** Whether a subscription has this very filter, and no tail serves it. */
+  boolean hasWithCursors(String filter) {
+    return readers.containsKey(filter);
+  }
+
   /** Removes all filters of a subscription. */
   void forget(Subscription subscription) {
     Set.copyOf(of(subscription)).forEach(filter -> remove(subscription, filter));

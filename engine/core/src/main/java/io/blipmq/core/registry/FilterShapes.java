@@ -6,6 +6,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the filters that match a topic without trying each of them. Any thread.
@@ -36,18 +37,26 @@ public final class FilterShapes {
       return new Shape(levels.length - (rest ? 1 : 0), single, rest);
     }
 
-    boolean fits(String[] topic) {
-      boolean beginsWithWildcard = levels == 0 || single.get(0);
-      return (rest ? topic.length >= levels : topic.length == levels)
-          && !(beginsWithWildcard && topic[0].startsWith("$"));
-    }
-
-    String filter(String[] topic) {
-      StringBuilder filter = new StringBuilder();
-      for (int i = 0; i < levels; i++) {
-        filter.append(single.get(i) ? "+" : topic[i]).append('/');
+    /** Returns the filter of this shape that matches a topic; null if there is none. */
+    @Nullable String filter(String topic) {
+      if ((levels == 0 || single.get(0)) && topic.startsWith("$")) {
+        return null;
       }
-      return rest ? filter.append('#').toString() : filter.substring(0, filter.length() - 1);
+      StringBuilder filter = new StringBuilder(topic.length() + 2);
+      int at = 0;
+      for (int i = 0; i < levels; i++) {
+        if (at > topic.length()) {
+          return null;
+        }
+        int slash = topic.indexOf('/', at);
+        int end = slash < 0 ? topic.length() : slash;
+        (single.get(i) ? filter.append('+') : filter.append(topic, at, end)).append('/');
+        at = end + 1;
+      }
+      if (rest) {
+        return filter.append('#').toString();
+      }
+      return at > topic.length() ? filter.substring(0, filter.length() - 1) : null;
     }
   }
 
@@ -72,10 +81,10 @@ public final class FilterShapes {
     }
     List<String> candidates = new ArrayList<>();
     candidates.add(topic);
-    String[] levels = topic.split("/", -1);
     for (Shape shape : shapes.keySet()) {
-      if (shape.fits(levels)) {
-        candidates.add(shape.filter(levels));
+      String filter = shape.filter(topic);
+      if (filter != null) {
+        candidates.add(filter);
       }
     }
     return candidates;

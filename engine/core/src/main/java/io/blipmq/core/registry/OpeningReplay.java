@@ -46,7 +46,9 @@ public final class OpeningReplay {
 
   /** Notes that a topic is about to lose its messages, or those that are only in memory. */
   void removing(TopicEntry entry, boolean memoryOnly) {
-    if (missed || patterns.stream().noneMatch(one -> TopicName.matches(one, entry.name()))) {
+    if (missed
+        || patterns.isEmpty()
+        || patterns.stream().noneMatch(one -> TopicName.matches(one, entry.name()))) {
       return;
     }
     missed =

@@ -391,7 +391,9 @@ public final class SubscriptionRegistry {
 
   /** Returns the subscriptions that name this topic without a pattern; they are deleted with it. */
   public List<Subscription> of(String topic) {
-    return readingWithCursors(topic).stream().filter(one -> one.pattern().equals(topic)).toList();
+    return filters.hasWithCursors(topic)
+        ? readingWithCursors(topic).stream().filter(one -> one.pattern().equals(topic)).toList()
+        : List.of();
   }
 
   public RemovalQueues removals() {

@@ -15,9 +15,11 @@ import io.blipmq.core.delivery.TailMemberships;
 import io.blipmq.core.delivery.tail.Tail;
 import io.blipmq.core.delivery.tail.TailBudget;
 import io.blipmq.core.delivery.tail.TailPartition;
+import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DeliverySource;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.IndexingReader;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -219,27 +221,43 @@ final class TailRegistry {
     return found;
   }
 
-  /** Returns the state that a new topic takes in the tails that are not passive. */
-  long bytesToAdd(String name, TopicOptions options) {
-    long bytes = 0;
-    for (Shared shared : matching(name)) {
-      int members = shared.members.size();
-      if (!shared.tail.key().passive()) {
-        bytes += isIndexed(name, options) ? budget.bytes(1, members) : budget.bytes(members, 0);
-      }
-    }
-    return bytes * options.partitions();
+  /** Returns the tails that match a new topic. */
+  Matches matches(String name) {
+    return new Matches(name);
   }
 
-  /** Adds a topic before its first publish; returns the members that need cursors for it. */
-  List<Subscription> add(BrokerTopic topic) {
-    List<Subscription> unserved = new ArrayList<>(0);
-    for (Shared shared : matching(topic.name())) {
-      if (!add(shared, topic)) {
-        unserved.addAll(shared.members);
-      }
+  /** The tails that match a name, until a subscription changes. */
+  final class Matches {
+    private final String name;
+    private final List<Shared> all;
+
+    private Matches(String name) {
+      this.name = name;
+      this.all = matching(name);
     }
-    return unserved;
+
+    /** Returns the state that the topic takes in the tails that are not passive. */
+    long bytesToAdd(TopicOptions options) {
+      long bytes = 0;
+      for (Shared shared : all) {
+        int members = shared.members.size();
+        if (!shared.tail.key().passive()) {
+          bytes += isIndexed(name, options) ? budget.bytes(1, members) : budget.bytes(members, 0);
+        }
+      }
+      return bytes * options.partitions();
+    }
+
+    /** Adds the topic before its first publish; returns the members that need cursors for it. */
+    List<Subscription> add(BrokerTopic topic) {
+      List<Subscription> unserved = new ArrayList<>(0);
+      for (Shared shared : all) {
+        if (!TailRegistry.this.add(shared, topic)) {
+          unserved.addAll(shared.members);
+        }
+      }
+      return unserved;
+    }
   }
 
   private boolean add(Shared shared, BrokerTopic topic) {
@@ -273,16 +291,18 @@ final class TailRegistry {
     }
   }
 
-  /** Takes a topic out of all tails. Their members get cursors, which see it being deleted. */
+  /** Takes a topic out of all tails. Members that need cursors get them, and see it deleted. */
   void remove(BrokerTopic topic) {
-    for (Shared shared : matching(topic.name())) {
-      shared.unindexed.remove(topic);
-      for (Partition partition : topic.partitions()) {
-        TailPartition source = shared.tail.find(partition);
-        if (source != null) {
-          shared.tail.remove(source);
+    for (Partition partition : topic.partitions()) {
+      for (IndexingReader reader : partition.indexingReaders()) {
+        if (reader instanceof TailPartition source) {
+          source.index().remove(source);
         }
       }
+    }
+    // Any other topic has always had the default options.
+    if (topic.origin() != TopicOrigin.IMPLICIT || !isIndexed(topic.name(), topic.options())) {
+      matching(topic.name()).forEach(shared -> shared.unindexed.remove(topic));
     }
   }
 }

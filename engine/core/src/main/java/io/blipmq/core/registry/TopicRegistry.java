@@ -62,6 +62,9 @@ public final class TopicRegistry {
   private final Epochs epochs;
   private final Numbering numbering;
 
+  /** Whether a topic has ever become dormant. Until then, a lookup needs no sorted search. */
+  private volatile boolean hasSlept;
+
   /** The number of messages published to deleted topics. Guarded by this, as is topic removal. */
   @GuardedBy("this")
   private long publishedToGone;
@@ -77,7 +80,7 @@ public final class TopicRegistry {
 
   public @Nullable BrokerTopic find(String name) {
     BrokerTopic topic = awake.get(name);
-    if (topic != null || !sorted.containsKey(name)) {
+    if (topic != null || !hasSlept || !sorted.containsKey(name)) {
       return topic;
     }
     return registry.locked(() -> woken(refuseIfOverdrawn(sorted.get(name)))).orElse(null);
@@ -106,7 +109,8 @@ public final class TopicRegistry {
   }
 
   public @Nullable TopicEntry entry(String name) {
-    return sorted.get(name);
+    BrokerTopic topic = awake.get(name);
+    return topic != null || !hasSlept ? topic : sorted.get(name);
   }
 
   public @Nullable TopicEntry entry(int id) {
@@ -222,15 +226,18 @@ public final class TopicRegistry {
     long serial = numbering.topics().next(byId::containsKey);
     numbering.checkStorable(serial, "topic");
     Collection<Subscription> readers = registry.subscriptions().readingWithCursors(name);
-    long cursors =
-        options.partitions() * readers.stream().filter(one -> !one.identity().passive()).count();
+    TailRegistry.Matches matches = tails().matches(name);
+    long cursors = 0;
+    for (Subscription reader : readers) {
+      cursors += reader.identity().passive() ? 0 : options.partitions();
+    }
     services
         .budget()
         .state()
         .checkContent(
             bytes(name, options.partitions())
                 + cursors * Subscription.CURSOR_BYTES
-                + tails().bytesToAdd(name, options),
+                + matches.bytesToAdd(options),
             "topic " + name);
     int lap = Serials.lap(serial);
     long firstOffset =
@@ -243,7 +250,7 @@ public final class TopicRegistry {
             .inLap(lap);
     BrokerTopic topic = new BrokerTopic(created, rules);
     record(topic, created);
-    open(topic, readers, new StartPosition.Earliest());
+    open(topic, matches, readers, new StartPosition.Earliest());
     return topic;
   }
 
@@ -252,8 +259,12 @@ public final class TopicRegistry {
   }
 
   /** Adds a topic to its tails and readers, and then lets publishers find it. */
-  private void open(BrokerTopic topic, Collection<Subscription> readers, StartPosition start) {
-    tails().add(topic).forEach(member -> follow(member, topic, start));
+  private void open(
+      BrokerTopic topic,
+      TailRegistry.Matches matches,
+      Collection<Subscription> readers,
+      StartPosition start) {
+    matches.add(topic).forEach(member -> follow(member, topic, start));
     readers.forEach(reader -> follow(reader, topic, start));
     put(topic);
     readers.forEach(reader -> tails().widen(reader, topic.name()));
@@ -339,6 +350,7 @@ public final class TopicRegistry {
     tails().remove(topic);
     epochs.opening().removing(topic, true);
     epochs.leftMemory(topic);
+    hasSlept = true;
     put(dormant);
     topic.delete();
   }
@@ -392,6 +404,7 @@ public final class TopicRegistry {
     partition.arrivals().woken(dormant);
     open(
         topic,
+        tails().matches(topic.name()),
         registry.subscriptions().readingWithCursors(topic.name()),
         new StartPosition.Latest());
     return topic;

@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The delivery and drop counters and the rates of a topic, or of the broker. Any thread. Rates cost
@@ -21,7 +22,9 @@ public final class TrafficCounters {
       AtomicLongFieldUpdater.newUpdater(TrafficCounters.class, "delivered");
 
   private volatile long delivered;
-  private final AtomicLongArray drops = new AtomicLongArray(DropReason.values().length);
+
+  /** Null until a message is dropped. */
+  private volatile @Nullable AtomicLongArray drops;
 
   /** The last two samples; guarded by this. */
   @GuardedBy("this")
@@ -50,7 +53,17 @@ public final class TrafficCounters {
   }
 
   public void dropped(DropReason reason, long messages) {
-    drops.addAndGet(slot(reason), messages);
+    AtomicLongArray made = drops;
+    (made != null ? made : makeDrops()).addAndGet(slot(reason), messages);
+  }
+
+  private synchronized AtomicLongArray makeDrops() {
+    AtomicLongArray made = drops;
+    if (made == null) {
+      made = new AtomicLongArray(DropReason.values().length);
+      drops = made;
+    }
+    return made;
   }
 
   public long delivered() {
@@ -68,7 +81,8 @@ public final class TrafficCounters {
   }
 
   private long sum(DropReason reason) {
-    return drops.get(slot(reason));
+    AtomicLongArray made = drops;
+    return made == null ? 0 : made.get(slot(reason));
   }
 
   @SuppressWarnings("EnumOrdinal") // never stored

@@ -124,8 +124,8 @@ final class TailRegistryTest {
     create("f/a", 32);
     IntStream.range(0, 3).forEach(_ -> engine.setReader("", "f/#"));
     TopicOptions options = (holdsBack ? HOLDS_BACK : TopicOptions.defaults()).withPartitions(2);
-    assertThat(tails.bytesToAdd("f/b", options)).isEqualTo(bytes);
-    assertThat(tails.bytesToAdd("g/b", options)).isZero();
+    assertThat(tails.matches("f/b").bytesToAdd(options)).isEqualTo(bytes);
+    assertThat(tails.matches("g/b").bytesToAdd(options)).isZero();
     long before = state.usedBytes();
     engine.broker.admin().create("g/b", options);
     long unread = state.usedBytes() - before;

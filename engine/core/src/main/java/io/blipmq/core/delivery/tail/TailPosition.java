@@ -65,7 +65,7 @@ public abstract class TailPosition {
 
   protected abstract void purged(TailPartition source);
 
-  /** Called before a partition leaves the tail. The subscription must take a cursor for it. */
+  /** Called before a partition leaves the tail. Unless it has finished, it needs a cursor. */
   protected abstract void closing(TailPartition source);
 
   /** Called after a partition has left the tail; must call {@link #forget}. */

@@ -1,0 +1,129 @@
+package io.blipmq.core.topic;
+
+import io.blipmq.api.ErrorCode;
+import io.blipmq.core.runtime.Timeout;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The publications that wait for room in a partition, and the time since which it refuses others. A
+ * partition gets one when it first holds a publisher back. Shares the partition's lock.
+ */
+final class PublisherQueue {
+  private final Partition partition;
+  private final PartitionAppender appender;
+  private final EngineServices services;
+
+  /** They are charged to the memory budget, so their number is bounded. */
+  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
+
+  private volatile boolean empty = true;
+
+  /** The end offset and the time at which a publisher was first refused. */
+  private long refusedAt = -1;
+
+  private long refusedNanos;
+
+  /** A publication that waits for room; fires at its deadline. */
+  private final class Waiting extends Timeout {
+    private final Publication publication;
+    private final PublishListener listener;
+    private final long cost;
+    private final long sinceNanos = services.nanos();
+    private long outcome;
+
+    Waiting(Publication publication, PublishListener listener, long cost) {
+      this.publication = publication;
+      this.listener = listener;
+      this.cost = cost;
+    }
+
+    @Override
+    protected void fire() {
+      giveUp(this);
+    }
+  }
+
+  PublisherQueue(Partition partition) {
+    this.partition = partition;
+    this.appender = partition.appender();
+    this.services = partition.services();
+  }
+
+  /** Any thread. */
+  boolean isEmpty() {
+    return empty;
+  }
+
+  /** Queues a publication until it fits, or until its deadline. Requires the lock. */
+  void add(Publication publication, PublishListener listener, long cost) {
+    var waits = new Waiting(publication, listener, cost);
+    waiting.add(waits);
+    empty = false;
+    services.timers().schedule(waits, waits.sinceNanos + publication.deadlineNanos());
+  }
+
+  /** Notes that a publication was refused at the partition's end. Requires the lock. */
+  void refused(long endOffset) {
+    if (refusedAt != endOffset) {
+      refusedAt = endOffset;
+      refusedNanos = services.nanos();
+    }
+  }
+
+  /**
+   * Returns how long the first publisher has waited, or else how long ago one was first refused at
+   * this end offset. Requires the lock.
+   */
+  Optional<Duration> heldFor(long endOffset) {
+    Waiting first = waiting.peekFirst();
+    return first == null && refusedAt != endOffset
+        ? Optional.empty()
+        : Optional.of(
+            Duration.ofNanos(services.nanos() - (first == null ? refusedNanos : first.sinceNanos)));
+  }
+
+  /** Admits the publications that now fit. Takes the lock. */
+  void admit() {
+    for (Waiting one : partition.locked(this::storeFitting)) {
+      services.timers().cancel(one);
+      appender.finish(one.outcome, one.publication, one.listener, one.cost);
+    }
+  }
+
+  private List<Waiting> storeFitting() {
+    List<Waiting> admitted = new ArrayList<>();
+    Waiting first = waiting.peekFirst();
+    while (first != null && appender.mayEndWait(first.publication, first.cost)) {
+      admitted.add(waiting.removeFirst());
+      first.outcome =
+          appender.endWait(first.publication, first.listener, services.nanos() - first.sinceNanos);
+      first = waiting.peekFirst();
+    }
+    empty = first == null;
+    return admitted;
+  }
+
+  private void giveUp(Waiting one) {
+    boolean removed =
+        partition.locked(() -> {
+          boolean found = waiting.remove(one);
+          empty = waiting.isEmpty();
+          return found;
+        });
+    if (removed) {
+      services.budget().releaseMessages(one.cost);
+      one.listener.refused(
+          ErrorCode.QUEUE_FULL,
+          "topic "
+              + partition.topic().name()
+              + " or one of its subscriptions is full and made no room within "
+              + one.publication.deadlineNanos() / 1_000_000
+              + " ms; consume more, or raise its capacity");
+      appender.roomMade();
+    }
+  }
+}
