@@ -79,10 +79,12 @@ final class Maintenance extends Timeout {
     try {
       attempt(jumps::round);
       attempt(registry.dedup()::expire);
-      attemptWriting(this::sweepRetained);
+      // Expired messages keep their topics, so they must go before new topics are refused.
+      boolean hurried = registry.services().budget().state().takeScarcity();
+      attemptWriting(() -> sweepRetained(hurried));
       attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
-      rounds.next(registry.topics(), topic -> attempt(() -> maintain(topic, pressure)));
+      rounds.next(registry.topics(), hurried, topic -> attempt(() -> maintain(topic, pressure)));
       attempt(scans::round);
       HistoryPacker packing = packer;
       if (packing != null) {
@@ -105,10 +107,10 @@ final class Maintenance extends Timeout {
     return true;
   }
 
-  private void sweepRetained() {
+  private void sweepRetained(boolean hurried) {
     if (registry.services().nanos() - startedNanos >= SWEEP_DELAY_NANOS
         && !registry.isShuttingDown()) {
-      registry.tables().retained().sweep();
+      registry.tables().retained().sweep(hurried);
     }
   }
 

@@ -12,14 +12,18 @@ import java.util.function.Consumer;
 public final class TopicRounds {
   private static final int TOPICS_AT_ONCE = 2_000;
 
+  /** In a hurry, a pass over all topics takes at most this many calls. */
+  private static final int HURRIED_CALLS = 8;
+
   private Iterator<BrokerTopic> next = Collections.emptyIterator();
 
   /** Visits the next topics, continuing where the last call ended. */
-  public void next(TopicRegistry topics, Consumer<BrokerTopic> action) {
+  public void next(TopicRegistry topics, boolean hurried, Consumer<BrokerTopic> action) {
+    int count = Math.max(TOPICS_AT_ONCE, hurried ? topics.all().size() / HURRIED_CALLS : 0);
     if (!next.hasNext()) {
       next = topics.all().iterator();
     }
-    for (int i = 0; i < TOPICS_AT_ONCE && next.hasNext(); i++) {
+    for (int i = 0; i < count && next.hasNext(); i++) {
       action.accept(next.next());
     }
   }

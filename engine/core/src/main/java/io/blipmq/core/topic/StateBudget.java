@@ -1,6 +1,7 @@
 package io.blipmq.core.topic;
 
 import io.blipmq.api.BlipException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,7 @@ public final class StateBudget {
   private final AtomicLong refusals = new AtomicLong();
   private final AtomicLong finalRefusals = new AtomicLong();
   private volatile boolean refusing;
+  private final AtomicBoolean scarce = new AtomicBoolean();
   private volatile @Nullable Thread retrying;
   private volatile @Nullable Thread overdrawing;
 
@@ -141,6 +143,9 @@ public final class StateBudget {
   }
 
   private void check(long bytes, String what, long leastLimit, long extraBytes) {
+    if (used.get() > limitBytes() - memory.limitBytes() / 64 * 3) {
+      scarce.set(true);
+    }
     boolean mayOverdraw = Thread.currentThread().equals(overdrawing);
     long most = Math.max(leastLimit, mayOverdraw ? overdraftBytes() : limitBytes());
     if (used.get() + extraBytes + bytes > most) {
@@ -257,6 +262,14 @@ public final class StateBudget {
   /** Whether the memory for state is so short that idle topics should be deleted early. */
   public boolean isShort() {
     return used.get() > limitBytes() - memory.limitBytes() / 16;
+  }
+
+  /**
+   * Returns whether, since the last call, state was asked for although deleting idle topics had not
+   * kept it near the level at which it {@link #isShort}.
+   */
+  public boolean takeScarcity() {
+    return scarce.getAndSet(false);
   }
 
   /** Whether so little memory for state is left that a topic with a few readers may not fit. */

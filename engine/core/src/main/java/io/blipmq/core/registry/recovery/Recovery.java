@@ -178,7 +178,7 @@ public final class Recovery implements MessageLog.Reader {
   @Override
   public LogNeeds pause() {
     dedup.expire();
-    rounds.next(topics, topic -> topic.maintain(services.budget().pressure()));
+    rounds.next(topics, false, topic -> topic.maintain(services.budget().pressure()));
     leftBytes = Math.min(leftBytes, services.budget().usedBytes());
     return new FollowerNeeds(
         needs,

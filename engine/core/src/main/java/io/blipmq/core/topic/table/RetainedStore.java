@@ -42,6 +42,7 @@ public final class RetainedStore implements TopicRules.Retainer {
   /** How many values one sweep passes over, and how many it removes, at most. */
   private static final int MAX_PASSED = 2_000;
 
+  private static final int MAX_PASSED_IN_HURRY = 100_000;
   private static final int MAX_REMOVED = 20_000;
 
   /** The limits of {@link #expiredTopics}, whose memory is not counted. */
@@ -367,7 +368,7 @@ public final class RetainedStore implements TopicRules.Retainer {
   }
 
   /** Removes the expired values from the next part of the table. Runs on the timer thread. */
-  public void sweep() {
+  public void sweep(boolean hurried) {
     if (swept.isEmpty()) {
       if (!passDue) {
         return;
@@ -388,7 +389,7 @@ public final class RetainedStore implements TopicRules.Retainer {
         noteTtl(value);
         passed++;
       }
-      if (passed == MAX_PASSED || removed == MAX_REMOVED) {
+      if (passed == (hurried ? MAX_PASSED_IN_HURRY : MAX_PASSED) || removed == MAX_REMOVED) {
         swept = entry.getKey();
         return;
       }
