@@ -160,7 +160,9 @@ public final class CreationTimes {
 
   /** Returns the spans for a checkpoint. */
   public List<Long> stored() {
-    return Arrays.stream(spans, 0, end).boxed().toList();
+    Long[] values = new Long[end];
+    Arrays.setAll(values, at -> spans[at]);
+    return List.of(values);
   }
 
   /** Replaces the spans with those of a checkpoint. */

@@ -205,9 +205,8 @@ public final class TopicRegistry {
       case BrokerTopic topic -> {
         log.accept(topic.created());
         topic.partitions().forEach(partition -> partition.recovery().checkpoint(log));
-        LogRecord.TopicPurged purged = topic.purged();
-        if (purged.before().stream().anyMatch(offset -> offset > 0)) {
-          log.accept(purged);
+        if (topic.wasPurged()) {
+          log.accept(topic.purged());
         }
       }
     }

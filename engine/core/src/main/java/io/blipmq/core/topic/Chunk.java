@@ -229,10 +229,9 @@ public final class Chunk {
   /** Sets the number of a message that is not visible yet. */
   void putArrival(long offset, long arrival) {
     if (arrivals == null && arrival != 0) {
-      arrivals = new SlotNumbers(messages.length, arrival);
-    }
-    if (arrivals instanceof SlotNumbers all) {
-      SlotNumbers updated = all.with((int) (offset - base), arrival);
+      arrivals = SlotNumbers.of(messages.length, (int) (offset - base), arrival);
+    } else if (arrivals instanceof SlotNumbers all) {
+      SlotNumbers updated = all.with(messages.length, (int) (offset - base), arrival);
       // Readers use this object for every message, and a write would evict it from their caches.
       if (updated != all) {
         arrivals = updated;

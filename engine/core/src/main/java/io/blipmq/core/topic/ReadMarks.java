@@ -4,6 +4,7 @@ import io.blipmq.core.port.SettledRanges;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which messages of a partition have been read, so that unread ones are kept longer and are
@@ -18,8 +19,18 @@ final class ReadMarks {
 
   private static final long[] EMPTY = {};
 
-  /** Rising pairs of from (inclusive) and to (exclusive). No range touches another. */
-  private long[] ranges = EMPTY;
+  /**
+   * Rising pairs of from (inclusive) and to (exclusive). No range touches another. Null while there
+   * is at most one, which the next two fields hold.
+   */
+  private long @Nullable [] several;
+
+  private long onlyFrom;
+  private long onlyTo;
+
+  private long[] ranges() {
+    return several != null ? several : onlyFrom == onlyTo ? EMPTY : new long[] {onlyFrom, onlyTo};
+  }
 
   /** Marks the range that a reader has read. */
   void add(PartitionReader reader) {
@@ -31,21 +42,33 @@ final class ReadMarks {
     if (from >= to) {
       return;
     }
-    int end = after(to);
+    if (several == null && onlyFrom == onlyTo) {
+      onlyFrom = from;
+      onlyTo = to;
+    } else if (several == null && from <= onlyTo && to >= onlyFrom) {
+      onlyFrom = Math.min(onlyFrom, from);
+      onlyTo = Math.max(onlyTo, to);
+    } else {
+      several = withoutShortest(with(ranges(), from, to));
+    }
+  }
+
+  private static long[] with(long[] ranges, long from, long to) {
+    int end = after(ranges, to);
     int first = end;
     while (first > 0 && ranges[first - 1] >= from) {
       first -= 2;
     }
     long start = first == end ? from : Math.min(from, ranges[first]);
     long stop = first == end ? to : Math.max(to, ranges[end - 1]);
-    resize(first, end, 2);
-    ranges[first] = start;
-    ranges[first + 1] = stop;
-    forgetShortest();
+    long[] changed = resized(ranges, first, end, 2);
+    changed[first] = start;
+    changed[first + 1] = stop;
+    return changed;
   }
 
-  /** Returns the place in {@code ranges} of the first range that begins after an offset. */
-  private int after(long offset) {
+  /** Returns the place of the first range that begins after an offset. */
+  private static int after(long[] ranges, long offset) {
     int at = ranges.length;
     while (at > 0 && ranges[at - 2] > offset) {
       at -= 2;
@@ -54,32 +77,35 @@ final class ReadMarks {
   }
 
   /** Replaces the values from one place (inclusive) to another (exclusive) with this many. */
-  private void resize(int from, int to, int values) {
-    if (to - from != values) {
-      long[] changed = Arrays.copyOf(ranges, ranges.length - (to - from) + values);
-      System.arraycopy(ranges, to, changed, from + values, ranges.length - to);
-      ranges = changed;
+  private static long[] resized(long[] ranges, int from, int to, int values) {
+    if (to - from == values) {
+      return ranges;
     }
+    long[] changed = Arrays.copyOf(ranges, ranges.length - (to - from) + values);
+    System.arraycopy(ranges, to, changed, from + values, ranges.length - to);
+    return changed;
   }
 
   /** Forgets a range if there are too many. One that begins at 0 stays, and does not count. */
-  private void forgetShortest() {
+  private static long[] withoutShortest(long[] ranges) {
     int shortest = ranges[0] <= 0 ? 2 : 0;
-    if (ranges.length - shortest > 2 * MAX_RANGES) {
-      for (int at = shortest + 2; at < ranges.length; at += 2) {
-        shortest = length(at) < length(shortest) ? at : shortest;
-      }
-      resize(shortest, shortest + 2, 0);
+    if (ranges.length - shortest <= 2 * MAX_RANGES) {
+      return ranges;
     }
+    for (int at = shortest + 2; at < ranges.length; at += 2) {
+      shortest = length(ranges, at) < length(ranges, shortest) ? at : shortest;
+    }
+    return resized(ranges, shortest, shortest + 2, 0);
   }
 
-  private long length(int at) {
+  private static long length(long[] ranges, int at) {
     return ranges[at + 1] - ranges[at];
   }
 
   /** Whether all offsets from one (inclusive) to another (exclusive) have been read. */
   boolean contains(long from, long to) {
-    int at = after(from);
+    long[] ranges = ranges();
+    int at = after(ranges, from);
     return from >= to || (at > 0 && ranges[at - 1] >= to);
   }
 
@@ -88,6 +114,7 @@ final class ReadMarks {
    * readers will reach.
    */
   long missing(long from, long to, List<PartitionReader> followers) {
+    long[] ranges = ranges();
     SettledRanges all = new SettledRanges(from);
     for (int at = 0; at < ranges.length; at += 2) {
       all.add(ranges[at], ranges[at + 1]);
@@ -98,6 +125,7 @@ final class ReadMarks {
 
   /** Returns the read ranges from an offset on, in the format of the log's {@code History}. */
   List<Long> toList(long from) {
+    long[] ranges = ranges();
     List<Long> list = new ArrayList<>();
     for (int at = 0; at < ranges.length; at += 2) {
       if (ranges[at + 1] > from) {

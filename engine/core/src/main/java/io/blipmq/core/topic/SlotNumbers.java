@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,15 +11,25 @@ import org.jspecify.annotations.Nullable;
 final class SlotNumbers {
   private static final int[] NO_DISTANCES = {};
 
+  /** Shared by the chunks that have a number only in their first slot, as a new topic's has. */
+  private static final int[] ONLY_FIRST = {1};
+
   /** Each distance is from this number; 0 stands for the number 0. */
   private final long base;
 
   private final int[] distances;
   private final long @Nullable [] wide;
 
-  SlotNumbers(int slots, long first) {
-    this.base = first - 1;
-    this.distances = new int[slots];
+  /** Creates the numbers of a chunk, of which only one slot has a number. It must not be 0. */
+  static SlotNumbers of(int slots, int slot, long number) {
+    return slot == 0
+        ? new SlotNumbers(number - 1, ONLY_FIRST)
+        : new SlotNumbers(number - 1, new int[slots]).with(slots, slot, number);
+  }
+
+  private SlotNumbers(long base, int[] distances) {
+    this.base = base;
+    this.distances = distances;
     this.wide = null;
   }
 
@@ -32,11 +43,14 @@ final class SlotNumbers {
     if (wide != null) {
       return wide[slot];
     }
-    return distances[slot] == 0 ? 0 : base + distances[slot];
+    return slot >= distances.length || distances[slot] == 0 ? 0 : base + distances[slot];
   }
 
-  /** Sets a slot's number; returns this object, or the one that replaces it. */
-  SlotNumbers with(int slot, long number) {
+  /** Sets the number of one of so many slots; returns this object, or the one that replaces it. */
+  SlotNumbers with(int slots, int slot, long number) {
+    if (distances == ONLY_FIRST) {
+      return new SlotNumbers(base, Arrays.copyOf(ONLY_FIRST, slots)).with(slots, slot, number);
+    }
     long distance = number - base;
     if (wide != null) {
       wide[slot] = number;
@@ -45,7 +59,7 @@ final class SlotNumbers {
     } else if (distance > 0 && distance <= Integer.MAX_VALUE) {
       distances[slot] = (int) distance;
     } else {
-      return new SlotNumbers(toArray(distances.length)).with(slot, number);
+      return new SlotNumbers(toArray(slots)).with(slots, slot, number);
     }
     return this;
   }

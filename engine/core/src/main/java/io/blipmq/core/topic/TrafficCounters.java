@@ -26,12 +26,24 @@ public final class TrafficCounters {
   /** Null until a message is dropped. */
   private volatile @Nullable AtomicLongArray drops;
 
-  /** The last two samples; guarded by this. */
+  // The last two samples. As objects, they would be garbage in every topic after each period.
   @GuardedBy("this")
-  private Note older;
+  private long olderPublished;
 
   @GuardedBy("this")
-  private Note newer;
+  private long olderDelivered;
+
+  @GuardedBy("this")
+  private long olderNanos;
+
+  @GuardedBy("this")
+  private long newerPublished;
+
+  @GuardedBy("this")
+  private long newerDelivered;
+
+  @GuardedBy("this")
+  private long newerNanos;
 
   /** The number of missed messages at the last sample, and when that number last grew. */
   @GuardedBy("this")
@@ -40,12 +52,12 @@ public final class TrafficCounters {
   @GuardedBy("this")
   private long missedNanos;
 
-  private record Note(long published, long delivered, long nanos) {}
-
   /** Creates counters at zero, with the number of messages published so far. */
   public TrafficCounters(long published, long nowNanos) {
-    newer = new Note(published, 0, nowNanos);
-    older = newer;
+    olderPublished = published;
+    newerPublished = published;
+    olderNanos = nowNanos;
+    newerNanos = nowNanos;
   }
 
   public void delivered(long messages) {
@@ -93,9 +105,13 @@ public final class TrafficCounters {
   /** Samples the counters for the rates; call it regularly. */
   public synchronized void note(LongSupplier published, long nowNanos) {
     noteMissed(nowNanos);
-    if (nowNanos - newer.nanos() >= PERIOD_NANOS) {
-      older = newer;
-      newer = new Note(published.getAsLong(), delivered(), nowNanos);
+    if (nowNanos - newerNanos >= PERIOD_NANOS) {
+      olderPublished = newerPublished;
+      olderDelivered = newerDelivered;
+      olderNanos = newerNanos;
+      newerPublished = published.getAsLong();
+      newerDelivered = delivered();
+      newerNanos = nowNanos;
     }
   }
 
@@ -118,10 +134,10 @@ public final class TrafficCounters {
   }
 
   public synchronized Rates rates(long published, long nowNanos) {
-    double seconds = (nowNanos - older.nanos()) / SECOND;
+    double seconds = (nowNanos - olderNanos) / SECOND;
     return seconds <= 0
         ? Rates.NONE
         : new Rates(
-            (published - older.published()) / seconds, (delivered() - older.delivered()) / seconds);
+            (published - olderPublished) / seconds, (delivered() - olderDelivered) / seconds);
   }
 }

@@ -252,9 +252,9 @@ class PartitionArrivalsTest {
   @Test
   void numbersThatLieFarApartShareAChunk() {
     long[] numbers = {1L << 60, 0, (1L << 60) + 5, (1L << 60) + (1L << 40), 7};
-    var slots = new SlotNumbers(numbers.length, numbers[0]);
+    var slots = SlotNumbers.of(numbers.length, 0, numbers[0]);
     for (int i = 0; i < numbers.length; i++) {
-      slots = slots.with(i, numbers[i]);
+      slots = slots.with(numbers.length, i, numbers[i]);
       assertThat(slots.toArray(i + 1)).isEqualTo(Arrays.copyOf(numbers, i + 1));
     }
   }
