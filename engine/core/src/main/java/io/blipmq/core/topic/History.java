@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class History {
   private final EngineClock clock;
   private final boolean logged;
-  private final SparseIndex sparseIndex = new SparseIndex();
+  private SparseIndex sparseIndex = SparseIndex.NONE;
   private Chunk head;
 
   /** The chunks up to this one have their {@link Chunk#previous}. */
@@ -114,6 +114,7 @@ final class History {
     head = first;
     headBytes = 0;
     logEnd = first.base;
+    sparseIndex = new SparseIndex();
     sparseIndex.restore(marks, first.base, first.bytesBefore);
     undated = marks.size() < 3 || marks.get(marks.size() - 3) < first.base - 1;
     logEndMillis = undated ? clock.millis() : marks.getLast();
@@ -265,6 +266,7 @@ final class History {
         && (following.base <= offset || following.bytesBefore <= bytes)) {
       if (isLogged(head)) {
         if (head.firstMillis(head.end) != 0) {
+          sparseIndex = sparseIndex.isEmpty() ? new SparseIndex() : sparseIndex;
           logEndMillis = index(head, sparseIndex, logEndMillis, undated);
           undated = false;
         }
@@ -285,7 +287,7 @@ final class History {
       return;
     }
     if (evicted >= logEnd) {
-      sparseIndex.clear();
+      clearIndex();
       firstKept = Math.max(firstKept, head.base);
     } else {
       sparseIndex.leave(evicted);
@@ -387,13 +389,19 @@ final class History {
       target = Math.max(target, head.base);
     }
     if (target >= head.base) {
-      sparseIndex.clear();
+      clearIndex();
       countHeadBytes(target);
     } else {
       sparseIndex.leave(target);
     }
     firstMessageBytes = target == firstKept ? firstMessageBytes : 0;
     firstKept = target;
+  }
+
+  private void clearIndex() {
+    if (!sparseIndex.isEmpty()) {
+      sparseIndex = SparseIndex.NONE;
+    }
   }
 
   private void countHeadBytes(long target) {
