@@ -89,6 +89,7 @@ final class TailCursors {
       }
     }
     return source.partition().isClosed()
+        && !member.hasCursor(source)
         && !member.isParked(source)
         && member.firstUnread(source) == null
         && named(source) instanceof TailPartition

@@ -211,7 +211,12 @@ final class TailMember extends TailPosition {
   @Override
   protected void closing(TailPartition source) {
     subscription.lock.run(() -> {
-      if (!subscription.hasEnded() && !cursors.isFinished(source)) {
+      if (subscription.hasEnded()) {
+        return;
+      }
+      if (cursors.isFinished(source)) {
+        Blocking.reached(TailPath.FINISHED_WITHOUT_CURSOR);
+      } else {
         cursors.require(source);
       }
     });
