@@ -82,6 +82,23 @@ final class PublishersIT {
     await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> assertThat(counted()).isZero());
   }
 
+  @Test
+  void aBurstToVeryManyTopicsCountsInTheLastOnes() {
+    int topics = 300;
+    try (Peer push = Peer.pushed(server.port())) {
+      for (int id = 1; id <= topics; id++) {
+        Push.publish(push, id, "t/" + id, Message.of("a"));
+      }
+      for (int id = 1; id <= topics; id++) {
+        Push.confirm(push, id);
+      }
+      for (int id = 1; id <= topics; id++) {
+        assertThat(publishers("t/" + id)).isEqualTo(id > topics - 64 ? 1 : 0);
+      }
+    }
+    await().atMost(Duration.ofSeconds(20)).untilAsserted(() -> assertThat(counted()).isZero());
+  }
+
   private long counted() {
     return server.broker().awakeTopics().stream().mapToLong(TopicStats::publishers).sum();
   }

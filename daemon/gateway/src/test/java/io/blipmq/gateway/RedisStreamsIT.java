@@ -11,6 +11,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.explain.Finding;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -24,11 +25,42 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 /** What streams do that Valkey cannot referee. The clock stands, so the first IDs are 2-0, 2-1. */
 final class RedisStreamsIT {
   private static final String READ = "XREADGROUP GROUP g %s STREAMS s >";
+
+  @Test
+  void storesPipelinedEntriesBeforeALaterAcknowledgement() {
+    List<Class<?>> records = new CopyOnWriteArrayList<>();
+    var log =
+        new ScriptedLog() {
+          @Override
+          public void append(LogRecord record, Durability atLeast, AppendListener listener) {
+            records.add(record.getClass());
+            super.append(record, atLeast, listener);
+          }
+
+          @Override
+          void published(AppendListener listener) {
+            listener.appended(Durability.LOG);
+          }
+        };
+    try (var running = RunningGateway.withLog(log);
+        var redis = new RedisPeer(running.port())) {
+      redis.is("XGROUP CREATE s g 0 MKSTREAM", "+OK").is("XADD s * job 1", "2-0");
+      redis.is("XADD a * n 0", "2-0").is("XADD b * n 0", "2-0");
+      redis.is(READ.formatted("ann"), "[[s, [[2-0, [job, 1]]]]]");
+      records.clear();
+      redis.send("XADD a * n 1", "XADD b * n 1", "XACK s g 2-0").expect("2-1", "2-1", ":1");
+
+      assertThat(records)
+          .containsExactly(
+              LogRecord.Publish.class, LogRecord.Publish.class, LogRecord.Settle.class);
+    }
+  }
 
   @Test
   void deliversADeadConsumersEntryToAnotherAndInTheEndMakesADeadLetter() throws IOException {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>G1 sizes the heap after marking, before it has freed the dead history. By default it then adds
  * two thirds, so the heap of a steady load grows with every cycle. A small headroom stops that, but
  * makes G1 mark all the time if the heap holds lasting state instead. So it applies only once the
- * history packed in ten rounds amounts to a sixteenth of the heap, and never if the user has set
+ * history of at most ten rounds amounts to a sixteenth of the heap, and never if the user has set
  * the option.
  */
 final class HeapHeadroom {
@@ -38,13 +38,17 @@ final class HeapHeadroom {
     this.heapBytes = heapBytes;
   }
 
-  /** Notes the bytes of history that a maintenance round has packed. */
+  /** Notes the bytes of history that were packed or went into pages in a maintenance round. */
   synchronized void packed(long bytes) {
     packedBytes += bytes;
+    boolean fast =
+        packedBytes
+            >= heapBytes.getAsLong() / (usual == null ? HEAP_FRACTION : ENDING_HEAP_FRACTION);
+    // A flood fills the heap within seconds, so it cannot wait for the tenth round.
+    if (fast || rounds + 1 == ROUNDS) {
+      apply(fast);
+    }
     if (++rounds == ROUNDS) {
-      apply(
-          packedBytes
-              >= heapBytes.getAsLong() / (usual == null ? HEAP_FRACTION : ENDING_HEAP_FRACTION));
       rounds = 0;
       packedBytes = 0;
     }

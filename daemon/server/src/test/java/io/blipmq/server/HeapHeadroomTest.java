@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each case has its own JVM, because the option belongs to the process. */
 final class HeapHeadroomTest {
-  /** Prints the option after each of several rates of history. */
+  /** Prints the option after each of several rates of history, and after one round of a flood. */
   static final class Probe {
     public static void main(String[] args) {
       var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
@@ -23,14 +23,16 @@ final class HeapHeadroomTest {
         }
         System.out.print(jvm.getVMOption("MinHeapFreeRatio").getValue() + " ");
       }
+      headroom.packed(1_000);
+      System.out.print(jvm.getVMOption("MinHeapFreeRatio").getValue() + " ");
     }
   }
 
   @ParameterizedTest
   @CsvSource({
-    "-XX:+UseG1GC, -Xmx32m, 40 15 15 40 40",
-    "-XX:+UseG1GC, -XX:MinHeapFreeRatio=30, 30 30 30 30 30",
-    "-XX:+UseSerialGC, -Xmx32m, 40 40 40 40 40"
+    "-XX:+UseG1GC, -Xmx32m, 40 15 15 40 40 15",
+    "-XX:+UseG1GC, -XX:MinHeapFreeRatio=30, 30 30 30 30 30 30",
+    "-XX:+UseSerialGC, -Xmx32m, 40 40 40 40 40 40"
   })
   void theHeadroomIsSmallOnlyForG1AndFastHistory(String collector, String option, String expected)
       throws IOException, InterruptedException {

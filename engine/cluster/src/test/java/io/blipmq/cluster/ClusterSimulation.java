@@ -516,6 +516,11 @@ final class ClusterSimulation implements SimulationWorld {
     return leader.stepReading();
   }
 
+  @Override
+  public void whileClusterIsFull(Runnable publishes) {
+    leader.whileFull(publishes);
+  }
+
   /** The disks of these nodes can be damaged or lost, but fail no call, so the read succeeds. */
   @Override
   public void failNextRead() {

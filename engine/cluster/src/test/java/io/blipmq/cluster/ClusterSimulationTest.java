@@ -2,10 +2,14 @@ package io.blipmq.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.core.topic.HistoryPagePool;
 import io.blipmq.journal.SimulationThread;
 import io.blipmq.journal.SimulationTrace;
+import io.blipmq.journal.workload.PageWorkload;
 import io.blipmq.testkit.Sizes;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,6 +42,7 @@ final class ClusterSimulationTest {
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
   private final AtomicInteger overlaps = new AtomicInteger();
   private final AtomicInteger majoritiesRepaired = new AtomicInteger();
+  private final Set<Enum<?>> reached = ConcurrentHashMap.newKeySet();
 
   @Test
   @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -57,6 +62,9 @@ final class ClusterSimulationTest {
       assertThat(majoritiesRepaired)
           .as("histories with two repaired nodes")
           .hasValueGreaterThan(10);
+      assertThat(reached)
+          .contains(HistoryPagePool.Path.values())
+          .contains(PageWorkload.Path.values());
     }
   }
 
@@ -64,6 +72,7 @@ final class ClusterSimulationTest {
     try {
       var simulation = new ClusterSimulation(seed);
       SimulationTrace.digesting("seed=" + seed, () -> SimulationThread.history(simulation::run));
+      reached.addAll(SimulationThread.current().reached());
       overlaps.addAndGet(simulation.hasOverlapped() ? 1 : 0);
       majoritiesRepaired.addAndGet(simulation.repairedNodes() > 1 ? 1 : 0);
     } catch (RuntimeException | AssertionError e) {

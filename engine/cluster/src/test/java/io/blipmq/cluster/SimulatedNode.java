@@ -42,6 +42,7 @@ final class SimulatedNode {
   private @Nullable ClusterNode node;
   private @Nullable SteppedJournal journal;
   private @Nullable Broker broker;
+  private @Nullable ClusterLog clusterLog;
   private long brokerTerm;
   private int repairs;
   private boolean checkpointWanted;
@@ -175,12 +176,14 @@ final class SimulatedNode {
     Broker opened =
         Broker.open(brokerConfig, Optional.of(withCheckpointsOnRequest(log)), time.environment());
     opened.enableHistoryPacking();
+    opened.historyPages().useFrom(0);
     SimulationTrace.say("%s has a broker: %s", name, opened.recovered());
     if (random.nextInt(10) == 0) {
       opened.close();
       throw new BlipException.Closed("the clients' port is taken");
     }
     broker = opened;
+    clusterLog = (ClusterLog) log;
     brokerTerm = Optional.ofNullable(node).orElseThrow().standing().term();
     return new ClusterNode.Life() {
       @Override
@@ -197,6 +200,17 @@ final class SimulatedNode {
         opened.close();
       }
     };
+  }
+
+  /** Runs an action while its log refuses messages, as when the members lack space. */
+  void whileFull(Runnable action) {
+    ClusterLog log = Optional.ofNullable(clusterLog).orElseThrow();
+    log.refuseMessages("the members lack space");
+    try {
+      action.run();
+    } finally {
+      log.refuseMessages("");
+    }
   }
 
   /** Makes records old: a start does not replay those before a checkpoint. */

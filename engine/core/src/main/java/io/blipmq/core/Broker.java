@@ -48,6 +48,7 @@ import io.blipmq.core.runtime.TimerThread;
 import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.HistoryPagePool;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.PageBudget;
 import io.blipmq.core.topic.Reclaimer;
@@ -65,7 +66,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
@@ -129,7 +129,7 @@ public final class Broker implements AutoCloseable {
             new TopicObservers<>(),
             new UnwrittenResults(),
             new EngineReclaimer(),
-            new AtomicBoolean());
+            new HistoryPagePool(budget));
     this.registry =
         new Registry(
             registryConfig(config, log.isPresent()), services, state, this::startMaintenance);
@@ -247,9 +247,13 @@ public final class Broker implements AutoCloseable {
     enableHistoryPacking(bytes -> {});
   }
 
-  /** Also tells a listener, once a second, how many bytes were packed; 0 during a flood. */
+  /** Also tells a listener, once a second, how many bytes were packed or went into pages. */
   public void enableHistoryPacking(LongConsumer packed) {
     maintenance.enableHistoryPacking(packed);
+  }
+
+  public HistoryPagePool historyPages() {
+    return services.historyPages();
   }
 
   /** Returns a view of the broker that checks this caller's permissions. */
@@ -776,6 +780,7 @@ public final class Broker implements AutoCloseable {
   public void checkInvariants() {
     subscriptions.all().forEach(Subscription::checkInvariants);
     TotalLag.checkInvariants(subscriptions.all());
+    services.historyPages().checkInvariants(topics.all());
   }
 
   // ---- for this package

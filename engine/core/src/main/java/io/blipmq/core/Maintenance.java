@@ -67,7 +67,7 @@ final class Maintenance extends Timeout {
 
   void enableHistoryPacking(LongConsumer packed) {
     packer = new HistoryPacker(registry.services(), packed);
-    registry.services().packsHistory().set(true);
+    registry.services().historyPages().enable();
   }
 
   private void schedule() {

@@ -152,6 +152,7 @@ final class Simulation implements SimulationWorld {
         broker = Broker.open(plan.broker(), Optional.of(journal), time.environment());
         if (life % 3 != 2) {
           broker.enableHistoryPacking();
+          broker.historyPages().useFrom(0);
         }
         SimulationTrace.say("life %d: %s", life, broker.recovered());
         troubled = !calm && !plan.calm();

@@ -8,6 +8,7 @@ import io.blipmq.journal.workload.JobWorkload;
 import io.blipmq.journal.workload.ListWorkload;
 import io.blipmq.journal.workload.MemoryWorkload;
 import io.blipmq.journal.workload.OneTimeTopicWorkload;
+import io.blipmq.journal.workload.PageWorkload;
 import io.blipmq.journal.workload.ResultWorkload;
 import io.blipmq.journal.workload.ScheduleWorkload;
 import io.blipmq.journal.workload.SparseWorkload;
@@ -98,6 +99,9 @@ public final class SimulationClients {
       add(new ExpiringBacklogWorkload(world, random));
     } else if (extra == 4) {
       add(new AgingWorkload(world, random, "short", SHORT_SPAN));
+    }
+    if (extra >= 4 && PageWorkload.reachesPages(world)) {
+      add(new PageWorkload(world, random));
     }
   }
 

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.delivery.TailPath;
 import io.blipmq.core.registry.MemoryReclaimer.Stage;
+import io.blipmq.core.topic.HistoryPagePool;
 import io.blipmq.core.topic.SharedPages;
+import io.blipmq.journal.workload.PageWorkload;
 import io.blipmq.testkit.Sizes;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +60,12 @@ final class SimulationTest {
 
     List<Enum<?>> paths =
         Stream.<Enum<?>[]>of(
-                GapCause.values(), Stage.values(), TailPath.values(), SharedPages.Path.values())
+                GapCause.values(),
+                Stage.values(),
+                TailPath.values(),
+                SharedPages.Path.values(),
+                HistoryPagePool.Path.values(),
+                PageWorkload.Path.values())
             .flatMap(Stream::of)
             .filter(path -> !UNREACHABLE.contains(path))
             .toList();

@@ -54,7 +54,7 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
     }
   }
 
-  static SimulationThread current() {
+  public static SimulationThread current() {
     return (SimulationThread) Thread.currentThread();
   }
 
@@ -88,8 +88,23 @@ public final class SimulationThread extends ForkJoinWorkerThread implements Bloc
     reached.add(path);
   }
 
+  /** Runs an action; if it reaches a path, the history has also reached a combined one. */
+  public static void combine(Enum<?> path, Enum<?> combined, Runnable action) {
+    Set<Enum<?>> reached = current().reached;
+    boolean before = reached.remove(path);
+    try {
+      action.run();
+    } finally {
+      if (reached.contains(path)) {
+        reached.add(combined);
+      } else if (before) {
+        reached.add(path);
+      }
+    }
+  }
+
   /** Returns the rare paths that the last history has reached. */
-  Set<Enum<?>> reached() {
+  public Set<Enum<?>> reached() {
     return reached;
   }
 

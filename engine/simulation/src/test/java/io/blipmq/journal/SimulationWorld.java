@@ -74,6 +74,14 @@ public interface SimulationWorld {
     return false;
   }
 
+  /**
+   * Runs publishes while a cluster refuses messages for lack of space. A single broker's disk fills
+   * up by the history's plan instead.
+   */
+  default void whileClusterIsFull(Runnable publishes) {
+    publishes.run();
+  }
+
   /** Like {@link #stepReading}, but the disk fails. */
   void failNextRead();
 

@@ -5,7 +5,9 @@ import io.netty.util.concurrent.Ticker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -34,6 +36,10 @@ public final class Interleavings {
   /** Shorter than the client's heartbeat, which could hide a lost wake-up. */
   private static final Duration PATIENCE = Duration.ofSeconds(6);
 
+  /** So many schedules must reach all of {@link PageRace#PATHS}. */
+  private static final int COVERING_SCHEDULES = 60;
+
+  private final Set<Enum<?>> reached = ConcurrentHashMap.newKeySet();
   private long seed;
 
   private Interleavings(long firstSeed) {
@@ -74,7 +80,12 @@ public final class Interleavings {
     // Fray exits at the first failure.
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> System.err.println("last seed: " + schedules.seed)));
-    System.exit(new TestRunner(config).run() == null ? 0 : 1);
+    boolean passed = new TestRunner(config).run() == null;
+    if (passed && count >= COVERING_SCHEDULES && !schedules.reached.containsAll(PageRace.PATHS)) {
+      System.err.println("the races reached " + schedules.reached + ", not " + PageRace.PATHS);
+      passed = false;
+    }
+    System.exit(passed ? 0 : 1);
   }
 
   /** Fray forgets all conditions between seeds, but the library's timers are static. */
@@ -99,6 +110,9 @@ public final class Interleavings {
     Program program = Programs.random(++seed, MAX_EACH);
     if (seed % SEEDS_PER_RACE == 0) {
       new TailRace(seed).run();
+    }
+    if (seed % SEEDS_PER_RACE == 2) {
+      new PageRace(seed, reached).run();
     }
     if (!Programs.isSelected(program)) {
       return Unit.INSTANCE;

@@ -36,6 +36,7 @@ public final class PublishAnswers {
   private final ArrayDeque<Answer> unanswered = new ArrayDeque<>(2);
   private final PublishBatcher batcher = new PublishBatcher(new BatchOwner());
   private @Nullable BiFunction<BrokerTopic, Message, Answer> lateAnswers;
+  private @Nullable PublishedTopics topics;
   private long bytes;
 
   /** Whether a publish call is on the stack. An outcome known by then skips the mailbox. */
@@ -138,6 +139,12 @@ public final class PublishAnswers {
     lateAnswers = source;
   }
 
+  /** Has each {@link #flush} bring the connection's counts as a publisher up to date. */
+  void count(PublishedTopics published) {
+    topics = published;
+    published.countInBatches();
+  }
+
   /** Sets the options of the publishes that are batched from now on. */
   public void batchOptions(Durability atLeast, long deadlineNanos, Routing routing) {
     publishing = true;
@@ -176,6 +183,9 @@ public final class PublishAnswers {
 
   /** Publishes the current batch. */
   public void flush() {
+    if (topics != null) {
+      topics.countComing();
+    }
     publishing = true;
     batcher.flush();
     publishing = false;

@@ -24,6 +24,11 @@ public final class PublishedTopics {
   private final ClientConnection client;
   private @Nullable PublisherCount[] places = {};
 
+  /** The topics that take their slots from others at the next {@link #countComing}, or null. */
+  private @Nullable PublisherCount @Nullable [] coming;
+
+  private boolean batched;
+
   /** The most recent topic, and the permissions that it was checked against. */
   private @Nullable BrokerTopic last;
 
@@ -64,9 +69,42 @@ public final class PublishedTopics {
   }
 
   private void add(BrokerTopic topic) {
-    PublisherCount publisherCount = topic.publishers();
-    @Nullable PublisherCount[] known = places;
-    if (known.length == 0 || known[place(publisherCount, known.length)] != publisherCount) {
+    int place = topic.id() & (MAX_TOPICS - 1);
+    if (batched && coming == null && places.length == MAX_TOPICS) {
+      PublisherCount before = places[place];
+      if (before != null && before != topic.publishers()) {
+        // One read may go through hundreds of topics, of which only the last in each slot counts.
+        coming = new PublisherCount[MAX_TOPICS];
+      }
+    }
+    if (coming == null) {
+      count(topic.publishers());
+    } else {
+      coming[place] = topic.publishers();
+    }
+  }
+
+  /**
+   * Lets evictions wait for {@link #countComing}, which must then follow each batch of publishes.
+   */
+  void countInBatches() {
+    batched = true;
+  }
+
+  void countComing() {
+    @Nullable PublisherCount[] all = coming;
+    if (all != null) {
+      coming = null;
+      for (PublisherCount publisherCount : all) {
+        if (publisherCount != null) {
+          count(publisherCount);
+        }
+      }
+    }
+  }
+
+  private void count(PublisherCount publisherCount) {
+    if (places.length == 0 || places[place(publisherCount, places.length)] != publisherCount) {
       begin(publisherCount);
     }
   }

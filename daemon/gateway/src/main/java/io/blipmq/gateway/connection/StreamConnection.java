@@ -405,6 +405,7 @@ public abstract class StreamConnection extends Connection {
     // Resume the protocol too: only passing on input would mark queued commands as handled.
     outbound.input().resumeWith(this::proceed);
     answers = new PublishAnswers(services, gate, mailbox(), executor(), maxUnanswered);
+    answers.count(published());
     scheduler = new FeedScheduler(services, outbound, mailbox());
     client().countSubscriptions(scheduler::size);
   }

@@ -198,6 +198,10 @@ final class Pipeline {
   }
 
   private Reply run(Request.Valid request) {
+    if (!unanswered.isEmpty() && !Transaction.isPush(request)) {
+      // An XACK must not reach the journal before the entries that were added ahead of it.
+      connection.answers().flush();
+    }
     try {
       return request.command().handler().run(connection, request.args());
     } catch (Postponed e) {

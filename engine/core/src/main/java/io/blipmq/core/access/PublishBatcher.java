@@ -10,8 +10,6 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -23,17 +21,13 @@ import org.jspecify.annotations.Nullable;
  * can accept all of it at once; see {@link BrokerTopic#tryPublish}. Otherwise the publishes are
  * made one by one, and each is accepted, delayed or refused by itself.
  *
+ * <p>A batch may hold such <i>runs</i> for several partitions, which are published in order. It
+ * first loads the memory of all of them, so that the processor waits for it only once.
+ *
  * <p>The owner checks the client's permission first. It calls {@link #flush} before it handles any
  * other request of the client, and when it has read all its input.
  */
 public final class PublishBatcher {
-  private static final int MAX_MESSAGES = 256;
-
-  /** Bounds a journal record, because damage on disk and reads of a backlog cover whole records. */
-  private static final int MAX_BYTES = 64 << 10;
-
-  private static final int[] NO_ENDS = {};
-
   /** The connection that publishes. */
   public interface Owner {
     /** Returns a listener for a message that was added without one, and must wait or is refused. */
@@ -44,17 +38,12 @@ public final class PublishBatcher {
   }
 
   private final Owner owner;
-  private final List<Message> messages = new ArrayList<>(0);
 
-  /** One listener for each publish; empty in a batch of messages that were added without one. */
-  private final List<PublishListener> listeners = new ArrayList<>(0);
+  /**
+   * Null while nothing waits. A new object costs the collector less than an old one that changes.
+   */
+  private @Nullable PublishBatch batch;
 
-  /** For each listener, the index after its last message. */
-  private int[] ends = NO_ENDS;
-
-  private @Nullable Partition partition;
-  private long bytes;
-  private boolean atomic;
   private boolean stopped;
   private Durability atLeast = Durability.MEMORY;
   private long deadlineNanos = Publication.DEADLINE_NANOS;
@@ -83,10 +72,10 @@ public final class PublishBatcher {
    * @throws BlipException.InvalidRequest if the routing names a partition that does not exist
    */
   public void add(BrokerTopic topic, Message message, @Nullable PublishListener listener) {
-    open(topic.partition(message, routing), message, listener != null, false);
-    append(message);
+    PublishBatch open = open(topic.partition(message, routing), message, listener != null, false);
+    open.append(message);
     if (listener != null) {
-      endPublish(listener);
+      open.endPublish(listener);
     }
   }
 
@@ -98,42 +87,28 @@ public final class PublishBatcher {
    */
   public void addAll(
       BrokerTopic topic, List<Message> unit, PublishListener listener, boolean inTransaction) {
-    open(topic.partition(unit.getFirst(), routing), unit.getFirst(), true, inTransaction);
+    PublishBatch open =
+        open(topic.partition(unit.getFirst(), routing), unit.getFirst(), true, inTransaction);
     for (int i = 0; i < unit.size(); i++) {
-      append(unit.get(i));
+      open.append(unit.get(i));
     }
-    endPublish(listener);
+    open.endPublish(listener);
   }
 
-  /** Flushes the batch unless the next publish can join it. */
-  private void open(Partition to, Message next, boolean hasListener, boolean inTransaction) {
-    if (to != partition
-        || hasListener == listeners.isEmpty()
-        || inTransaction != atomic
-        || next.qos() != messages.get(0).qos()
-        || (!atomic && isFull(next))) {
+  /**
+   * Returns the batch for the next publish. Flushes the current one if the publish cannot join it.
+   */
+  private PublishBatch open(
+      Partition to, Message next, boolean hasListener, boolean inTransaction) {
+    PublishBatch open = batch;
+    if (open == null || !open.admits(to, next, hasListener, inTransaction)) {
+      PublishBatch previous = open;
       flush();
-      partition = to;
-      atomic = inTransaction;
+      open = new PublishBatch(hasListener, inTransaction, previous);
+      batch = open;
     }
-  }
-
-  private boolean isFull(Message next) {
-    return messages.size() >= MAX_MESSAGES
-        || (!listeners.isEmpty() && bytes + next.memoryBytes() > MAX_BYTES);
-  }
-
-  private void append(Message message) {
-    messages.add(message);
-    bytes += message.memoryBytes();
-  }
-
-  private void endPublish(PublishListener listener) {
-    if (listeners.size() == ends.length) {
-      ends = Arrays.copyOf(ends, Math.max(1, 4 * ends.length));
-    }
-    ends[listeners.size()] = messages.size();
-    listeners.add(listener);
+    open.continueIn(to);
+    return open;
   }
 
   /** Discards the publishes that have not been made, and all later ones, without an answer. */
@@ -143,62 +118,70 @@ public final class PublishBatcher {
 
   /** Publishes the batch. */
   public void flush() {
-    Partition to = partition;
-    if (to == null) {
+    PublishBatch all = batch;
+    if (all == null) {
       return;
     }
-    partition = null;
-    try {
-      if (listeners.isEmpty()) {
-        publishWithoutListeners(to);
-      } else if (listeners.size() == 1 || !publishTogether(to)) {
-        publishOneByOne(to);
+    batch = null;
+    all.prefetch();
+    int listener = 0;
+    for (int run = 0; run < all.runs(); run++) {
+      if (all.hasListeners) {
+        listener = publishWithListeners(all, run, listener);
+      } else {
+        publishWithoutListeners(all, run);
       }
-    } finally {
-      messages.clear();
-      listeners.clear();
-      bytes = 0;
     }
   }
 
-  private void publishWithoutListeners(Partition to) {
+  private void publishWithoutListeners(PublishBatch all, int run) {
+    Partition to = all.partition(run);
     BrokerTopic topic = to.topic();
-    if (stopped || topic.publishAtOnce(to, messages)) {
+    int from = all.runStart(run);
+    int end = all.runStart(run + 1);
+    if (stopped || (end - from > 1 && topic.publishAtOnce(to, all.view(from, end)))) {
       return;
     }
-    for (Message message : messages) {
+    for (int i = from; i < end; i++) {
+      Message message = all.message(i);
       if (topic.publishAtOnce(to, message) < 0) {
         publish(to, List.of(message), owner.listenerFor(topic, message));
       }
     }
   }
 
-  private boolean publishTogether(Partition to) {
-    var all =
-        new Listeners(
-            listeners.toArray(new PublishListener[0]), Arrays.copyOf(ends, listeners.size()));
-    if (atomic) {
-      publish(to, copy(0, messages.size()), all);
+  /** Publishes a run from its first listener on, and returns the next run's first listener. */
+  private int publishWithListeners(PublishBatch all, int run, int first) {
+    Partition to = all.partition(run);
+    int end = first + 1;
+    while (all.start(end) < all.runStart(run + 1)) {
+      end++;
+    }
+    if (end - first == 1 || !publishTogether(all, to, first, end)) {
+      for (int i = first; i < end; i++) {
+        publish(to, all.copy(i, i + 1), all.listener(i));
+      }
+    }
+    return end;
+  }
+
+  private boolean publishTogether(PublishBatch all, Partition to, int first, int end) {
+    var listeners = new PublishListener[end - first];
+    int[] ends = new int[end - first];
+    for (int i = first; i < end; i++) {
+      listeners[i - first] = all.listener(i);
+      ends[i - first] = all.start(i + 1) - all.start(first);
+    }
+    var each = new Listeners(listeners, ends);
+    if (all.atomic) {
+      publish(to, all.copy(first, end), each);
       return true;
     }
-    if (stopped || !to.topic().tryPublish(to, publication(copy(0, messages.size())), all)) {
+    if (stopped || !to.topic().tryPublish(to, publication(all.copy(first, end)), each)) {
       return false;
     }
     owner.published();
     return true;
-  }
-
-  private void publishOneByOne(Partition to) {
-    for (int i = 0; i < listeners.size(); i++) {
-      publish(to, copy(i == 0 ? 0 : ends[i - 1], ends[i]), listeners.get(i));
-    }
-  }
-
-  private List<Message> copy(int from, int to) {
-    if (to - from == 1) {
-      return List.of(messages.get(from));
-    }
-    return new ArrayList<>(to - from == messages.size() ? messages : messages.subList(from, to));
   }
 
   private void publish(Partition to, List<Message> unit, PublishListener listener) {

@@ -156,7 +156,7 @@ public final class Backlog extends BacklogPosition {
         && position >= chunk.base()
         && position < chunk.end()
         && chunk.deadline(position) == 0
-        && chunk.message(position) != null
+        && chunk.has(position)
         && !cursor.partition.isBehindMemory(chunk, pressure);
   }
 

@@ -8,7 +8,6 @@ import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a cursor's waiting messages again, one batch at a time, from memory if the partition still
@@ -80,7 +79,7 @@ final class PositionReader extends Timeout {
       return;
     }
     long to = endOfBatch(from);
-    if (offer(partition.resume(from).chunk(), from, to)) {
+    if (offerFromMemory(from, to)) {
       finish();
       return;
     }
@@ -115,22 +114,38 @@ final class PositionReader extends Timeout {
   }
 
   private void arrived(LogPage page, long from, long to) {
-    if (!offer(partition.chunks(page), from, to)) {
+    boolean found = false;
+    for (Chunk chunk = partition.chunks(page); chunk != null; chunk = chunk.next()) {
+      found |= offer(chunk, from, to);
+    }
+    if (!found) {
       demand.missing(from);
     }
     finish();
   }
 
-  /** Offers the messages of a range; returns whether its first one was among them. */
-  private boolean offer(@Nullable Chunk first, long from, long to) {
+  /** Asks the partition for each chunk, because this reader announces none. */
+  private boolean offerFromMemory(long from, long to) {
     boolean found = false;
-    for (Chunk chunk = first; chunk != null && chunk.base() < to; chunk = chunk.next()) {
-      for (long at = Math.max(from, chunk.base()); at < Math.min(to, chunk.end()); at++) {
-        Message message = chunk.message(at);
-        if (message != null) {
-          found |= at == from;
-          demand.offer(at, message, chunk.deadline(at), at == from);
-        }
+    for (long at = from; at < to; ) {
+      Chunk chunk = partition.resume(at).chunk();
+      if (chunk == null || chunk.end() <= at) {
+        break;
+      }
+      found |= offer(chunk, from, to);
+      at = chunk.end();
+    }
+    return found;
+  }
+
+  /** Offers a chunk's messages of a range; returns whether the range's first one was among them. */
+  private boolean offer(Chunk chunk, long from, long to) {
+    boolean found = false;
+    for (long at = Math.max(from, chunk.base()); at < Math.min(to, chunk.end()); at++) {
+      Message message = chunk.message(at);
+      if (message != null) {
+        found |= at == from;
+        demand.offer(at, message, chunk.deadline(at), at == from);
       }
     }
     return found;

@@ -28,6 +28,12 @@ public final class CreationTimes {
   /** No two spans that may merge are closer than this; 0 if that is unknown or a span is free. */
   private int closestMillis;
 
+  /** Loads the memory that the next {@link #add} will touch. Any thread. */
+  public long prefetch() {
+    long[] all = spans;
+    return all.length == 0 ? 0 : all[all.length - 1];
+  }
+
   /** Sets whether the next message is the first after a restart. */
   public void restarted(boolean restarted) {
     this.restarted = restarted;

@@ -2,6 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -17,13 +18,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the partition's writer under its lock. A reader may look at slots below the
  * partition's {@code visible} offset, having read that with acquire semantics first: the writer
  * stores a slot, {@code next} and {@code end} before it releases a larger {@code visible}. After
- * that, only {@link #pack} and {@link #deflate} change a slot, and a reader gets an equal message
- * from any of its values.
+ * that, only {@link #leavePages}, {@link #pack} and {@link #deflate} change a slot, and a reader
+ * gets an equal message from any of its values.
  *
  * <p>A reader that starts reading from memory must first announce its chunk (return it from {@link
  * PartitionReader#chunk}), and then check under the partition's lock that the chunk has not been
  * cut off meanwhile. {@code ReadersInMotionTest} hangs without that check. Reserving the place
  * until the reader arrives would leak memory if it never does.
+ *
+ * <p>A chunk's pages are recycled when it is cut off. A reader that announces nothing takes each
+ * chunk from a {@link ReadPosition}, and the pages of such a chunk are left to the collector
+ * instead. So only an announced reader, or one that holds the partition's lock, may read the
+ * messages of the {@link #next} chunk.
  */
 public final class Chunk {
   private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(Object[].class);
@@ -51,14 +57,23 @@ public final class Chunk {
   /** Whether the chunk has QoS 1 messages, which the log would have too. */
   boolean loggable;
 
-  /** Whether {@link #pack} has reached this chunk. */
+  /** Whether any of its messages has been copied, into a page or a run. */
   boolean packed;
 
   /** The latest creation time of its messages, or a later one; 0 until the chunk has ended. */
   long endedMillis;
 
-  /** Each slot holds a {@link Message}, the {@link PackedMessages} that contain it, or null. */
+  /** Whether a reader may hold this chunk without announcing it. */
+  private volatile boolean lent;
+
+  /**
+   * Each slot holds a {@link Message}, or the {@link PackedMessages} that contain it. It is null if
+   * it is empty, or its message is in {@code paged}.
+   */
   private final @Nullable Object[] messages;
+
+  /** Null while none of its messages is in pages. */
+  private volatile @Nullable PagedMessages paged;
 
   private long @Nullable [] deadlines;
 
@@ -120,40 +135,59 @@ public final class Chunk {
    */
   public @Nullable Message message(long offset) {
     int slot = (int) (offset - base);
-    Object stored = messages[slot];
-    return stored instanceof PackedMessages run ? run.message(slot) : (Message) stored;
+    Object stored = stored(slot);
+    if (stored == null || stored instanceof Message) {
+      return (Message) stored;
+    }
+    Message copy = ((CopiedMessages) stored).message(slot);
+    if (copy == null && SLOT.getAcquire(messages, slot) == null) {
+      throw new IllegalStateException("offset " + offset + " was read after it had left memory");
+    }
+    // A message that moves fills its slot before its page is freed.
+    return copy == null ? message(offset) : copy;
+  }
+
+  /** Returns a slot's {@link Message}, the {@link CopiedMessages} that contain it, or null. */
+  private @Nullable Object stored(int slot) {
+    Object stored = SLOT.getAcquire(messages, slot);
+    if (stored != null) {
+      return stored;
+    }
+    PagedMessages pages = paged;
+    return pages != null && pages.has(slot) ? pages : SLOT.getAcquire(messages, slot);
   }
 
   /** Whether a slot has a message. */
   public boolean has(long offset) {
-    return messages[(int) (offset - base)] != null;
+    return stored((int) (offset - base)) != null;
   }
 
   /** Returns when a message was created; 0 for an empty slot. */
   public long createdMillis(long offset) {
     int slot = (int) (offset - base);
-    Object stored = messages[slot];
+    Object stored = stored(slot);
     if (stored instanceof Message message) {
       return message.createdMillis();
     }
-    return stored instanceof PackedMessages run ? run.createdMillis(slot) : 0;
+    return stored instanceof CopiedMessages copies ? copies.createdMillis(slot) : 0;
   }
 
   /** Returns {@link Message#memoryBytes} of a message; 0 for an empty slot. */
   int memoryBytes(long offset) {
     int slot = (int) (offset - base);
-    Object stored = messages[slot];
+    Object stored = stored(slot);
     if (stored instanceof Message message) {
       return message.memoryBytes();
     }
-    return stored instanceof PackedMessages run ? run.memoryBytes(slot) : 0;
+    return stored instanceof CopiedMessages copies ? copies.memoryBytes(slot) : 0;
   }
 
   /** Whether a slot has a message of QoS 1. */
   boolean isAtLeastOnce(long offset) {
-    Object stored = messages[(int) (offset - base)];
+    int slot = (int) (offset - base);
+    Object stored = stored(slot);
     return (stored instanceof Message message && message.qos() == QoS.AT_LEAST_ONCE)
-        || (stored instanceof PackedMessages run && run.qos() == QoS.AT_LEAST_ONCE);
+        || (stored instanceof CopiedMessages copies && copies.qos(slot) == QoS.AT_LEAST_ONCE);
   }
 
   /** Whether a slot has a message of QoS 0. */
@@ -168,11 +202,27 @@ public final class Chunk {
    */
   int pack(long from, long to) {
     packed = true;
-    if (to >= end && arrivals instanceof SlotNumbers all) {
+    if (to >= end && paged == null && arrivals instanceof SlotNumbers all) {
       arrivals = new PackedNumbers(all.toArray(messages.length), (int) (end - base));
     }
     return PackedMessages.pack(
         messages, (int) (Math.max(from, base) - base), (int) (Math.min(to, end) - base));
+  }
+
+  /** Moves the messages before a visible offset out of pages. Requires the partition's lock. */
+  void leavePages(long to) {
+    PagedMessages pages = paged;
+    if (pages != null) {
+      pages.moveOut((int) (Math.min(to, end) - base), this);
+      dropIfEmpty(pages);
+    }
+  }
+
+  private void dropIfEmpty(PagedMessages pages) {
+    if (pages.isEmpty()) {
+      pages.freeBefore(pages.end());
+      paged = null;
+    }
   }
 
   /**
@@ -219,6 +269,10 @@ public final class Chunk {
   /** The message's number by the {@link ArrivalClock}; 0 if it has none. */
   public long arrival(long offset) {
     int slot = (int) (offset - base);
+    PagedMessages pages = paged;
+    if (pages != null && pages.has(slot)) {
+      return pages.arrival(slot);
+    }
     Object all = arrivals;
     if (all instanceof SlotNumbers plain) {
       return plain.get(slot);
@@ -226,7 +280,7 @@ public final class Chunk {
     return all instanceof PackedNumbers numbers ? numbers.get(slot) : 0;
   }
 
-  /** Sets the number of a message that is not visible yet. */
+  /** Sets the number of a message that is not visible yet, or is still in its pages. */
   void putArrival(long offset, long arrival) {
     if (arrivals == null && arrival != 0) {
       arrivals = SlotNumbers.of(messages.length, (int) (offset - base), arrival);
@@ -293,7 +347,47 @@ public final class Chunk {
     Chunk following = Objects.requireNonNull(next);
     following.previous = null;
     next = this;
+    PagedMessages pages = paged;
+    if (pages != null && !lent) {
+      pages.freeBefore(pages.end());
+    } else if (pages != null) {
+      pages.abandon();
+      Blocking.reached(HistoryPagePool.Path.CUT_OFF_LENT_PAGES);
+    }
     return following;
+  }
+
+  boolean hasPages() {
+    return paged != null;
+  }
+
+  /** Keeps its pages from being recycled when it is cut off. */
+  void lend() {
+    if (!lent) {
+      lent = true;
+    }
+  }
+
+  /** Notes that it gets no more messages. Requires the partition's lock. */
+  void sealPages() {
+    PagedMessages pages = paged;
+    if (pages != null) {
+      pages.seal();
+    }
+  }
+
+  /** Leaves its pages to the collector. Requires the partition's lock. */
+  void abandonPages() {
+    PagedMessages pages = paged;
+    if (pages != null) {
+      pages.abandon();
+    }
+  }
+
+  /** See {@link HistoryPages#uncountedBytes}. Requires the partition's lock. */
+  long uncountedPageBytes() {
+    PagedMessages pages = paged;
+    return pages == null ? 0 : pages.uncountedBytes();
   }
 
   /** Whether this chunk has been removed from the chain. Requires the partition's lock. */
@@ -320,13 +414,66 @@ public final class Chunk {
     return droppableBefore;
   }
 
+  /** Loads the memory of an offset's slot; see {@link PartitionPrefetch}. Any thread. */
+  long prefetch(long offset) {
+    if (offset < base || offset >= end) {
+      return 0;
+    }
+    int slot = (int) (offset - base);
+    PagedMessages pages = paged;
+    if (pages != null) {
+      return pages.prefetchEntry(slot);
+    }
+    long arrival = arrivals instanceof SlotNumbers all ? all.get(slot) : 0;
+    return arrival + (messages[slot] == null ? 0 : 1);
+  }
+
+  long prefetchPage(int payloadBytes) {
+    PagedMessages pages = paged;
+    return pages == null ? 0 : pages.prefetch(payloadBytes);
+  }
+
   int size() {
     return messages.length;
   }
 
+  /** Fills or empties a slot that is not visible. */
   void put(long offset, @Nullable Message message, long deadlineNanos) {
+    int slot = (int) (offset - base);
+    PagedMessages pages = paged;
+    if (pages != null) {
+      pages.clear(slot);
+      dropIfEmpty(pages);
+    }
+    messages[slot] = message;
+    putDeadline(offset, deadlineNanos);
+  }
+
+  /** Like {@link #put} for an empty slot, but stores a copy in pages; false if it does not fit. */
+  boolean putCopy(
+      long offset, Message message, long deadlineNanos, long arrival, HistoryPagePool pool) {
+    PagedMessages known = paged;
+    PagedMessages pages =
+        known == null ? new PagedMessages(pool, messages.length, message.createdMillis()) : known;
+    if (!pages.append((int) (offset - base), message, arrival)) {
+      return false;
+    }
+    if (known == null) {
+      paged = pages;
+      packed = true;
+    }
+    putDeadline(offset, deadlineNanos);
+    return true;
+  }
+
+  /** Takes a message over from its pages. */
+  void fill(int slot, Message message, long arrival) {
+    putArrival(base + slot, arrival);
+    SLOT.setRelease(messages, slot, message);
+  }
+
+  void putDeadline(long offset, long deadlineNanos) {
     int index = (int) (offset - base);
-    messages[index] = message;
     long[] all = deadlines;
     if (all == null && deadlineNanos != 0) {
       all = new long[messages.length];

@@ -7,7 +7,6 @@ import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.core.runtime.TimerWheel;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
@@ -22,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param observers wakes the callers that wait for a job or a key
  * @param unwritten the results of jobs that wait for room in the log
  * @param reclaimer frees memory when the budget is short
- * @param packsHistory whether messages that all readers have passed may be replaced with copies
+ * @param historyPages the pages for the history of busy topics
  */
 public record EngineServices(
     Environment environment,
@@ -37,7 +36,7 @@ public record EngineServices(
     TopicObservers<Partition> observers,
     UnwrittenResults unwritten,
     Reclaimer reclaimer,
-    AtomicBoolean packsHistory) {
+    HistoryPagePool historyPages) {
 
   /** The monotonic clock, in nanoseconds. */
   public long nanos() {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * seeking inflate nothing. A run is too short to deflate well alone, so neighboring runs share a
  * dictionary: the first payload among them.
  */
-final class PackedMessages {
+final class PackedMessages implements CopiedMessages {
   /** Bounds the payloads of a run, and so the work of reading one message. */
   static final int MAX_RUN_BYTES = 16 << 10;
 
@@ -35,7 +35,7 @@ final class PackedMessages {
   static final int MIN_DEFLATED_BYTES = 128;
 
   /** Beside a larger payload, the overhead of a message is not worth a copy. */
-  private static final int MAX_PAYLOAD_BYTES = 1_024;
+  static final int MAX_PAYLOAD_BYTES = 1_024;
 
   /** Bounds the memory of a message in a mixed run, with its key and headers. */
   private static final int MAX_MIXED_BYTES = 4 << 10;
@@ -173,7 +173,7 @@ final class PackedMessages {
     return mixed ? message.memoryBytes() : message.size();
   }
 
-  private static boolean isPackable(Message message) {
+  static boolean isPackable(Message message) {
     return message.size() <= MAX_PAYLOAD_BYTES
         && message.delayMillis() == 0
         && message.referenceOrNull() == null;
@@ -228,8 +228,9 @@ final class PackedMessages {
     return firstSlot + count;
   }
 
-  /** Returns a copy of the message that was in a slot. The copy keeps no other payload alive. */
-  Message message(int slot) {
+  /** The copy keeps no other payload alive. */
+  @Override
+  public Message message(int slot) {
     int index = index(slot);
     byte[] source = dictionary == null ? bytes : inflated(dictionary);
     int first = dictionary == null ? entry(count) : 0;
@@ -252,19 +253,21 @@ final class PackedMessages {
     return payloads;
   }
 
-  long createdMillis(int slot) {
+  @Override
+  public long createdMillis(int slot) {
     return earliestMillis + PackedNumbers.read(bytes, entry(index(slot)) + END_BYTES, timeBytes);
   }
 
-  /** Returns {@link Message#memoryBytes} of the message that was in a slot. */
-  int memoryBytes(int slot) {
+  @Override
+  public int memoryBytes(int slot) {
     int index = index(slot);
     return headers == null
         ? (int) PackedNumbers.read(bytes, entry(index + 1) - MEMORY_BYTES, MEMORY_BYTES)
         : overheadBytes + start(index + 1) - start(index);
   }
 
-  QoS qos() {
+  @Override
+  public QoS qos(int slot) {
     return qos;
   }
 

@@ -248,7 +248,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
           Message message = chunk.message(at);
           if (message != null && chunk.deadline(at) != 0 && topic.expires(message)) {
             long derived = topic.recoveredDeadlineNanos(message);
-            chunk.put(at, message, choose.applyAsLong(chunk.deadline(at), derived));
+            chunk.putDeadline(at, choose.applyAsLong(chunk.deadline(at), derived));
           }
         }
       }

@@ -197,7 +197,7 @@ final class UnloggedBacklog {
             at < Math.min(chunk.end, slots.end);
             at++) {
           if (slots.has(at)) {
-            chunk.put(at, chunk.message(at), slots.deadline(at));
+            chunk.putDeadline(at, slots.deadline(at));
           }
         }
       }

@@ -223,6 +223,71 @@ class PublishBatcherTest implements PublishBatcher.Owner {
         .containsExactly(0, 1, 0, 1, 1);
   }
 
+  @Test
+  void keepsTheOrderOfRunsInManyTopics() {
+    Engine.Reader reader = engine.setReader("", "#");
+    List<String> sent = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      sent.add("m" + i);
+      batcher.add(engine.broker.topic("t" + i / 2 % 70), Engine.qos0("m" + i), null);
+    }
+
+    assertThat(outcomes()).isEmpty();
+    assertThat(reader.texts()).isEqualTo(sent);
+  }
+
+  @Test
+  void givesEachRunItsOwnRecordOffsetsAndRefusals() {
+    engine
+        .broker
+        .admin()
+        .create("t", TopicOptions.defaults().withRetention(Retention.ofMessages(3), WhenFull.FAIL));
+    BrokerTopic other = engine.broker.topic("other");
+    add("a", "b");
+    batcher.addAll(other, texts("c", "d"), answer(), false);
+    batcher.add(other, Message.of("e"), answer());
+    add("f", "g");
+    batcher.add(other, Message.of("h"), answer());
+
+    assertThat(outcomes()).containsExactly("0", "1", "0", "2", "2", "QUEUE_FULL", "3");
+    assertThat(recordSizes()).containsExactly(2, 3, 1, 1);
+  }
+
+  @Test
+  void publishesNoLaterRunAfterTheOwnerHasStopped() {
+    BrokerTopic other = engine.broker.topic("other");
+    add("a");
+    batcher.add(other, Message.of("b"), answer());
+    published = batcher::stop;
+
+    assertThat(outcomes()).containsExactly("0", "waits");
+    assertThat(other.publishedSinceStart()).isZero();
+  }
+
+  @Test
+  void admitsTheEarliestNewTopicsWhenMemoryForTopicsRunsOut() {
+    List<List<String>> results = new ArrayList<>();
+    for (boolean alone : new boolean[] {true, false}) {
+      engine = Engine.inMemory(BrokerConfig.defaults(1 << 20));
+      answers.clear();
+      for (int i = 0; i < 1_000; i++) {
+        Engine.Answer answer = answer();
+        try {
+          batcher.add(engine.broker.topic("t" + i), Message.of("m"), answer);
+        } catch (BlipException e) {
+          batcher.flush();
+          answer.refused(e.code(), "");
+        }
+        if (alone) {
+          batcher.flush();
+        }
+      }
+      results.add(outcomes());
+    }
+
+    assertThat(results.get(1)).isEqualTo(results.get(0)).startsWith("0").endsWith("QUEUE_FULL");
+  }
+
   private BrokerTopic topic() {
     return engine.broker.topic("t");
   }

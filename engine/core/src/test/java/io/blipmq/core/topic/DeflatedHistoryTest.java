@@ -115,6 +115,19 @@ final class DeflatedHistoryTest {
   }
 
   @Test
+  void theRoundDeflatesWhatPublishersHavePacked() {
+    for (int i = 0; i < 33; i++) {
+      publish("t", i, i + 1);
+      publish("other", 0, 70);
+    }
+    assertThat(runs("t")).hasSize(2);
+    passRound();
+    passRound();
+
+    assertThat(runs("t")).hasSize(2).allMatch(run -> field(run, "dictionary") != null);
+  }
+
+  @Test
   void maintenanceAndStatisticsInflateNothing() {
     publish("t", 0, 200);
     passRound();

@@ -10,6 +10,9 @@ final class TopicDecoder {
   /** Longer topics are not cached. */
   private static final int MAX_CACHED_BYTES = 256;
 
+  /** A client whose topic has changed this often in a row gets it cached only as often. */
+  private static final int CHANGES = 8;
+
   private static final long[] NO_WORDS = {};
 
   private String cached = "";
@@ -20,14 +23,19 @@ final class TopicDecoder {
   /** The encoded topic, as {@link #word} reads it. */
   private long[] words = NO_WORDS;
 
+  private int changes;
+
   String decode(ByteBuf in) {
     int start = in.readerIndex();
     if (bytes > 0 && bytes <= in.readableBytes() && isCached(in, start)) {
       in.readerIndex(start + bytes);
+      changes = 0;
       return cached;
     }
     String topic = TopicSyntax.name(in, "topic");
-    if (in.readerIndex() - start <= MAX_CACHED_BYTES) {
+    changes = changes < 2 * CHANGES ? changes + 1 : CHANGES + 1;
+    if ((changes < CHANGES || changes == 2 * CHANGES)
+        && in.readerIndex() - start <= MAX_CACHED_BYTES) {
       cached = topic;
       bytes = in.readerIndex() - start;
       int count = Math.ceilDiv(bytes, Long.BYTES);

@@ -30,6 +30,9 @@ public final class TailBudget {
   /** Entries are charged in groups of this size. */
   private static final int ENTRIES_AT_ONCE = 64;
 
+  /** So many entries keep their published message, whose memory nobody counts beside a copy. */
+  private static final int MAX_WITH_MESSAGE = 1_024;
+
   final EngineServices services;
   private final long cursorBytes;
   private final AtomicLong pairs = new AtomicLong();
@@ -77,6 +80,11 @@ public final class TailBudget {
     if (groups != 0) {
       services.budget().take(groups * ENTRIES_AT_ONCE * TailEntry.BYTES);
     }
+  }
+
+  /** Returns whether a new entry may keep its published message. Requires the index lock. */
+  boolean hasFewEntries() {
+    return entries < services.environment().limit(MAX_WITH_MESSAGE);
   }
 
   public boolean isCrowded() {
