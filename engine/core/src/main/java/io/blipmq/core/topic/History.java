@@ -208,7 +208,7 @@ final class History {
       moveTo(visible - keptMessages());
     }
     if (retention.bytes() > 0) {
-      trimBytes(visible, bytesAppended);
+      trimBytes(visible, bytesAppended, topic);
     }
     if (!retention.age().isZero()) {
       trimAge(visible, topic.olderThan(retention.age().toMillis()));
@@ -502,11 +502,15 @@ final class History {
     return visible;
   }
 
-  private void trimBytes(long visible, long bytesAppended) {
+  private void trimBytes(long visible, long bytesAppended, BrokerTopic topic) {
     while (firstKept < head.base) {
       boolean more = sparseIndex.size() > 1;
       long nextBytes = more ? sparseIndex.bytesBefore(1) : head.bytesBefore;
       if (bytesAppended - nextBytes < retention.bytes()) {
+        return;
+      }
+      // The run that wrote the log may have kept a long stretch until its retention was raised.
+      if (clock.isReplaying() && nextBytes - bytesBeforeKept() > StretchScan.stepBytes(topic)) {
         return;
       }
       moveTo(more ? sparseIndex.offset(1) : head.base);

@@ -88,17 +88,22 @@ final class StretchScan {
     long age = history.exact() ? topic.retention().age().toMillis() : historyAgeMillis;
     long most = history.exact() ? topic.retention().bytes() : 0;
     long stepMillis = age / (history.exact() ? STEP_DIVISOR : HISTORY_STEP_DIVISOR);
-    long stepBytes =
-        Math.max(most / STEP_DIVISOR, partition.services().environment().limit(MIN_STEP_BYTES));
     boolean tooOld =
         age > 0
             && topic.ageMillis(first.fromMillis(), partition.services().millis()) - age
                 > stepMillis;
     boolean tooLarge =
-        most > 0 && chain.bytes() - first.fromBytes() - first.firstBytes() - most > stepBytes;
+        most > 0
+            && chain.bytes() - first.fromBytes() - first.firstBytes() - most > stepBytes(topic);
     return tooOld || tooLarge
         ? new StretchScan(partition, chain, history, first, age, tooLarge ? most : 0)
         : null;
+  }
+
+  /** Returns how many bytes a partition of a topic may keep beyond its retention. */
+  static long stepBytes(BrokerTopic topic) {
+    long least = topic.partitions().getFirst().services().environment().limit(MIN_STEP_BYTES);
+    return Math.max(topic.retention().bytes() / STEP_DIVISOR, least);
   }
 
   Partition partition() {

@@ -168,6 +168,26 @@ final class RetentionStepTest extends BacklogFixture {
     assertThat(kept()).isEqualTo(1_000);
   }
 
+  @ParameterizedTest(name = "changed to {0} messages")
+  @ValueSource(ints = {1_000, 100_000})
+  void aReplayLeavesALongStretchToTheLastRetention(int last) {
+    create(keeping(100_000, Duration.ZERO));
+    add(5_000);
+    restart(RetentionStepTest::onlyTheFirst);
+    int start = log().records().size();
+    add(2_000);
+    // The log of an earlier release, which kept the stretch beyond a retention until that changed.
+    BrokerTopic topic = partition().topic();
+    List<LogRecord> records = new ArrayList<>(log().records());
+    records.add(start, topic.alter(keeping(1_000, Duration.ZERO)));
+    records.add(topic.alter(keeping(last, Duration.ZERO)));
+
+    engine = Engine.on(small(), new MemoryLog(records).crashAfterCheckpoint(), engine.time);
+    rounds();
+    long requested = Math.min(last, 7_000);
+    assertThat(kept()).isBetween(requested, requested + MIN_STEP_MESSAGES);
+  }
+
   @Test
   void messagesThatTheLogLacksDoNotCountAsKept() {
     create(keeping(100_000, Duration.ZERO));
