@@ -64,7 +64,7 @@ final class PublishBatch {
     return atomic ? isLast(to) : !isFull(next) && (runs() < MAX_RUNS || isLast(to));
   }
 
-  private boolean isLast(Partition partition) {
+  boolean isLast(Partition partition) {
     return runs() > 0 && partition(runs() - 1) == partition;
   }
 

@@ -80,15 +80,20 @@ public final class PublishBatcher {
   }
 
   /**
-   * Adds a publish of several messages with one QoS, which are accepted or refused together.
+   * Adds a publish of several messages with one QoS, which are accepted or refused together. It
+   * flushes the publishes to other partitions, because the client's next command may delete their
+   * topic, as a push to an expired key does.
    *
    * @param inTransaction whether it also shares its outcome with the adjacent publishes to this
    *     partition that are in a transaction
    */
   public void addAll(
       BrokerTopic topic, List<Message> unit, PublishListener listener, boolean inTransaction) {
-    PublishBatch open =
-        open(topic.partition(unit.getFirst(), routing), unit.getFirst(), true, inTransaction);
+    Partition to = topic.partition(unit.getFirst(), routing);
+    if (batch != null && !batch.isLast(to)) {
+      flush();
+    }
+    PublishBatch open = open(to, unit.getFirst(), true, inTransaction);
     for (int i = 0; i < unit.size(); i++) {
       open.append(unit.get(i));
     }

@@ -160,6 +160,17 @@ class PublishBatcherTest implements PublishBatcher.Owner {
   }
 
   @Test
+  void publishesAUnitBeforeALaterCommandCanDeleteItsTopic() {
+    batcher.addAll(topic(), texts("a"), answer(), false);
+    batcher.addAll(engine.broker.topic("other"), texts("b"), answer(), false);
+    // A push to a key that is due to expire deletes its topic first.
+    engine.broker.admin().delete("t");
+    batcher.addAll(topic(), texts("c"), answer(), false);
+
+    assertThat(outcomes()).containsExactly("0", "0", "0");
+  }
+
+  @Test
   void triesEachPublishThatTheLogRefusesInABatch() {
     topic();
     Engine.Answer earlier = engine.send("t", Message.of("earlier"));
