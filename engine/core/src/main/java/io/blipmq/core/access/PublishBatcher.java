@@ -150,7 +150,7 @@ public final class PublishBatcher {
     for (int i = from; i < end; i++) {
       Message message = all.message(i);
       if (topic.publishAtOnce(to, message) < 0) {
-        publish(to, List.of(message), owner.listenerFor(topic, message));
+        publish(all, to, List.of(message), owner.listenerFor(topic, message));
       }
     }
   }
@@ -164,7 +164,7 @@ public final class PublishBatcher {
     }
     if (end - first == 1 || !publishTogether(all, to, first, end)) {
       for (int i = first; i < end; i++) {
-        publish(to, all.copy(i, i + 1), all.listener(i));
+        publish(all, to, all.copy(i, i + 1), all.listener(i));
       }
     }
     return end;
@@ -179,7 +179,7 @@ public final class PublishBatcher {
     }
     var each = new Listeners(listeners, ends);
     if (all.atomic) {
-      publish(to, all.copy(first, end), each);
+      publish(all, to, all.copy(first, end), each);
       return true;
     }
     if (stopped || !to.topic().tryPublish(to, publication(all.copy(first, end)), each)) {
@@ -189,12 +189,18 @@ public final class PublishBatcher {
     return true;
   }
 
-  private void publish(Partition to, List<Message> unit, PublishListener listener) {
+  private void publish(
+      PublishBatch all, Partition to, List<Message> unit, PublishListener listener) {
     if (stopped) {
       return;
     }
     try {
-      to.topic().publish(to, publication(unit), listener);
+      // A publish that has waited for other topics must not be refused for a deletion meanwhile.
+      Partition current =
+          all.runs() > 1 && to.topic().deleted()
+              ? to.topic().successor().partition(unit.getFirst(), routing)
+              : to;
+      current.topic().publish(current, publication(unit), listener);
     } catch (BlipException e) {
       listener.refused(e.code(), String.valueOf(e.getMessage()));
     }

@@ -160,6 +160,16 @@ class PublishBatcherTest implements PublishBatcher.Owner {
   }
 
   @Test
+  void aDeletionDoesNotRefuseWhatWaitedForOtherTopics() {
+    add("a", "b");
+    batcher.add(engine.broker.topic("other"), Message.of("c"), answer());
+    engine.broker.admin().delete("t");
+    add("d");
+
+    assertThat(outcomes()).containsExactly("0", "1", "0", "2");
+  }
+
+  @Test
   void publishesAUnitBeforeALaterCommandCanDeleteItsTopic() {
     batcher.addAll(topic(), texts("a"), answer(), false);
     batcher.addAll(engine.broker.topic("other"), texts("b"), answer(), false);
