@@ -538,6 +538,10 @@ final class History {
   }
 
   private void trimAge(long visible, LongPredicate old) {
+    if (firstKept >= head.end) {
+      // The history was emptied at the end of a chunk, before the next chunk existed.
+      moveTo(firstKept);
+    }
     while (firstKept < head.base && sparseIndex.size() > 1) {
       if (!old.test(sparseIndex.createdMillis(1))) {
         return;

@@ -147,6 +147,34 @@ final class RetentionStepTest extends BacklogFixture {
   }
 
   @Test
+  void theFirstMessageOfAnEmptiedTopicOutlastsACrash() {
+    // One of these counts fills a chunk exactly.
+    for (int old = 1; old <= 20; old++) {
+      engine = Engine.on(small(), new MemoryLog());
+      create(keeping(0, Duration.ofSeconds(10)));
+      add(old);
+      engine = Engine.on(small(), log().crash(0), engine.time);
+      engine.advance(Duration.ofSeconds(12));
+      assertThat(kept()).isZero();
+      add(1);
+      engine = Engine.on(small(), log().crash(0), engine.time);
+      assertThat(kept()).as("after %d old messages", old).isOne();
+    }
+  }
+
+  @Test
+  void theFirstMessageOfATopicThatWasEmptiedBetweenTwoRoundsStays() {
+    for (int old = 1; old <= 20; old++) {
+      engine = Engine.on(small(), new MemoryLog());
+      create(keeping(0, HOUR));
+      add(old, YEAR.negated(), QoS.AT_LEAST_ONCE);
+      assertThat(kept()).isZero();
+      add(1);
+      assertThat(kept()).as("after %d old messages", old).isOne();
+    }
+  }
+
+  @Test
   void anIndexWithOneLongStretchIsTrimmedOnceTheLogCanBeRead() {
     create(keeping(100_000, Duration.ZERO));
     add(5_000);
