@@ -28,7 +28,7 @@ final class AckDeadlines extends Timeout {
   /** Remote consumers send a heartbeat each second, so a shorter silence costs no started job. */
   private static final long MIN_SILENCE_NANOS = 5_000_000_000L;
 
-  /** A listener that loses a message after two missed heartbeats gets no other until its next. */
+  /** A listener that loses a message after two missed heartbeats gets none until it is heard. */
   private static final long TWO_HEARTBEATS_NANOS = 2_000_000_000;
 
   /** The least time that a client gets to report that it has started on a message. */

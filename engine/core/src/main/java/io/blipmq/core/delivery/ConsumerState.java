@@ -194,11 +194,15 @@ public final class ConsumerState implements AutoCloseable {
   public void alive() {
     subscription.lock.run(() -> {
       inFlight.lastReportNanos = subscription.services().nanos();
-      if (inFlight.silent) {
-        inFlight.silent = false;
-        signalPollers();
-      }
+      endSilence();
     });
+  }
+
+  private void endSilence() {
+    if (inFlight.silent) {
+      inFlight.silent = false;
+      signalPollers();
+    }
   }
 
   /** Extends the deadline of each started message up to this limit, while the consumer is alive. */
@@ -343,6 +347,8 @@ public final class ConsumerState implements AutoCloseable {
   public int settle(int cursorId, long from, long to, Disposition how) {
     return subscription.lock.call(() -> {
       int done = dispose(cursorId, from, to, how);
+      // A client that has answered all its deliveries sends no more heartbeats.
+      endSilence();
       long span = to - from;
       long asked = span < 0 || span >= Integer.MAX_VALUE ? Integer.MAX_VALUE : span + 1;
       return missed(how, (int) (Math.max(asked, done) - done));

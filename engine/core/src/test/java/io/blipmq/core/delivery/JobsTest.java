@@ -181,6 +181,22 @@ final class JobsTest {
   }
 
   @Test
+  void aSilentListenerGetsJobsAgainOnceItsLateAnswersArrive() {
+    Engine.Reader listener = engine.reader("t", GROUP.withAckDeadline(Duration.ofSeconds(4)));
+    listener.consumer.expectReports();
+    listener.consumer.extendUpTo(Duration.ofHours(1));
+    engine.publish("t", "a");
+    Engine.Got got = listener.poll().getFirst();
+    listener.consumer.alive();
+    engine.advance(Duration.ofSeconds(7));
+    engine.publish("t", "b");
+    assertThat(listener.poll()).isEmpty();
+    // It now holds nothing, and so sends no more heartbeats.
+    listener.ack(got);
+    assertThat(listener.texts()).contains("b");
+  }
+
+  @Test
   void aLateAcknowledgementSettlesWhatNobodyElseHas() {
     Engine.Reader slow = engine.reader("t", GROUP);
     engine.publish("t", "a");
