@@ -47,6 +47,7 @@ final class SlotNumbers {
   }
 
   /** Sets the number of one of so many slots; returns this object, or the one that replaces it. */
+  @SuppressWarnings("ReferenceEquality") // only the shared array must not be written
   SlotNumbers with(int slots, int slot, long number) {
     if (distances == ONLY_FIRST) {
       return new SlotNumbers(base, Arrays.copyOf(ONLY_FIRST, slots)).with(slots, slot, number);
