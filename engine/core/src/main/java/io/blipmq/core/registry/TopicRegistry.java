@@ -52,6 +52,7 @@ public final class TopicRegistry {
 
   private final AtomicInteger system = new AtomicInteger();
   private final Map<String, BrokerTopic> awake = new ConcurrentHashMap<>();
+  private final Map<String, BrokerTopic> withRetention = new ConcurrentHashMap<>();
   private final NavigableMap<String, TopicEntry> sorted = new ConcurrentSkipListMap<>();
   private final Map<Integer, TopicEntry> byId = new ConcurrentHashMap<>();
   private final OffsetFloors floors = new OffsetFloors();
@@ -125,6 +126,19 @@ public final class TopicRegistry {
   /** Returns all topics except the dormant ones. */
   public Collection<BrokerTopic> all() {
     return awake.values();
+  }
+
+  /** Returns the topics that have a retention of their own. */
+  Collection<BrokerTopic> withRetention() {
+    return withRetention.values();
+  }
+
+  private void noteRetention(BrokerTopic topic) {
+    if (topic.retentionConfigured() && !topic.deleted()) {
+      withRetention.put(topic.name(), topic);
+    } else {
+      withRetention.remove(topic.name(), topic);
+    }
   }
 
   /** Returns the topics with a prefix that come after a name, ordered by name. */
@@ -298,6 +312,7 @@ public final class TopicRegistry {
   public void alter(BrokerTopic topic, TopicOptions options) {
     tails().altering(topic, options);
     record(topic, topic.alter(options));
+    noteRetention(topic);
   }
 
   /**
@@ -418,6 +433,15 @@ public final class TopicRegistry {
     return topic;
   }
 
+  /** Replays a change of options and settings. */
+  public void recover(LogRecord.TopicAltered record) {
+    byId(record.topic())
+        .ifPresent(topic -> {
+          topic.recover(record);
+          noteRetention(topic);
+        });
+  }
+
   public Optional<BrokerTopic> byId(int id) {
     return byId.get(id) instanceof BrokerTopic topic
         ? Optional.of(topic)
@@ -448,6 +472,7 @@ public final class TopicRegistry {
     }
     if (entry instanceof BrokerTopic topic) {
       awake.put(topic.name(), topic);
+      noteRetention(topic);
       registry.expiry().watch(topic);
     }
   }
@@ -458,6 +483,7 @@ public final class TopicRegistry {
         awake.remove(topic.name());
         publishedToGone += topic.publishedSinceStart();
       }
+      withRetention.remove(topic.name(), topic);
       registry.expiry().unwatch(topic);
     }
     system.addAndGet(entry.name().startsWith(SYSTEM) ? -1 : 0);

@@ -1,5 +1,6 @@
 package io.blipmq.core.registry;
 
+import java.util.Collection;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.Collections;
 import java.util.Iterator;
@@ -7,7 +8,8 @@ import java.util.function.Consumer;
 
 /**
  * Visits all topics round-robin, a bounded number at a time, so that a hundred thousand idle topics
- * cost no more than a thousand. One thread.
+ * cost no more than a thousand. Topics with a retention of their own have a separate rotation, so
+ * that a crowd of others does not delay it. One thread.
  */
 public final class TopicRounds {
   private static final int TOPICS_AT_ONCE = 2_000;
@@ -15,16 +17,33 @@ public final class TopicRounds {
   /** In a hurry, a pass over all topics takes at most this many calls. */
   private static final int HURRIED_CALLS = 8;
 
-  private Iterator<BrokerTopic> next = Collections.emptyIterator();
+  private final Rotation plain = new Rotation();
+  private final Rotation withRetention = new Rotation();
 
   /** Visits the next topics, continuing where the last call ended. */
   public void next(TopicRegistry topics, boolean hurried, Consumer<BrokerTopic> action) {
-    int count = Math.max(TOPICS_AT_ONCE, hurried ? topics.all().size() / HURRIED_CALLS : 0);
-    if (!next.hasNext()) {
-      next = topics.all().iterator();
-    }
-    for (int i = 0; i < count && next.hasNext(); i++) {
-      action.accept(next.next());
+    withRetention.next(topics.withRetention(), hurried, action);
+    plain.next(
+        topics.all(),
+        hurried,
+        topic -> {
+          if (!topic.retentionConfigured()) {
+            action.accept(topic);
+          }
+        });
+  }
+
+  private static final class Rotation {
+    private Iterator<BrokerTopic> next = Collections.emptyIterator();
+
+    void next(Collection<BrokerTopic> topics, boolean hurried, Consumer<BrokerTopic> action) {
+      int count = Math.max(TOPICS_AT_ONCE, hurried ? topics.size() / HURRIED_CALLS : 0);
+      if (!next.hasNext()) {
+        next = topics.iterator();
+      }
+      for (int i = 0; i < count && next.hasNext(); i++) {
+        action.accept(next.next());
+      }
     }
   }
 }

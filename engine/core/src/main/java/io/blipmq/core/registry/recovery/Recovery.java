@@ -104,8 +104,7 @@ public final class Recovery implements MessageLog.Reader {
       case LogRecord.Release release -> release(release);
       case LogRecord.Settle settle -> settle(settle);
       case LogRecord.TopicCreated created -> create(created);
-      case LogRecord.TopicAltered altered ->
-          topics.byId(altered.topic()).ifPresent(topic -> topic.recover(altered));
+      case LogRecord.TopicAltered altered -> topics.recover(altered);
       case LogRecord.TopicDeleted deleted -> delete(deleted);
       case LogRecord.TopicPurged purged ->
           topics.byId(purged.topic()).ifPresent(topic -> topic.recover(purged));
@@ -335,9 +334,8 @@ public final class Recovery implements MessageLog.Reader {
     } else if (known != null) {
       if (!created.settings().isEmpty()) {
         // A checkpoint supplies the settings that a leader left out during a rolling upgrade.
-        var altered =
-            new LogRecord.TopicAltered(created.topic(), created.options(), created.settings());
-        topics.byId(created.topic()).ifPresent(topic -> topic.recover(altered));
+        topics.recover(
+            new LogRecord.TopicAltered(created.topic(), created.options(), created.settings()));
       }
       return;
     }
