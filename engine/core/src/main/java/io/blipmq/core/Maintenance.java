@@ -1,6 +1,5 @@
 package io.blipmq.core;
 
-import io.blipmq.core.topic.Partition;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogStats;
@@ -85,7 +84,7 @@ final class Maintenance extends Timeout {
       attemptWriting(() -> sweepRetained(hurried));
       attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
-      rounds.next(registry.topics(), hurried, topic -> attempt(() -> topic.partitions().getFirst().visit(() -> maintain(topic, pressure))));
+      rounds.next(registry.topics(), hurried, topic -> attempt(() -> maintain(topic, pressure)));
       attempt(scans::round);
       HistoryPacker packing = packer;
       if (packing != null) {
@@ -181,7 +180,7 @@ final class Maintenance extends Timeout {
     }
     scans.visit(topic, mayWrite() ? historyAgeMillis : 0);
     topic.note();
-    topic.partitions().forEach(Partition::closeLongTail);
+    topic.partitions().forEach(partition -> partition.unloggedTail().round());
     HistoryPacker packing = packer;
     if (packing != null) {
       topic.partitions().forEach(partition -> partition.packHistory(packing));

@@ -177,18 +177,4 @@ public final class CreationTimes {
     end = stored.size() - stored.size() % WIDTH;
     spans = stored.stream().limit(end).mapToLong(Long::longValue).toArray();
   }
-
-  /** Whether {@link #transfer} covers all its spans. */
-  public boolean isOnlyNumbers() {
-    return spans.length == WIDTH;
-  }
-
-  public void transfer(PackedFields fields) {
-    end = fields.of(end);
-    restarted = fields.of(restarted);
-    closestMillis = fields.of(closestMillis);
-    for (int at = 0; at < WIDTH; at++) {
-      spans[at] = fields.of(spans[at]);
-    }
-  }
 }

@@ -379,10 +379,6 @@ public final class TopicExpiry {
   }
 
   private boolean expireIfDue(Watched one, Urgency urgency) {
-    return partition(one.topic).visiting(() -> check(one, urgency));
-  }
-
-  private boolean check(Watched one, Urgency urgency) {
     BrokerTopic topic = one.topic;
     Partition partition = partition(topic);
     long end = partition.visible();

@@ -218,7 +218,7 @@ public final class TopicRegistry {
       }
       case BrokerTopic topic -> {
         log.accept(topic.created());
-        topic.partitions().forEach(partition -> partition.checkpoint(log));
+        topic.partitions().forEach(partition -> partition.recovery().checkpoint(log));
         if (topic.wasPurged()) {
           log.accept(topic.purged());
         }

@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.core.port.PackedFields;
 import io.blipmq.api.Retention;
 import io.blipmq.api.WhenFull;
 import java.util.List;
@@ -267,14 +266,5 @@ final class Backpressure {
       consumed = reader.position();
       consumedBytes = bytesRead(reader);
     }
-  }
-
-  void transfer(PackedFields fields) {
-    limited = fields.of(limited);
-    limitedByReader = fields.of(limitedByReader);
-    activeReaders = fields.of(activeReaders);
-    roomBelow = fields.of(roomBelow);
-    consumed = fields.of(consumed);
-    consumedBytes = fields.of(consumedBytes);
   }
 }

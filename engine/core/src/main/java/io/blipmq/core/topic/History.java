@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.core.port.PackedFields;
 import io.blipmq.api.Retention;
 import io.blipmq.core.runtime.EngineClock;
 import java.util.List;
@@ -601,19 +600,5 @@ final class History {
 
   private static long bytesOf(Chunk chunk, long offset) {
     return offset < chunk.end ? chunk.memoryBytes(offset) : 0;
-  }
-
-  boolean isOnlyNumbers() {
-    return sparseIndex.isEmpty();
-  }
-
-  void transfer(PackedFields fields) {
-    firstKept = fields.of(firstKept);
-    headBytes = fields.of(headBytes);
-    evicted = fields.of(evicted);
-    logEnd = fields.of(logEnd);
-    logEndMillis = fields.of(logEndMillis);
-    undated = fields.of(undated);
-    firstMessageBytes = fields.of(firstMessageBytes);
   }
 }

@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.core.port.PackedFields;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.WhenFull;
@@ -215,13 +214,11 @@ public final class HistoryEviction {
           if (partition.isRemoved() || history.exact() || before <= history.firstLogged()) {
             return Optional.empty();
           }
-          // The log keeps a listener that refers to this part.
-          partition.settle();
           evicting = Math.max(evicting, before);
           return Optional.of(record(before, currentMarks().toList(before)));
         });
     if (record.isPresent()) {
-      partition.parts().tail.close();
+      partition.unloggedTail().close();
     }
     record.ifPresent(eviction ->
         partition
@@ -290,12 +287,5 @@ public final class HistoryEviction {
       // The history stays, and a later maintenance run tries again.
       partition.runLocked(() -> evicting = evicting == before ? 0 : evicting);
     }
-  }
-
-  void transfer(PackedFields fields) {
-    evicting = fields.of(evicting);
-    countedTo = fields.of(countedTo);
-    warned = fields.of(warned);
-    read.transfer(fields);
   }
 }

@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.core.port.PackedFields;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
@@ -58,7 +57,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
     partition.runLocked(() -> {
       long end = chain.next();
       if (end > checkpointed
-          && partition.parts().arrivals.unloggedRemoval().offset() == end - 1
+          && partition.arrivals().unloggedRemoval().offset() == end - 1
           && partition.stamps() == null
           && !partition.limitsPublishers()) {
         log.append(isMemoryOnly() ? state(end) : state(), Durability.MEMORY, this);
@@ -99,17 +98,17 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         return;
       }
       log.accept(state());
-      partition.parts().eviction.checkpoint(log);
+      partition.eviction().checkpoint(log);
       Stamps stamps = partition.stamps();
       if (stamps != null && stamps.from() != Long.MAX_VALUE) {
         log.accept(stamps.state());
       }
     });
-    partition.parts().tail.close();
+    partition.unloggedTail().close();
   }
 
   private LogRecord.PartitionState state() {
-    return state(partition.parts().eviction.firstForCheckpoint());
+    return state(partition.eviction().firstForCheckpoint());
   }
 
   private LogRecord.PartitionState state(long firstKept) {
@@ -123,7 +122,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         history.allLandmarks(chain.next(), chain.bytes()),
         chain.earliestMillis(),
         chain.times().stored(),
-        partition.parts().arrivals.landmarks());
+        partition.arrivals().landmarks());
   }
 
   /**
@@ -151,14 +150,14 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
     return partition.locked(() -> {
       long end = partition.visible();
       List<Long> marks = history.allLandmarks(end, chain.bytes());
-      if (marks.isEmpty() || partition.hasLost() || partition.parts().eviction.isEvicting()) {
+      if (marks.isEmpty() || partition.hasLost() || partition.eviction().isEvicting()) {
         return Optional.empty();
       }
       long first = Math.max(history.firstLogged(), marks.get(0));
       long bytes = chain.bytes() - marks.get(1);
       return end - first > DormantTopic.MAX_MESSAGES
           ? Optional.empty()
-          : Optional.of(partition.parts().arrivals.dormant(first, bytes, marks.get(2), marks.getLast()));
+          : Optional.of(partition.arrivals().dormant(first, bytes, marks.get(2), marks.getLast()));
     });
   }
 
@@ -166,7 +165,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
   void recover(long firstOffset, List<Message> messages, long arrival) {
     EngineServices services = partition.services();
     partition.runLocked(() -> {
-      partition.parts().arrivals.recover(arrival);
+      partition.arrivals().recover(arrival);
       partition.skipTo(firstOffset);
       for (Message message : messages) {
         chain.replay(
@@ -194,7 +193,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
    */
   void recover(LogRecord.PartitionState state) {
     partition.runLocked(() -> {
-      partition.parts().arrivals.recover(state);
+      partition.arrivals().recover(state);
       if (state.bytes() > 0) {
         chain.created(state.earliestMillis());
       }
@@ -254,12 +253,5 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         }
       }
     });
-  }
-
-  void transfer(PackedFields fields) {
-    checkpointed = fields.of(checkpointed);
-    restored = fields.of(restored);
-    recoveredEnd = fields.of(recoveredEnd);
-    restartUnrecorded = fields.of(restartUnrecorded);
   }
 }

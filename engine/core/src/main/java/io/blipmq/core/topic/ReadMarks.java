@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.core.port.PackedFields;
 import io.blipmq.core.port.SettledRanges;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -135,14 +134,5 @@ final class ReadMarks {
       }
     }
     return list;
-  }
-
-  boolean isOnlyNumbers() {
-    return several == null;
-  }
-
-  void transfer(PackedFields fields) {
-    onlyFrom = fields.of(onlyFrom);
-    onlyTo = fields.of(onlyTo);
   }
 }

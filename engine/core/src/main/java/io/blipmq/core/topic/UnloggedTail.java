@@ -1,6 +1,5 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.core.port.PackedFields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -126,12 +125,5 @@ public final class UnloggedTail {
       }
     }
     return taken;
-  }
-
-  void transfer(PackedFields fields) {
-    start = fields.of(start);
-    disabled = fields.of(disabled);
-    deferred = fields.of(deferred);
-    due = fields.of(due);
   }
 }
