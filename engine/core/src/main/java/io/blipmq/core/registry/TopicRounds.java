@@ -1,7 +1,7 @@
 package io.blipmq.core.registry;
 
-import java.util.Collection;
 import io.blipmq.core.topic.BrokerTopic;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.function.Consumer;
