@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Paces the reads from the log that no client waits for. Any thread.
  *
  * <p>The broker's maintenance starts the queued tasks. They read in small batches, and each batch
- * is followed by a pause at least as long as it took. So a consumer's page waits for one batch at
- * most. No timer runs while no task is queued.
+ * is followed by a pause as long as it took, within limits. So a consumer's page waits for one
+ * batch at most. No timer runs while no task is queued.
  *
  * <p>Urgent tasks and the others take turns. A start can queue a task for every cursor, and those
  * must not hold up the few that keep the log from filling.
@@ -25,6 +25,9 @@ public final class PacedReads extends Timeout {
   private static final int MAX_BATCH_TASKS = 16;
   private static final int MAX_BATCH_BYTES = 1 << 20;
   private static final long MIN_PAUSE_NANOS = 10_000_000;
+
+  /** A batch can take hours if the machine is suspended meanwhile. */
+  private static final long MAX_PAUSE_NANOS = 2_000_000_000;
 
   /** A batch may take this fraction of the memory for pages. */
   private static final int BUDGET_DIVISOR = 4;
@@ -138,7 +141,8 @@ public final class PacedReads extends Timeout {
       others = new ArrayDeque<>(0);
     } else {
       long now = nanos.getAsLong();
-      timers.schedule(this, now + Math.max(MIN_PAUSE_NANOS, now - batchBeganNanos));
+      timers.schedule(
+          this, now + Math.clamp(now - batchBeganNanos, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS));
       running = true;
     }
   }

@@ -85,6 +85,24 @@ class BacklogHeadTest extends BacklogFixture {
   }
 
   @Test
+  void aReadDuringWhichTheMachineWasSuspendedDelaysTheNextOnlyBriefly() {
+    absentGroup();
+    publish(0, MANY, TTL);
+    restart();
+    engine.time.advance(TTL);
+    List<Runnable> reads = new ArrayList<>();
+    log().readOn(reads::add);
+    pass(Duration.ofSeconds(1));
+    assertThat(stats("t").lag()).isEqualTo(MANY);
+    engine.time.advance(Duration.ofHours(1));
+    log().readOn(Runnable::run);
+    reads.forEach(Runnable::run);
+    engine.settle();
+    pass(Duration.ofSeconds(5));
+    assertThat(stats("t").lag()).isZero();
+  }
+
+  @Test
   void expiredMessagesLeaveAStalledConsumerWhichKeepsThoseInFlight() {
     Reader stalled = engine.reader("t", GROUP);
     publish(0, MANY, Duration.ofSeconds(10));
