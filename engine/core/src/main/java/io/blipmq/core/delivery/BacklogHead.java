@@ -22,9 +22,6 @@ import org.jspecify.annotations.Nullable;
  * another node, before a consumer needs them.
  */
 final class BacklogHead implements PacedReads.Task {
-  /** The memory of an instance and its place in the queue of reads. */
-  static final int BYTES = 56;
-
   private static final long UNKNOWN = -1;
 
   /** A page ends with a whole message, so this size reads exactly one. */

@@ -52,8 +52,7 @@ final class CursorParts {
 
     /** Returns the memory that its objects do not charge themselves. */
     int bytes() {
-      return (reader == null ? 0 : OBJECT_BYTES + BacklogHead.BYTES)
-          + (outcomes == null ? 0 : OBJECT_BYTES);
+      return (reader == null ? 0 : OBJECT_BYTES) + (outcomes == null ? 0 : OBJECT_BYTES);
     }
   }
 

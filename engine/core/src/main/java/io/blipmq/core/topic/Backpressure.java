@@ -177,11 +177,15 @@ final class Backpressure {
 
   /**
    * Whether memory is nearly full, and more than a backlog's share of it holds unread messages that
-   * cannot give way. The topic then counts as full, which leaves room for the others.
+   * cannot give way. The topic then counts as full, which leaves room for the others. {@link
+   * SharedPages} do not count, because they are about to give way.
    */
   boolean crowdsOutOthers(EngineServices services, long visible) {
     MemoryBudget budget = services.budget();
-    if (!topicHoldsBack() || budget.usedBytes() <= budget.limitBytes() / 8 * 7) {
+    long mark = budget.limitBytes() / 8 * 7;
+    if (!topicHoldsBack()
+        || budget.usedBytes() <= mark
+        || budget.usedBytes() - services.pages().shared().usedBytes() <= mark) {
       return false;
     }
     long held = heldInMemoryFrom(visible, services);

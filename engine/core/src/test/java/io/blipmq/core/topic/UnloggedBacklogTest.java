@@ -93,6 +93,36 @@ final class UnloggedBacklogTest {
   }
 
   @Test
+  void sharedPagesTakeNoRoomFromAQueue() {
+    assertThat(qos0RoomBesideACatchUp(false)).isEqualTo(qos0RoomBesideACatchUp(true));
+  }
+
+  private static int qos0RoomBesideACatchUp(boolean pagesGone) {
+    Engine small = diskQueue(WhenFull.FAIL, "g");
+    small.reader("q/#", SubscribeOptions.group("one")).close();
+    small.reader("q/#", SubscribeOptions.group("two")).close();
+    for (int i = 0; i < 100; i++) {
+      small.publish("q/" + i, Message.of(new byte[3_000])).confirmed();
+      small.topics().require("q/" + i).maintain(MemoryPressure.OUT);
+    }
+    Reader reader = small.reader("q/#", SubscribeOptions.group("one"));
+    for (int i = 0; i < 100; i++) {
+      reader.ackAll(reader.poll());
+      small.advance(Duration.ofMillis(1));
+    }
+    SharedPages pages = small.services().pages().shared();
+    assertThat(pages.usedBytes()).isGreaterThan(300_000);
+    if (pagesGone) {
+      pages.giveWay();
+    }
+    int accepted = 0;
+    while (small.publish("t", Engine.qos0("x".repeat(10_000))).confirmation != null) {
+      accepted++;
+    }
+    return accepted;
+  }
+
+  @Test
   void aQos0BatchThatSpansChunksIsKeptWhole() {
     Engine small = diskQueue(WhenFull.FAIL, "g");
     fill(small, 200, 0);
