@@ -29,6 +29,12 @@ public record UnreadQos0(Partition partition, Collection<Subscription> readers) 
     return any;
   }
 
+  /** Returns whether all readers that would lose messages are among these. */
+  public boolean waitOnlyFor(Collection<Subscription> some) {
+    return readers.stream()
+        .allMatch(reader -> some.contains(reader) || !reader.lock.call(() -> mayDrop(reader)));
+  }
+
   /** Drops the messages, and counts them as dropped for lack of memory. */
   public void drop() {
     for (Subscription reader : readers) {

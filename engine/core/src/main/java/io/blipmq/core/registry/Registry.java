@@ -236,6 +236,7 @@ public final class Registry {
     refuseIfClosed();
     creatingTopic.run();
     return expiry.withRoomForTopic(
+        name,
         options.partitions(),
         () -> {
           if (origin == TopicOrigin.IMPLICIT) {

@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.delivery.Subscription;
-import io.blipmq.core.delivery.UnreadQos0;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.registry.WatchedTopics.Watched;
 import io.blipmq.core.topic.BrokerTopic;
@@ -16,7 +15,6 @@ import io.blipmq.core.topic.TopicContents;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.core.topic.table.Tables;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -174,18 +172,19 @@ public final class TopicExpiry {
    * then the QoS 0 messages of absent readers. Those stay if the topic has several partitions,
    * because it might not fit even after all are lost.
    */
-  BrokerTopic withRoomForTopic(int partitions, Supplier<BrokerTopic> create) {
-    return budget.withRetries(() -> retryWithoutReaders(partitions == 1, create));
+  BrokerTopic withRoomForTopic(String name, int partitions, Supplier<BrokerTopic> create) {
+    return budget.withRetries(() -> retryWithoutReaders(name, partitions == 1, create));
   }
 
-  private BrokerTopic retryWithoutReaders(boolean mayDrop, Supplier<BrokerTopic> create) {
+  private BrokerTopic retryWithoutReaders(
+      String name, boolean mayDrop, Supplier<BrokerTopic> create) {
     while (true) {
       long refusals = budget.refusals();
       try {
         return retryWithRoom(create);
       } catch (BlipException.QueueFull e) {
         if (budget.refusals() == refusals
-            || !(evictPassiveReaders() || (mayDrop && dropUnreadQos0()))) {
+            || !(evictPassiveReaders() || (mayDrop && dropUnreadQos0(name)))) {
           throw e;
         }
       }
@@ -205,26 +204,21 @@ public final class TopicExpiry {
    * Deletes the longest idle topics that only absent readers' QoS 0 messages keep; returns whether
    * that has freed memory. Without a journal, no subscription's backlog gives way.
    */
-  private boolean dropUnreadQos0() {
+  private boolean dropUnreadQos0(String newTopic) {
     if (log.isEmpty() || recovering) {
       return false;
     }
     long before = budget.usedBytes();
     long target = before - budget.limitBytes() / QOS0_STEP_DIVISOR;
     boolean paused = millis() < nextQos0SearchMillis;
+    var backlogs = new Qos0Backlogs(registry, this::isExpendable);
     List<Watched> found =
-        (paused ? watched.recent() : watched.queued())
-            .stream()
-                .filter(this::isKeptByUnreadQos0)
-                .sorted(
-                    Comparator.<Watched>comparingLong(one -> one.sinceMillis)
-                        .thenComparingLong(one -> one.topic.serial()))
-                .toList();
+        backlogs.givingWay(paused ? watched.recent() : watched.queued(), newTopic);
     for (Watched one : found) {
       if (budget.usedBytes() <= target || !mayRemoveNow()) {
         break;
       }
-      unreadQos0(one.topic).drop();
+      backlogs.of(one.topic).drop();
       expireIfDue(one, Urgency.FULL);
     }
     if (!paused && hasFreedLittle(before)) {
@@ -233,23 +227,6 @@ public final class TopicExpiry {
       nextSearchMillis = nextQos0SearchMillis;
     }
     return budget.usedBytes() < before;
-  }
-
-  private boolean isKeptByUnreadQos0(Watched one) {
-    BrokerTopic topic = one.topic;
-    return partition(topic).droppable() > 0
-        && partition(topic).visible() == one.end
-        && topic.origin() == TopicOrigin.IMPLICIT
-        && !topic.name().startsWith(TopicRegistry.SYSTEM)
-        && !topic.hasDeadLetters()
-        && !topic.isHeld()
-        && isExpendable(topic)
-        && registry.subscriptions().of(topic.name()).isEmpty()
-        && unreadQos0(topic).isAllThatWaits();
-  }
-
-  private UnreadQos0 unreadQos0(BrokerTopic topic) {
-    return new UnreadQos0(partition(topic), registry.subscriptions().reading(topic.name()));
   }
 
   private boolean isExpendable(BrokerTopic topic) {

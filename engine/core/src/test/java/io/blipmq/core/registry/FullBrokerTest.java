@@ -6,6 +6,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.TopicOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.ManualTime;
@@ -207,6 +208,33 @@ class FullBrokerTest {
       assertThat(accepts(status(topics + i), message("v", QoS.AT_LEAST_ONCE))).as("%d", i).isTrue();
       time.advance(Duration.ofMillis(10));
     }
+  }
+
+  @Test
+  void anAbsentSessionKeepsAFewQos0MessagesWhileOtherTopicsFillTheMemory() {
+    engine.setReader("meters", "reply/#").close();
+    for (int i = 0; i < 50; i++) {
+      assertThat(reply(QoS.AT_MOST_ONCE)).isTrue();
+    }
+    int stored = fill(i -> retain(i, "v"));
+    time.advance(LONGER_THAN_A_PAUSE);
+    fill(i -> retain(stored + i, "v"));
+    assertThat(dropped()).isZero();
+    assertThat(engine.setReader("meters").poll()).hasSize(50);
+  }
+
+  @Test
+  void aForgottenSessionThatFillsTheMemoryGivesWayToOtherTopics() {
+    engine.setReader("tool", "reply/#").close();
+    for (int i = 0; i < 1_000; i++) {
+      assertThat(reply(QoS.AT_MOST_ONCE)).isTrue();
+    }
+    long before = dropped();
+    for (int i = 0; i < 150; i++) {
+      time.advance(LONGER_THAN_A_PAUSE);
+      engine.broker.admin().create(status(i), TopicOptions.defaults());
+    }
+    assertThat(dropped()).isGreaterThan(before);
   }
 
   @Test
