@@ -45,9 +45,9 @@ final class IntervalSync {
     this.intervalNanos = interval.toNanos();
     this.nanos = nanos;
     this.failed = failed;
+    Runnable loop = this::run;
     thread =
-        Supervisor.essential(
-            "blipmq-journal-sync", () -> Supervisor.outlastShortage(this::run), owner);
+        Supervisor.essential("blipmq-journal-sync", () -> Supervisor.outlastShortage(loop), owner);
   }
 
   void start() {

@@ -47,9 +47,11 @@ final class ReadingThread {
     synchronized (this) {
       if (!closed) {
         if (threaded && thread == null) {
+          // The new thread may find no memory to create this.
+          Runnable loop = this::run;
           Thread created =
               Supervisor.essential(
-                  "blipmq-journal-reader", () -> Supervisor.outlastShortage(this::run), owner);
+                  "blipmq-journal-reader", () -> Supervisor.outlastShortage(loop), owner);
           created.start();
           thread = created;
         }
