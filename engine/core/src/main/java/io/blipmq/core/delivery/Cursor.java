@@ -666,7 +666,10 @@ public final class Cursor extends PartitionReader
 
   @Override
   protected boolean isCaughtUp() {
-    return subscription.lock.call(() -> lag() == 0);
+    // The lag of the broker's own group is no backlog: the read marks decide whether pending dead
+    // letters keep their topic. Without a journal, the marks include a failed resend's reads.
+    boolean onlyTracks = isDeadLetterDesk() && subscription.durable();
+    return subscription.lock.call(() -> (onlyTracks && !subscription.hasConsumers()) || lag() == 0);
   }
 
   @Override
