@@ -577,6 +577,9 @@ final class Simulation implements SimulationWorld {
   }
 
   private void noteTrouble() {
+    if (broker.budget().state().isShort()) {
+      promises.stateIsShort();
+    }
     troubled =
         troubled
             || disk.ended()

@@ -335,13 +335,20 @@ public final class GroupPromises {
     }
   }
 
+  boolean mustGet(int number) {
+    return number >= since && Promises.reads(pattern, promises.batch(number).topic.name);
+  }
+
+  boolean hasSettled(int number) {
+    return asked.get(number) || deadLetters.get(number);
+  }
+
   void checkNothingOwed() {
     int next = promises.nextNumber();
     for (int n = since; n < next; n++) {
       SentBatch batch = promises.batch(n);
-      boolean mine = promises.isOwed(n) && Promises.reads(pattern, batch.topic.name);
-      boolean settled = asked.get(n) || deadLetters.get(n);
-      if (mine && !settled) {
+      boolean mine = promises.isOwed(n) && mustGet(n);
+      if (mine && !hasSettled(n)) {
         throw new BrokenPromise(batch.describe(n) + " never came to group " + name);
       }
       if (mine && buried.get(n) && !deadLetters.get(n)) {

@@ -99,15 +99,26 @@ public final class Promises {
       for (int number = 0; number < batchOf.size(); number++) {
         SentBatch batch = batch(number);
         // The broker deletes an automatically created topic once its messages are purged or
-        // expired.
+        // expired, or once they are settled if the memory for state is short.
         long expires = batch.terms.expiresMillis();
-        boolean keepsTopic =
-            lost.declared || (!excused.get(number) && (expires == 0 || expires > nowMillis));
+        boolean removed = excused.get(number) || (expires != 0 && expires <= nowMillis);
+        boolean keepsTopic = lost.declared || !(removed || (lost.crowded && isSettled(number)));
         if (batch.topic == lost && batch.outcome == SentBatch.Outcome.STORED && keepsTopic) {
           throw broken(number, "is gone with its topic");
         }
       }
     }
+  }
+
+  /** Whether at least one group must get a message, and all such groups have settled it. */
+  private boolean isSettled(int number) {
+    List<GroupPromises> readers = groups.stream().filter(one -> one.mustGet(number)).toList();
+    return !readers.isEmpty() && readers.stream().allMatch(one -> one.hasSettled(number));
+  }
+
+  /** Notes that the memory for state is short, so that idle topics may be deleted early. */
+  public synchronized void stateIsShort() {
+    topics.values().forEach(life -> life.crowded = true);
   }
 
   /** Whether the topic that a batch was sent to has not been replaced by a new one. */

@@ -24,6 +24,9 @@ public final class TopicLife {
   /** Whether it was created explicitly, rather than by its first use. */
   boolean declared;
 
+  /** Whether the memory for state has been short since its creation. */
+  boolean crowded;
+
   boolean deleted;
 
   /** Whether the broker that deleted it still runs. */

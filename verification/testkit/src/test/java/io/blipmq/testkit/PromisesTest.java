@@ -47,6 +47,53 @@ class PromisesTest {
     promises.checkNothingOwed();
   }
 
+  private void storeAndSettle() {
+    stored(0);
+    got(0, 0, 1);
+    receiver.accepted(0);
+  }
+
+  private void createTopic() {
+    promises.topicMade("t", Long.MAX_VALUE);
+  }
+
+  @Test
+  void anAutomaticTopicMayGoWithSettledMessagesIfStateIsShort() {
+    storeAndSettle();
+    promises.stateIsShort();
+    createTopic();
+  }
+
+  @Test
+  void anAutomaticTopicMustStayIfStateIsNotShort() {
+    storeAndSettle();
+    isBroken(this::createTopic, "is gone with its topic");
+  }
+
+  @Test
+  void anAutomaticTopicMustStayUntilEveryGroupHasSettled() {
+    promises.opened("#", "other");
+    storeAndSettle();
+    promises.stateIsShort();
+    isBroken(this::createTopic, "is gone with its topic");
+  }
+
+  @Test
+  void anAutomaticTopicMustStayWithAnUnreadMessage() {
+    promises.closed(group);
+    stored(0);
+    promises.stateIsShort();
+    isBroken(this::createTopic, "is gone with its topic");
+  }
+
+  @Test
+  void aDeclaredTopicMustStayEvenIfStateIsShort() {
+    createTopic();
+    storeAndSettle();
+    promises.stateIsShort();
+    isBroken(this::createTopic, "is gone with its topic");
+  }
+
   @Test
   void aPowerCutMayTakeWhatWasNotSynced() {
     stored(0);
