@@ -63,12 +63,6 @@ public final class MemoryReclaimer implements Reclaimer {
   /** Without a journal, fresh results are spared up to this fraction of the limit. */
   private static final int RESULT_DIVISOR = 16;
 
-  /** After a vain pass at the limit, the next one waits this long for each batch of work. */
-  private static final long PAUSE_NANOS = 500_000;
-
-  private static final int WORK_PER_PAUSE = 64;
-  private static final long MAX_PAUSE_NANOS = 10_000_000;
-
   /** What gives way, in order. When nothing can, {@link MemoryBudget} refuses. */
   public enum Step {
     /** History that nobody waits for, longest first. */
@@ -131,15 +125,13 @@ public final class MemoryReclaimer implements Reclaimer {
   /** The last arrival number when the previous pass began. */
   private long surveyedArrival;
 
-  /** Until this time, no pass runs at the limit unless memory exceeds {@link #pausedBytes}. */
-  private long pausedUntilNanos;
-
-  private long pausedBytes = -1;
+  private final ReclaimPause pause;
 
   MemoryReclaimer(Registry registry) {
     this.registry = registry;
     this.services = registry.services();
     this.budget = services.budget();
+    this.pause = new ReclaimPause(services);
   }
 
   /** Returns the bytes that a step has freed since the start. */
@@ -155,6 +147,7 @@ public final class MemoryReclaimer implements Reclaimer {
     } else if (lock.tryLock()) {
       try {
         current = null;
+        pause.end();
         budget.relieveAbove(0);
         if (budget.bytesUntilShort() > 2 * passBytes()) {
           lags = Map.of();
@@ -213,7 +206,7 @@ public final class MemoryReclaimer implements Reclaimer {
     lock.lock();
     try {
       long fits = budget.ceilingBytes() - bytes;
-      boolean paused = budget.usedBytes() <= pausedBytes && services.nanos() - pausedUntilNanos < 0;
+      boolean paused = pause.isActive();
       // Nothing gives way for a message that cannot fit beside the state.
       if (budget.usedBytes() <= fits || paused || budget.state().fixedBytes() > fits) {
         return;
@@ -222,19 +215,22 @@ public final class MemoryReclaimer implements Reclaimer {
       long work = 0;
       int passes = 0;
       boolean more;
+      Pass pass;
       do {
         // One eviction may let other messages go, which the survey has found to be needed.
         long before = totalFreedBytes();
-        Pass pass = new Pass(fits, true);
+        pass = new Pass(fits, true);
         while (pass.advance()) {
           work++;
         }
         finish(pass);
         more = pass.hasLeftBacklogs() || totalFreedBytes() - before > budget.reserveBytes();
       } while (more && budget.usedBytes() > fits && ++passes < MAX_PASSES);
-      pausedBytes = budget.usedBytes() > fits ? budget.usedBytes() + budget.reserveBytes() / 4 : -1;
-      pausedUntilNanos =
-          services.nanos() + Math.min(MAX_PAUSE_NANOS, work / WORK_PER_PAUSE * PAUSE_NANOS);
+      if (budget.usedBytes() > fits) {
+        pause.begin(work, pass.survey);
+      } else {
+        pause.end();
+      }
     } finally {
       lock.unlock();
     }
@@ -325,6 +321,8 @@ public final class MemoryReclaimer implements Reclaimer {
         return;
       }
       add(Stage.UNUSED, () -> each(survey.partitions(), this::evictUnused));
+      // A reader of the journal is further behind than any reader in memory.
+      add(Stage.LATE_QOS0_BACKLOGS, () -> idle(Idle.AWAITED, Step.BACKLOG, 0));
       add(
           Stage.LATE_QOS0_BACKLOGS,
           () -> backlogs(one -> one.isLate() && !one.unread().journaled()));
@@ -367,6 +365,11 @@ public final class MemoryReclaimer implements Reclaimer {
 
     boolean advance() {
       if (survey.advance()) {
+        return true;
+      }
+      MemoryEviction large = survey.withLargeTail().poll();
+      if (large != null) {
+        large.divide();
         return true;
       }
       Task task = tasks.peek();

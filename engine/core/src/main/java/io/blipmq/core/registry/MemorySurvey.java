@@ -8,6 +8,7 @@ import io.blipmq.core.topic.MemoryEviction.Idle;
 import io.blipmq.core.topic.MemoryEviction.Unread;
 import io.blipmq.core.topic.MemoryEviction.Usage;
 import io.blipmq.core.topic.Partition;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -29,6 +30,9 @@ import java.util.function.Predicate;
  * <p>A pattern may have very many backlogs, so only the weightiest are kept.
  */
 final class MemorySurvey {
+  /** The journal confirms records in order, so a few partitions show its progress. */
+  private static final int MAX_UNCONFIRMED = 16;
+
   private final Iterator<BrokerTopic> topics;
   private final Map<Subscription, Lag> earlier;
   private final int maxBacklogs;
@@ -38,6 +42,9 @@ final class MemorySurvey {
       new PriorityQueue<>(Comparator.comparingDouble(Backlog::weight));
   private final List<MemoryEviction> partitions = new ArrayList<>();
   private final List<Unread> inTails = new ArrayList<>();
+  private final Queue<MemoryEviction> withLargeTail = new ArrayDeque<>();
+  private final List<Unconfirmed> unconfirmed = new ArrayList<>();
+  private long unconfirmedBytes;
   private boolean partial;
 
   /** How far a subscription is behind. */
@@ -72,6 +79,13 @@ final class MemorySurvey {
   /** Messages that no reader in memory waits for. */
   record IdleMessages(MemoryEviction partition, long bytes) {}
 
+  /** A partition whose messages from an offset on wait for the journal. */
+  record Unconfirmed(Partition partition, long offset) {
+    boolean hasAdvanced() {
+      return partition.visible() > offset;
+    }
+  }
+
   /** A cursor's unread messages. */
   record Backlog(MemoryEviction partition, Unread unread, Subscription subscription, Lag lag) {
     long bytes() {
@@ -105,8 +119,16 @@ final class MemorySurvey {
 
   private void visit(Partition visited) {
     MemoryEviction partition = visited.memoryEviction();
+    long visible = visited.visible();
     Usage usage = partition.usage();
     partitions.add(partition);
+    if (usage.hasLargeTail()) {
+      withLargeTail.add(partition);
+    }
+    unconfirmedBytes += usage.unconfirmedBytes();
+    if (usage.unconfirmedBytes() > 0 && unconfirmed.size() < MAX_UNCONFIRMED) {
+      unconfirmed.add(new Unconfirmed(visited, visible));
+    }
     if (usage.idleBytes() > 0) {
       idle(usage.idle()).add(new IdleMessages(partition, usage.idleBytes()));
     }
@@ -157,6 +179,21 @@ final class MemorySurvey {
 
   List<MemoryEviction> partitions() {
     return partitions;
+  }
+
+  /** Returns the partitions whose last chunk is large. The caller may change the queue. */
+  Queue<MemoryEviction> withLargeTail() {
+    return withLargeTail;
+  }
+
+  /** Returns the memory that cannot give way until the journal has confirmed it. */
+  long unconfirmedBytes() {
+    return unconfirmedBytes;
+  }
+
+  /** Returns some of the partitions that hold {@link #unconfirmedBytes}. */
+  List<Unconfirmed> unconfirmed() {
+    return unconfirmed;
   }
 
   /** Returns whether some backlogs were left out. */

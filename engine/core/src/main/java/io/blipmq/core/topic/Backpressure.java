@@ -91,7 +91,7 @@ final class Backpressure {
     if (fits(messages, bytes)) {
       return true;
     }
-    history.trim(visible, chain.bytes(), topic);
+    memory.trim(visible, topic);
     return fits(messages, bytes);
   }
 

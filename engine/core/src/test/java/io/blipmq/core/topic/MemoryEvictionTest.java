@@ -62,7 +62,7 @@ final class MemoryEvictionTest extends MemoryFixture {
 
     reader.poll();
     assertThat(eviction().usage())
-        .isEqualTo(new MemoryEviction.Usage(3_000, idle, 3_000, List.of()));
+        .isEqualTo(new MemoryEviction.Usage(3_000, idle, 3_000, List.of(), 0, false));
     assertThat(eviction().historyBytes()).isEqualTo(idle == Idle.HISTORY ? 3_000 : 0);
     assertThat(eviction().evictIdle()).isEqualTo(idle == Idle.FIXED ? 0 : 3_000);
   }
