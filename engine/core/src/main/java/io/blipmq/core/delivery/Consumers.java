@@ -22,6 +22,8 @@ final class Consumers {
   private final Cursors cursors;
   private final List<ConsumerState> consumers = new ArrayList<>();
 
+  private volatile boolean any;
+
   /** How many messages of this poll were released unstarted earlier, and so already counted. */
   private int deliveredAgain;
 
@@ -35,6 +37,11 @@ final class Consumers {
 
   List<ConsumerState> all() {
     return consumers;
+  }
+
+  /** Whether there is a consumer. Any thread. */
+  boolean any() {
+    return any;
   }
 
   ConsumerState attach(
@@ -58,6 +65,7 @@ final class Consumers {
         subscription.journal().attached(options);
       }
       consumers.add(consumer);
+      any = true;
       TailMemberships tails = subscription.tails;
       if (tails != null) {
         tails.window.reserve();
@@ -110,6 +118,7 @@ final class Consumers {
       }
       consumer.runs.expand();
       consumers.remove(consumer);
+      any = !consumers.isEmpty();
       subscription.stalls.left(consumers.isEmpty());
       subscription.polled(consumer.oneRequest);
       subscription.services().budget().release(Subscription.CONSUMER_BYTES);

@@ -688,6 +688,11 @@ public final class Cursor extends PartitionReader
   }
 
   @Override
+  protected boolean isAbsent() {
+    return !subscription.consumers.any();
+  }
+
+  @Override
   public boolean isPassive() {
     return subscription.identity().passive();
   }

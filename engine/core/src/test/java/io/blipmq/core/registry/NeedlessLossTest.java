@@ -3,6 +3,7 @@ package io.blipmq.core.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Reader;
@@ -66,6 +67,16 @@ final class NeedlessLossTest extends MemoryFixture {
     publish("t", 2_000, 1_000, QOS0);
     engine.advance(Duration.ofSeconds(2));
     assertThat(bytesInMemory("t")).isBetween(LIMIT / 16, LIMIT / 16 + 256_000);
+  }
+
+  @Test
+  void aForgottenReaderOnDiskDoesNotLengthenTheHistory() {
+    engine.reader("t", SubscribeOptions.group("forgotten")).close();
+    readerOnDisk().close();
+    publish("t", 3_000, 200, QOS0);
+    engine.advance(Duration.ofSeconds(2));
+    assertThat(partition("t").firstInMemory()).isGreaterThan(1_000);
+    assertThat(partition("t").memoryEviction().historyBytes()).isEqualTo(bytesInMemory("t"));
   }
 
   @Test
