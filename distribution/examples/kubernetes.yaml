@@ -40,7 +40,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: blipmq
-          image: blipmq:1.6.0
+          image: blipmq:1.7.0
           env:
             - name: BLIPMQ_ALLOWED_API_KEYS
               valueFrom:
