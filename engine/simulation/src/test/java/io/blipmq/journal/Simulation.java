@@ -12,6 +12,7 @@ import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.registry.recovery.EngineNeeds;
 import io.blipmq.testkit.Ending;
 import io.blipmq.testkit.Got;
 import io.blipmq.testkit.Promises;
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * {@link Promises}.
  */
 final class Simulation implements SimulationWorld {
+  /** A broker remembers one removed topic for so many bytes of its memory for state. */
+  private static final int STATE_PER_REMOVAL = 4_608;
+
   private static final String[] TOPICS = {"m/a", "m/b/one", "m/b/two", "m/parts", "m/short"};
   private static final int SHORT_KEEPS = 40;
   private static final int ROUNDS_IN_THE_END = 400;
@@ -371,7 +375,7 @@ final class Simulation implements SimulationWorld {
       boolean power = random.nextBoolean();
       ended(power ? Ending.POWER : Ending.PROCESS);
     } else if (random.nextInt(3) == 0) {
-      boolean untroubled = hasRoom();
+      boolean untroubled = hasRoom() && remembersLostQos0();
       broker.close();
       boolean clean = plan.calm() && !disk.ended();
       SimulationTrace.say("closed, clean %s", clean);
@@ -574,6 +578,16 @@ final class Simulation implements SimulationWorld {
       troubled |= before;
       restore.run();
     }
+  }
+
+  /** Whether a stop can note every topic that loses QoS 0 messages. */
+  private boolean remembersLostQos0() {
+    var engine = (EngineNeeds) broker.explainer().engine().needs();
+    long topics =
+        engine.topics().all().stream()
+            .filter(topic -> topic.partitions().stream().anyMatch(one -> one.droppable() > 0))
+            .count();
+    return topics <= broker.budget().state().limitBytes() / STATE_PER_REMOVAL;
   }
 
   private void noteTrouble() {
