@@ -22,8 +22,6 @@ final class Consumers {
   private final Cursors cursors;
   private final List<ConsumerState> consumers = new ArrayList<>();
 
-  private volatile boolean any;
-
   /** How many messages of this poll were released unstarted earlier, and so already counted. */
   private int deliveredAgain;
 
@@ -37,11 +35,6 @@ final class Consumers {
 
   List<ConsumerState> all() {
     return consumers;
-  }
-
-  /** Whether there is a consumer. Any thread. */
-  boolean any() {
-    return any;
   }
 
   ConsumerState attach(
@@ -65,7 +58,6 @@ final class Consumers {
         subscription.journal().attached(options);
       }
       consumers.add(consumer);
-      any = true;
       TailMemberships tails = subscription.tails;
       if (tails != null) {
         tails.window.reserve();
@@ -118,7 +110,6 @@ final class Consumers {
       }
       consumer.runs.expand();
       consumers.remove(consumer);
-      any = !consumers.isEmpty();
       subscription.stalls.left(consumers.isEmpty());
       subscription.polled(consumer.oneRequest);
       subscription.services().budget().release(Subscription.CONSUMER_BYTES);

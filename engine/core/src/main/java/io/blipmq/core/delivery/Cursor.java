@@ -688,11 +688,6 @@ public final class Cursor extends PartitionReader
   }
 
   @Override
-  protected boolean isAbsent() {
-    return !subscription.consumers.any();
-  }
-
-  @Override
   public boolean isPassive() {
     return subscription.identity().passive();
   }

@@ -321,8 +321,6 @@ public final class MemoryReclaimer implements Reclaimer {
         return;
       }
       add(Stage.UNUSED, () -> each(survey.partitions(), this::evictUnused));
-      // A reader of the journal is further behind than any reader in memory.
-      add(Stage.LATE_QOS0_BACKLOGS, () -> idle(Idle.AWAITED, Step.BACKLOG, 0));
       add(
           Stage.LATE_QOS0_BACKLOGS,
           () -> backlogs(one -> one.isLate() && !one.unread().journaled()));

@@ -91,7 +91,7 @@ final class Backpressure {
     if (fits(messages, bytes)) {
       return true;
     }
-    memory.trim(visible, topic);
+    history.trim(visible, chain.bytes(), topic);
     return fits(messages, bytes);
   }
 

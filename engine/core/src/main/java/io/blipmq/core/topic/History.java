@@ -198,14 +198,10 @@ final class History {
     return exact ? firstKept < chunk.end : chunk.loggable && evicted < chunk.end;
   }
 
-  /**
-   * Removes the messages that the retention no longer keeps.
-   *
-   * @param awaited the offset from which a default history stays in memory for readers of the log
-   */
-  void trim(long visible, long bytesAppended, long awaited, BrokerTopic topic) {
+  /** Removes the messages that the retention no longer keeps. */
+  void trim(long visible, long bytesAppended, BrokerTopic topic) {
     if (logged && !exact) {
-      trimMemory(visible, bytesAppended, awaited);
+      trimMemory(visible, bytesAppended);
       return;
     }
     if (retention.messages() > 0) {
@@ -254,9 +250,9 @@ final class History {
     }
   }
 
-  private void trimMemory(long visible, long bytesAppended, long awaited) {
-    long recent = retention.messages() == 0 ? 0 : Math.min(awaited, visible - keptMessages());
-    leaveChunks(Math.min(awaited, visible), recent, bytesAppended - retention.bytes());
+  private void trimMemory(long visible, long bytesAppended) {
+    long recent = retention.messages() == 0 ? 0 : visible - keptMessages();
+    leaveChunks(visible, recent, bytesAppended - retention.bytes());
     if (sparseIndex.isEmpty() && !head.loggable) {
       firstKept = Math.max(firstKept, Math.min(recent, head.end));
     }

@@ -97,11 +97,6 @@ public abstract class PartitionReader {
     return false;
   }
 
-  /** Whether no consumer is connected to it. Any thread. */
-  protected boolean isAbsent() {
-    return false;
-  }
-
   /** Whether it loses messages rather than make a publisher wait or fail. Any thread. */
   protected boolean isPassive() {
     return false;

@@ -93,7 +93,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
   /** Appends the partition's state. */
   public void checkpoint(Consumer<LogRecord> log) {
     partition.runLocked(() -> {
-      memory.trim(partition.visible(), topic);
+      history.trim(partition.visible(), chain.bytes(), topic);
       if (partition.isRemoved()) {
         return;
       }
