@@ -100,7 +100,10 @@ class Log(Traffic):
         while number < self.sent:
             page = self.clients.topic("GET", self.name, f"/messages?after=offset:{number}&max=1000")["messages"]
             found = {message["offset"]: message["payload"].encode() for message in page}
-            number = max(number, self.first_needed())
+            asked, number = number, max(number, self.first_needed())
+            if number > max(found, default=asked):
+                # The whole page has become old enough to go meanwhile, and says nothing about the next message.
+                continue
             for offset in range(number, max([number + 1, *(one + 1 for one in found)])):
                 whole = offset == self.sent or found.get(offset) == payload(offset, self.size)
                 check(whole, f"{self.name} lacks message {offset} of {self.sent}")
