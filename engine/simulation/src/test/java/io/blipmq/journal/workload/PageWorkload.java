@@ -16,7 +16,6 @@ import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
-import io.blipmq.core.topic.PartitionReader;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationThread;
@@ -26,20 +25,17 @@ import io.blipmq.journal.SimulationWorld;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * Publishes to several topics in turn through a {@link PublishBatcher}, so that their history goes
  * into recycled pages. Every reader must get the message that was published at that topic and
  * offset, with all its properties. A scan must find every confirmed message that is in memory, and
- * a subscriber must skip none unless memory was short, or it was reading from the journal while the
- * history dropped a QoS 0 message.
+ * a subscriber must skip none unless memory was short.
  */
 public final class PageWorkload implements SimulationWorkload, PublishBatcher.Owner {
   private static final List<String> TOPICS = List.of("page/0", "page/1", "page/2", "page/3");
@@ -83,9 +79,6 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
 
     /** For each topic, the offset from which it must get every message. */
     final Map<String, Long> next = new HashMap<>();
-
-    /** The topics whose last message it got from the journal. */
-    final Set<String> onDisk = new HashSet<>();
 
     Reader(ConsumerState consumer) {
       this.consumer = consumer;
@@ -298,38 +291,18 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
     if (readers.isEmpty()) {
       return;
     }
-    record Got(
-        int source,
-        String topic,
-        long offset,
-        int attempt,
-        QoS qos,
-        Message message,
-        boolean fromDisk) {}
+    record Got(int source, String topic, long offset, int attempt, QoS qos, Message message) {}
     Reader reader = readers.get(random.nextInt(readers.size()));
     List<Got> all = new ArrayList<>();
     reader.consumer.poll(
         (source, offset, attempt, qos, message) ->
             all.add(
-                new Got(
-                    source.id(),
-                    source.brokerTopic().name(),
-                    offset,
-                    attempt,
-                    qos,
-                    message,
-                    source instanceof PartitionReader cursor && !cursor.readsFromMemory())),
+                new Got(source.id(), source.brokerTopic().name(), offset, attempt, qos, message)),
         1 + random.nextInt(200));
     SimulationTrace.say("pages: reader %d gets %d messages", readers.indexOf(reader), all.size());
     for (Got got : all) {
       check(got.topic(), got.offset(), got.message());
-      if (got.fromDisk()) {
-        reader.onDisk.add(got.topic());
-      }
       checkSkipped(reader, got.topic(), got.offset());
-      if (!got.fromDisk() && got.attempt() == 1) {
-        reader.onDisk.remove(got.topic());
-      }
       if (got.qos() == QoS.AT_LEAST_ONCE) {
         boolean fails = got.attempt() == 1 && random.nextInt(8) == 0;
         Disposition outcome = fails ? Disposition.retry(0, "") : Disposition.ACCEPT;
@@ -345,7 +318,6 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
         world.check(
             skipped.message.ttlMillis() > 0
                 || skipped.offset < partition(topic).purged()
-                || hasLeftHistory(reader, skipped)
                 || mayBeDropped(skipped),
             "a subscriber has skipped offset %d of %s",
             skipped.offset,
@@ -353,14 +325,6 @@ public final class PageWorkload implements SimulationWorkload, PublishBatcher.Ow
       }
       reader.next.put(topic, offset + 1);
     }
-  }
-
-  /** A reader of the journal finds QoS 0 messages only in the history, and counts the others. */
-  private boolean hasLeftHistory(Reader reader, Sent one) {
-    return reader.onDisk.contains(one.topic)
-        && one.message.qos() == QoS.AT_MOST_ONCE
-        && one.offset < partition(one.topic).firstInMemory()
-        && topic(one.topic).stats(List.of()).drops().memory() > 0;
   }
 
   /** A cluster's world forgets a shortage that ends within a step, but its broker counts drops. */
