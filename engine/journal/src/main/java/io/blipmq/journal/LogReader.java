@@ -39,7 +39,7 @@ final class LogReader {
   private final ReadDamage damage;
   private final SegmentReader reading = new SegmentReader();
   private final RecordView view = new RecordView();
-  private final ReadHints hints = new ReadHints();
+  private final ReadHints hints;
 
   /** Whether a message at or after the end of the requested range has been seen. */
   private boolean beyond;
@@ -57,6 +57,7 @@ final class LogReader {
     this.segments = segments;
     this.indexes = indexes;
     this.damage = damage;
+    this.hints = new ReadHints(id -> segments.view(id) != null);
   }
 
   LogPage read(ReadRequest request) throws IOException {

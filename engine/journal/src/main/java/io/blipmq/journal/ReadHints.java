@@ -4,6 +4,7 @@ import io.blipmq.core.port.ReadRequest;
 import io.blipmq.journal.format.IndexDescriptor;
 import java.util.Comparator;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 
 /**
  * Remembers the segments in which reads found their first message, so that a read of a single
@@ -11,12 +12,22 @@ import java.util.TreeSet;
  */
 final class ReadHints {
   private static final int MAX_HINTS = 4_096;
+  private static final int FIRST_SWEEP = 16;
 
   /** No earlier segment has a message of the partition at or after the offset. */
   private record Hint(long partition, long offset, long segment) {}
 
   private final TreeSet<Hint> hints =
       new TreeSet<>(Comparator.comparingLong(Hint::partition).thenComparingLong(Hint::offset));
+
+  private final LongPredicate segmentExists;
+
+  /** The number of hints at which those of deleted segments are next removed. */
+  private int sweepAt = FIRST_SWEEP;
+
+  ReadHints(LongPredicate segmentExists) {
+    this.segmentExists = segmentExists;
+  }
 
   /** Returns a segment at which a read may begin, if it still exists; 0 if none is known. */
   long segment(ReadRequest request) {
@@ -30,8 +41,8 @@ final class ReadHints {
     if (segment(request) == segment) {
       return;
     }
-    if (hints.size() == MAX_HINTS) {
-      hints.clear();
+    if (hints.size() >= sweepAt) {
+      sweep();
     }
     Hint hint = hint(request, segment);
     Hint next = hints.higher(hint);
@@ -40,6 +51,14 @@ final class ReadHints {
     }
     hints.remove(hint);
     hints.add(hint);
+  }
+
+  private void sweep() {
+    hints.removeIf(hint -> !segmentExists.test(hint.segment()));
+    if (hints.size() == MAX_HINTS) {
+      hints.clear();
+    }
+    sweepAt = Math.clamp(2L * hints.size(), FIRST_SWEEP, MAX_HINTS);
   }
 
   private static Hint hint(ReadRequest request, long segment) {
