@@ -9,9 +9,7 @@ import io.blipmq.cli.shell.Failure;
 import io.blipmq.cli.shell.Interruption;
 import io.blipmq.cli.shell.Shell;
 import io.blipmq.wire.JsonWriter;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -33,13 +31,11 @@ final class DeliveryPrinter {
   /** The shortest wait. Zero would make the client treat the call as polling, and prefetch. */
   private static final Duration AT_ONCE = Duration.ofNanos(1);
 
-  private static final int BUFFER_BYTES = 64 * 1024;
-
   private final Consumer consumer;
   private final AckBatcher acks;
   private final ReaderPace pace;
   private final DeliveryFormat format;
-  private final OutputStream out;
+  private final MessageBuffer out;
   private final Interruption interruption;
   private final JsonWriter line = new JsonWriter();
 
@@ -54,9 +50,7 @@ final class DeliveryPrinter {
     this.consumer = consumer;
     this.acks = acks;
     this.format = format;
-    this.out =
-        new BufferedOutputStream(
-            format == DeliveryFormat.RAW ? shell.rawOut() : shell.out(), BUFFER_BYTES);
+    this.out = new MessageBuffer(format == DeliveryFormat.RAW ? shell.rawOut() : shell.out());
     this.interruption = shell.interruption();
   }
 
@@ -82,6 +76,7 @@ final class DeliveryPrinter {
         beganNanos = printing ? beganNanos : pace.now();
         for (Delivery delivery : batch) {
           format.write(delivery, line, out);
+          out.endMessage();
           acks.add(delivery);
         }
         printed += batch.size();

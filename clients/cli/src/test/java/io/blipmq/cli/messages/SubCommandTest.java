@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class SubCommandTest {
   private final FakeBroker broker = new FakeBroker();
@@ -297,6 +299,36 @@ final class SubCommandTest {
     assertThat(run.out.toString(StandardCharsets.UTF_8).lines()).hasSize(messages);
     assertThat(broker.acknowledged).hasSize(messages);
     assertThat(settlements[0]).isEqualTo(5);
+  }
+
+  /** Another thread can warn between any two writes, to the same terminal or file. */
+  @ParameterizedTest
+  @ValueSource(strings = {"text", "topic", "json"})
+  void everyWriteEndsWithAWholeMessage(String format) {
+    int messages = 400;
+    for (int i = 1; i <= messages; i++) {
+      deliver("x".repeat(i % 50 == 0 ? 65_000 : 500 + i));
+    }
+    List<String> writes = new ArrayList<>();
+    Run run = Run.with(broker);
+    run.stdout =
+        new OutputStream() {
+          @Override
+          public void write(int b) {
+            write(new byte[] {(byte) b}, 0, 1);
+          }
+
+          @Override
+          public void write(byte[] bytes, int start, int length) {
+            writes.add(new String(bytes, start, length, StandardCharsets.UTF_8));
+          }
+        };
+
+    assertThat(run.exit("sub", "demo", "--format", format, "--wait", "0")).isEqualTo(ExitCode.OK);
+
+    assertThat(writes).extracting(text -> text.charAt(text.length() - 1)).containsOnly('\n');
+    assertThat(String.join("", writes).lines()).hasSize(messages);
+    assertThat(writes).hasSizeLessThan(30);
   }
 
   private void deliver(String... texts) {
