@@ -33,6 +33,9 @@ public final class FormatLevel {
   /** Adds topics and groups with reused numbers. Their records cannot be lowered. */
   public static final int LAPS = 6;
 
+  /** Adds the time at which the broker received each message. */
+  public static final int RECEIPTS = 7;
+
   /** The level that this release reads. */
   public static final int NEWEST = LAPS;
 
