@@ -16,7 +16,7 @@ import io.blipmq.gateway.connection.IncidentCheck;
 import io.blipmq.gateway.connection.LoginCheck;
 import io.blipmq.gateway.connection.Protocol;
 import io.blipmq.gateway.connection.auth.Authenticator;
-import io.blipmq.gateway.connection.auth.Principal;
+import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.connection.token.Tokens;
@@ -43,7 +43,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -405,14 +404,11 @@ public final class Gateway implements AutoCloseable {
     return address().getPort();
   }
 
-  /** Closes the connections of a principal whose credentials are no longer valid. */
-  public void disconnect(Principal principal) {
-    disconnectAll(Set.of(principal.name()));
-  }
-
-  /** Like {@link #disconnect}, for the names of any number of principals in one pass. */
-  public void disconnectAll(Set<String> principals) {
-    connections.closeAll(principals);
+  /**
+   * Applies a change of keys, users or rules to all connections; see {@link Connections#review}.
+   */
+  public void reviewLogins(LoginReview review) {
+    connections.review(review);
   }
 
   /**

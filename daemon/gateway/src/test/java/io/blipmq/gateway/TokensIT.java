@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.gateway.connection.Incidents;
+import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.connection.config.HttpConfig;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.http.api.Api;
@@ -101,7 +102,7 @@ final class TokensIT {
       if (revoked) {
         var app = keys.named("app").orElseThrow();
         keys.remove("app");
-        server.gateway().disconnect(app);
+        server.gateway().reviewLogins(LoginReview.ending(app.name()));
       } else {
         server.advance(Duration.ofSeconds(2));
       }

@@ -12,6 +12,7 @@ import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.GatewayConfig;
 import io.blipmq.gateway.Listener;
 import io.blipmq.gateway.connection.auth.Authenticator;
+import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.journal.Journal;
 import io.blipmq.server.config.ServerConfig;
@@ -122,8 +123,8 @@ final class RunningBroker implements BlipServer.Serving {
 
       gateway.whenFailed(broker::fail);
       broker.afterFailure(() -> Supervisor.startPlatformTask("blipmq-stop", gateway::abort));
-      keys.whenRevoked(gateway::disconnect);
-      process.users().whenChanged(gateway::disconnectAll);
+      keys.whenRevoked(key -> gateway.reviewLogins(LoginReview.ending(key.name())));
+      process.users().whenChanged(gateway::reviewLogins);
       requests.listening(gateway.addresses());
       process.pages().running(broker, journal, gateway, connectors::stats, connectors::whyNotReady);
       broker.explainer().segments(new SegmentExplainer(broker, journal));

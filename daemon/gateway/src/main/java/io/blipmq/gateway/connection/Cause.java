@@ -17,7 +17,7 @@ public enum Cause {
   SHUTDOWN,
   /** An operator closed the connection or ended its session. */
   ADMINISTRATOR,
-  /** The key, user or login of the connection is no longer valid. */
+  /** The key, user or certificate of the connection has ended, or has lost a permission. */
   KEY_REVOKED,
   /** The connection's browser token has expired. */
   TOKEN_EXPIRED,

@@ -50,6 +50,7 @@ public final class ClientConnection {
   private volatile long id;
   private volatile @Nullable Incidents incidents;
   private volatile boolean announced;
+  private volatile boolean loginEnded;
   private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
 
   /** Counts attempts to publish, and may wrap around. Only its event loop uses it. */
@@ -304,6 +305,20 @@ public final class ClientConnection {
   /** Closes the connection on behalf of an operator. */
   public void close() {
     close(Cause.ADMINISTRATOR, "");
+  }
+
+  /**
+   * Closes the connection because its key, password, certificate or token has ended, or because it
+   * has lost a permission. Nothing more is done in its name: an MQTT will is discarded.
+   */
+  public void endLogin(Cause cause, String detail) {
+    loginEnded = true;
+    closeLater(cause, detail);
+  }
+
+  /** Returns whether {@link #endLogin} has been called. */
+  public boolean hasLoginEnded() {
+    return loginEnded;
   }
 
   /** Like {@link #close(Cause, String)}, for a caller that holds locks. */

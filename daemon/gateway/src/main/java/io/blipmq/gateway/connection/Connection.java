@@ -1,6 +1,9 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.core.access.BrokerAccess;
+import io.blipmq.gateway.connection.auth.Login;
+import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -24,6 +27,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   private Mailbox mailbox;
   private PublishedTopics published;
   private Access access;
+  private String loginClientId = "";
   private boolean loggedIn;
   private boolean ended;
 
@@ -126,6 +130,40 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
   /** Sets the principal. Call it in the task that checked the key, so a revocation finds it. */
   protected final void actAs(Principal principal) {
     loggedIn = true;
+    become(principal);
+  }
+
+  /** Takes the result of a login, and returns the refusal, if any. */
+  final Optional<BlipException> admit(Login login, Optional<Principal> checked) {
+    if (checked.isEmpty()) {
+      return Optional.of(
+          new BlipException.Unauthenticated(
+              "the API key is not valid, or the user name or password is wrong"));
+    }
+    loginClientId = login.clientId();
+    actAs(checked.get());
+    return Optional.empty();
+  }
+
+  /** Returns the client ID on which the permissions of its login depend; empty if there is none. */
+  final String loginClientId() {
+    return loginClientId;
+  }
+
+  /** Takes the permissions after a change of rules that leaves the client all that it had. */
+  void reviewed(Permissions now) {
+    Principal held = access.principal();
+    // A browser token has only its own topics, whatever its issuer gains.
+    if (!held.holdsToken() && !held.permissions().keeps(now)) {
+      become(held.with(now));
+      permissionsGrown();
+    }
+  }
+
+  /** Called when {@link #access} permits more than before. May be overridden. */
+  protected void permissionsGrown() {}
+
+  private void become(Principal principal) {
     access = services.access(principal);
     client.introduced(protocol, principal, client.client());
   }

@@ -2,6 +2,8 @@ package io.blipmq.gateway.connection;
 
 import static java.util.stream.Collectors.groupingBy;
 
+import io.blipmq.gateway.connection.auth.LoginReview;
+import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
@@ -12,6 +14,7 @@ import io.netty.util.concurrent.Promise;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -129,28 +132,39 @@ public final class Connections {
   }
 
   /**
-   * Closes the connections of the principals with these names, whose logins are no longer valid.
-   * Each event loop checks all its connections in one task. A login verifies a key and records its
-   * principal in another task of that loop, so no concurrent login is missed. {@link
-   * Principal#CERTIFICATE_PREFIX} alone stands for all certificates.
+   * Applies a change of keys, users or rules. A connection whose credential has ended, or that
+   * loses a permission, {@linkplain ClientConnection#endLogin ends}. Any other stays, and gets its
+   * new permissions.
+   *
+   * <p>Each event loop checks all its connections in one task. A login verifies a key and records
+   * its principal in another task of that loop, so no concurrent login is missed.
    */
-  public void closeAll(Set<String> principals) {
+  public void review(LoginReview review) {
     for (List<Channel> ofLoop :
         channels().stream().collect(groupingBy(Channel::eventLoop)).values()) {
       ChannelExecutor.of(ofLoop.getFirst())
-          .submit(() -> ofLoop.forEach(channel -> closeIfAmong(principals, channel)));
+          .submit(() -> ofLoop.forEach(channel -> review(review, channel)));
     }
   }
 
-  private static void closeIfAmong(Set<String> principals, Channel channel) {
-    ClientConnection connection = ClientConnection.of(channel);
+  private static void review(LoginReview review, Channel channel) {
     if (!channel.eventLoop().inEventLoop()) {
       // The connection has moved to another loop.
-      ChannelExecutor.of(channel).execute(() -> closeIfAmong(principals, channel));
-    } else if (principals.contains(connection.principal().name())
-        || (connection.principal().isCertified()
-            && principals.contains(Principal.CERTIFICATE_PREFIX))) {
-      connection.closeLater(Cause.KEY_REVOKED, "");
+      ChannelExecutor.of(channel).execute(() -> review(review, channel));
+      return;
+    }
+    ClientConnection connection = ClientConnection.of(channel);
+    // Over HTTP, each request logs in anew, so it needs no new permissions.
+    StreamConnection stream = channel.pipeline().get(StreamConnection.class);
+    Principal held = stream == null ? connection.principal() : stream.access().principal();
+    Optional<Permissions> now =
+        review.permissions(held, stream == null ? "" : stream.loginClientId());
+    if (now.isEmpty()) {
+      connection.endLogin(Cause.KEY_REVOKED, "");
+    } else if (!now.get().keeps(held.permissions())) {
+      connection.endLogin(Cause.KEY_REVOKED, "it has lost a permission");
+    } else if (stream != null && !stream.isClosing()) {
+      stream.reviewed(now.get());
     }
   }
 

@@ -123,7 +123,7 @@ public record GatewayServices(
     return authenticator
         .users()
         .named(one.name(), clientId)
-        .map(own -> new Principal(one.name(), own.permissions(), one.changes(), one.payloads()))
+        .map(own -> one.with(own.permissions()))
         .orElse(one);
   }
 

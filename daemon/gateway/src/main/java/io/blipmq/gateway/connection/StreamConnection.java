@@ -9,6 +9,7 @@ import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.gateway.connection.auth.Login;
+import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -41,6 +42,10 @@ public abstract class StreamConnection extends Connection {
   private PublishAnswers answers;
   private FeedScheduler scheduler;
   private @Nullable CompletableFuture<?> passwordCheck;
+
+  /** Whether the users have changed during the password check, so that its result may be stale. */
+  private boolean passwordCheckStale;
+
   private boolean loginOverdue;
   private boolean paused;
   private boolean closing;
@@ -168,17 +173,22 @@ public abstract class StreamConnection extends Connection {
   public final void logIn(Login login, Consumer<Optional<BlipException>> outcome) {
     CompletableFuture<Optional<Principal>> checked = services().login(login);
     if (checked.isDone()) {
-      outcome.accept(admit(checked));
+      outcome.accept(admit(login, checked));
       return;
     }
     passwordCheck = checked;
+    passwordCheckStale = false;
     Mailbox.Letter done =
         new Mailbox.Letter() {
           @Override
           protected void read() {
             passwordCheck = null;
             if (!isClosing()) {
-              outcome.accept(admit(checked));
+              if (passwordCheckStale && !loginOverdue && isAccepted(checked)) {
+                logIn(login, outcome);
+              } else {
+                outcome.accept(admit(login, checked));
+              }
               proceed();
               if (loginOverdue && !isLoggedIn()) {
                 close(Cause.QUEUE_FULL, PASSWORDS_BUSY);
@@ -202,17 +212,21 @@ public abstract class StreamConnection extends Connection {
     return true;
   }
 
-  private Optional<BlipException> admit(CompletableFuture<Optional<Principal>> checked) {
-    if (checked.isCompletedExceptionally()) {
-      return Optional.of(new BlipException.QueueFull(PASSWORDS_BUSY));
-    }
-    Optional<Principal> principal = checked.join();
-    principal.ifPresent(this::actAs);
-    return principal.isPresent()
-        ? Optional.empty()
-        : Optional.of(
-            new BlipException.Unauthenticated(
-                "the API key is not valid, or the user name or password is wrong"));
+  @Override
+  void reviewed(Permissions now) {
+    passwordCheckStale = true;
+    super.reviewed(now);
+  }
+
+  private static boolean isAccepted(CompletableFuture<Optional<Principal>> checked) {
+    return !checked.isCompletedExceptionally() && checked.join().isPresent();
+  }
+
+  private Optional<BlipException> admit(
+      Login login, CompletableFuture<Optional<Principal>> checked) {
+    return checked.isCompletedExceptionally()
+        ? Optional.of(new BlipException.QueueFull(PASSWORDS_BUSY))
+        : admit(login, checked.join());
   }
 
   // ---- publishing

@@ -128,7 +128,7 @@ public final class Exchange {
     if (!over
         && loginCheck != null
         && login.flatMap(services().authenticator()::loggedIn).isEmpty()) {
-      connection().close(Cause.KEY_REVOKED, "its console login has ended");
+      connection().endLogin(Cause.KEY_REVOKED, "its console login has ended");
       return false;
     }
     return !over;

@@ -31,9 +31,9 @@ final class DeliveryFlow {
   private final PublishWriter writer;
   private final OutgoingPublishes outgoingPublishes;
   private final RetainedFlow retained;
-  private final EngineFilters filters;
   private final Map<String, SessionFeed> groups = new HashMap<>(0);
   private final FeedScheduler scheduler;
+  private EngineFilters filters;
   private @Nullable SessionFeed set;
   private boolean ended;
 
@@ -67,8 +67,25 @@ final class DeliveryFlow {
 
   /** Resumes the session's existing subscriptions. */
   void attach() {
+    session.subscriptions.all().forEach(peer.hub().systemTopics()::listen);
+    resumeAll();
+  }
+
+  /** Extends the subscriptions to the topics that the client may now read. */
+  void permissionsGrown() {
+    filters = new EngineFilters(peer.access(), session.subscriptions);
+    try {
+      resumeAll();
+    } catch (BlipException e) {
+      peer.client()
+          .dropped(
+              Cause.of(e.code()),
+              "its new permissions apply only once it connects again: " + e.getMessage());
+    }
+  }
+
+  private void resumeAll() {
     List<GrantedSubscription> all = List.copyOf(session.subscriptions.all());
-    all.forEach(peer.hub().systemTopics()::listen);
     if (all.isEmpty()) {
       return;
     }

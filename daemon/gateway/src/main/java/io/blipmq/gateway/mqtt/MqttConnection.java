@@ -125,6 +125,14 @@ final class MqttConnection extends StreamConnection {
     }
   }
 
+  @Override
+  protected void permissionsGrown() {
+    if (open != null) {
+      open.deliveries().permissionsGrown();
+      mailRead();
+    }
+  }
+
   // ---- the session
 
   /** Returns the refusal, if any. */

@@ -164,7 +164,9 @@ final class OpenSession {
   /** Called when the connection has ended, with or without DISCONNECT. */
   void closed() {
     deliveries.closed();
-    if (session.will != null) {
+    if (peer.client().hasLoginEnded()) {
+      forgetWill();
+    } else if (session.will != null) {
       long delay = Wills.delay(session, session.will);
       session.will = null;
       peer.hub().wills().publishLater(session.clientId, delay);

@@ -166,7 +166,8 @@ final class Sessions {
    */
   synchronized void seek(MqttConnection newcomer, String clientId, Access access) {
     Slot slot = slots.computeIfAbsent(clientId, key -> new Slot());
-    if (slot.belongsTo.isEmpty()) {
+    // A device that moves between a password and a certificate takes its session along.
+    if (slot.belongsTo.isEmpty() || access.principal().isSameUser(slot.belongsTo)) {
       slot.belongsTo = access.principal().owner();
     }
     access.takeOverSession(slot.belongsTo);

@@ -9,6 +9,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.local.LocalChannel;
 import io.netty.channel.local.LocalIoHandler;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +51,9 @@ final class ConnectionsTest {
     });
     await().until(() -> loop.pendingTasks() == 0);
 
-    connections.closeAll(Set.of("key7", "key8"));
+    connections.review((held, clientId) ->
+        Optional.of(held.permissions())
+            .filter(any -> !Set.of("key7", "key8").contains(held.name())));
 
     assertThat(loop.pendingTasks()).isOne();
     released.complete(true);

@@ -124,7 +124,14 @@ public final class Keys implements Authenticator {
 
   @Override
   public Principal anonymous() {
-    return users.named(Principal.ANYONE.name(), "").orElseGet(configured::anonymous);
+    return users
+        .named(Principal.ANYONE.name(), "")
+        .orElseGet(() -> guarded(configured.anonymous()));
+  }
+
+  /** Takes the administration from anonymous clients once there is any login. */
+  private Principal guarded(Principal found) {
+    return found.equals(Principal.ANYONE) && required() ? found.with(Permissions.MESSAGES) : found;
   }
 
   @Override
@@ -147,7 +154,10 @@ public final class Keys implements Authenticator {
 
   @Override
   public Optional<Principal> named(String name) {
-    return users.named(name, "").or(() -> configured.named(name)).or(() -> find(name));
+    return users
+        .named(name, "")
+        .or(() -> configured.named(name).map(this::guarded))
+        .or(() -> find(name));
   }
 
   private Optional<Principal> find(String name) {

@@ -2,6 +2,8 @@ package io.blipmq.server.operations;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.spi.Logger;
+import io.blipmq.gateway.connection.auth.LoginReview;
+import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Users;
 import io.blipmq.server.config.ApiKeys;
@@ -10,12 +12,10 @@ import io.blipmq.server.config.User;
 import io.blipmq.server.config.UserList;
 import java.util.ArrayDeque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -39,7 +39,7 @@ public final class PasswordUsers implements Users {
 
   private final Executor hashing;
   private volatile UserList list;
-  private volatile Consumer<Set<String>> disconnect = principals -> {};
+  private volatile Consumer<LoginReview> changed = review -> {};
 
   // Guarded by this. A user has a queue while a task for that user is waiting or running.
   private final Map<String, Queue<Attempt>> waiting = new HashMap<>();
@@ -177,12 +177,22 @@ public final class PasswordUsers implements Users {
     }
   }
 
-  /**
-   * Sets the listener that closes the connections of users whose password or permissions changed.
-   * Each reload calls it once, with the names of their principals.
-   */
-  public void whenChanged(Consumer<Set<String>> listener) {
-    disconnect = listener;
+  /** Reviews a login that may be as old as an earlier list. Keys are not in the list, and stay. */
+  private Optional<Permissions> permissionsNow(UserList before, Principal held, String clientId) {
+    if (held.isUser()) {
+      String name = held.name().substring(Principal.USER_PREFIX.length());
+      User was = before.users().get(name);
+      User now = list.users().get(name);
+      if (now == null || (was != null && !was.hash().equals(now.hash()))) {
+        return Optional.empty();
+      }
+    }
+    return Optional.of(named(held.name(), clientId).orElse(held).permissions());
+  }
+
+  /** Sets the listener that applies a reload to the open connections. */
+  public void whenChanged(Consumer<LoginReview> listener) {
+    changed = listener;
   }
 
   /**
@@ -197,17 +207,7 @@ public final class PasswordUsers implements Users {
       list = after;
       verified.keySet().removeIf(user -> !user.equals(after.users().get(user.name())));
     }
-    Set<String> changed = new HashSet<>();
-    before.users().values().stream()
-        .filter(user -> !user.equals(after.users().get(user.name())))
-        .forEach(user -> changed.add(Principal.USER_PREFIX + user.name()));
-    if (!before.anonymous().equals(after.anonymous())) {
-      changed.add(Principal.ANYONE.name());
-    }
-    before
-        .certificates()
-        .ifPresent(old -> changed.addAll(old.changedIn(after.certificates().orElseThrow())));
-    disconnect.accept(changed);
+    changed.accept((held, clientId) -> permissionsNow(before, held, clientId));
     if (before.warning().isEmpty()) {
       after
           .warning()

@@ -108,18 +108,18 @@ final class CertificateConfigTest {
   }
 
   @Test
-  void aChangedAclFileNamesTheCertificatesToDisconnect() throws Exception {
+  void aChangedAclFileTakesPermissionsOnlyFromTheNamesItConcerns() throws Exception {
     Path acl = Files.writeString(folder.resolve("acl"), "pattern a/%u\nuser 0a:1b\ntopic b\n");
     String toml = LOGIN + "[auth]\nacl_file = '" + acl + "'\n";
-    CertificateUsers before = load(toml).users().certificates().orElseThrow();
+    Permissions listed = of(load(toml), "0a:1b");
+    Permissions other = of(load(toml), "d2");
 
-    assertThat(before.changedIn(load(toml).users().certificates().orElseThrow())).isEmpty();
+    assertThat(of(load(toml), "0a:1b").keeps(listed)).isTrue();
     Files.writeString(acl, "pattern a/%u\nuser d2\ntopic b\n");
-    assertThat(before.changedIn(load(toml).users().certificates().orElseThrow()))
-        .containsExactlyInAnyOrder("cert:0a:1b", "cert:d2");
+    assertThat(of(load(toml), "0a:1b").keeps(listed)).isFalse();
+    assertThat(of(load(toml), "d2").keeps(other)).isTrue();
     Files.writeString(acl, "pattern c/%u\n");
-    assertThat(before.changedIn(load(toml).users().certificates().orElseThrow()))
-        .containsExactly("cert:");
+    assertThat(of(load(toml), "d2").keeps(other)).isFalse();
     assertThatThrownBy(() -> load(toml + RULES)).hasMessageContaining("keep one");
   }
 }

@@ -3,6 +3,7 @@ package io.blipmq.server.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.Passwords;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,8 +65,9 @@ final class PasswordUsersTest {
   @Test
   void aReloadDisconnectsWhoHasChangedAndForgetsTheOldPassword() throws Exception {
     PasswordUsers users = users();
-    List<String> closed = new ArrayList<>();
-    users.whenChanged(closed::addAll);
+    List<LoginReview> reviews = new ArrayList<>();
+    users.whenChanged(reviews::add);
+    Principal other = users.named("user:old user", "").orElseThrow();
     var before = users.check("anna", "pässwort", "");
     tasks.remove().run();
     assertThat(before.getNow(Optional.empty())).isPresent();
@@ -80,22 +81,30 @@ final class PasswordUsersTest {
     var after = users.check("anna", "pässwort", "");
     tasks.remove().run();
 
-    assertThat(closed).containsExactly("user:anna");
+    assertThat(reviews).hasSize(1);
+    assertThat(reviews.getFirst().permissions(before.join().orElseThrow(), "")).isEmpty();
+    assertThat(reviews.getFirst().permissions(other, "")).isPresent();
     assertThat(after).isCompletedWithValue(Optional.empty());
   }
 
   @Test
-  void aNewPatternDisconnectsEverybodyInOnePass() throws Exception {
+  void aChangedPatternReachesEverybodyInOnePass() throws Exception {
     Path file = write(Passwords.ANNA, Passwords.OLD_USER);
     Path acl = Files.writeString(folder.resolve("acl"), "pattern read a/%u");
     var sources = new UserList.Sources(List.of(), Optional.of(file), Optional.of(acl));
     PasswordUsers users = new PasswordUsers(sources.read(), tasks::add);
-    List<Set<String>> passes = new ArrayList<>();
+    List<LoginReview> passes = new ArrayList<>();
     users.whenChanged(passes::add);
+    Principal anna = users.named("user:anna", "").orElseThrow();
+    Principal old = users.named("user:old user", "").orElseThrow();
 
     Files.writeString(acl, "pattern read b/%u");
     users.reload();
 
-    assertThat(passes).containsExactly(Set.of("user:anna", "user:old user", "anyone"));
+    assertThat(passes).hasSize(1);
+    assertThat(passes.getFirst().permissions(anna, "").orElseThrow().subscribe())
+        .containsExactly("b/anna");
+    assertThat(passes.getFirst().permissions(old, "").orElseThrow().subscribe())
+        .containsExactly("b/old user");
   }
 }

@@ -5,13 +5,17 @@ import io.blipmq.api.internal.Patterns;
 import java.util.List;
 
 /**
- * A principal's permissions, as topic patterns. Immutable. They never change during a connection:
- * revoking a key disconnects its clients.
+ * A principal's permissions, as topic patterns. Immutable. A connection never loses one: it is
+ * closed instead.
  */
 public final class Permissions {
   /** Permits everything. Checks recognize this instance by identity, and skip matching. */
   public static final Permissions ALL =
       new Permissions(List.of("#"), List.of("#", "$SYS/#", "$dlq/#"), true);
+
+  /** Permits publishing and reading, but no administration and no audit trail. */
+  public static final Permissions MESSAGES =
+      of(List.of("#"), List.of("#", "$SYS/broker/#", "$dlq/#"), false).asAccessList(List.of());
 
   public static final Permissions NONE = new Permissions(List.of(), List.of(), false);
 
@@ -117,6 +121,24 @@ public final class Permissions {
             && (manage || !other.manage)
             && (mayWatch() || !other.watch)
             && denied.isEmpty());
+  }
+
+  /** Whether a client that had the earlier permissions loses nothing by getting these. */
+  public boolean keeps(Permissions earlier) {
+    return this == earlier
+        || (keeps(publish, earlier.publish, earlier.denied)
+            && keeps(subscribe, earlier.subscribe, earlier.denied)
+            && (manage || !earlier.manage)
+            && (mayWatch() || !earlier.watch));
+  }
+
+  private boolean keeps(List<String> granted, List<String> had, List<String> wasDenied) {
+    List<String> newlyDenied = denied.stream().filter(each -> !covers(wasDenied, each)).toList();
+    return had.stream()
+        .filter(each -> !covers(wasDenied, each))
+        .allMatch(each ->
+            covers(granted, each)
+                && newlyDenied.stream().noneMatch(denial -> Patterns.overlap(denial, each)));
   }
 
   /** Returns the patterns of topics that may be published to. */

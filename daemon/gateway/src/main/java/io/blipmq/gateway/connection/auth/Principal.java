@@ -47,6 +47,21 @@ public record Principal(
     return name.startsWith(CERTIFICATE_PREFIX);
   }
 
+  /** Whether another principal's name is the same user, with a password or a certificate. */
+  public boolean isSameUser(String other) {
+    String prefix = isCertified() ? CERTIFICATE_PREFIX : USER_PREFIX;
+    if (!name.startsWith(prefix)) {
+      return false;
+    }
+    String user = name.substring(prefix.length());
+    return other.equals(USER_PREFIX + user) || other.equals(CERTIFICATE_PREFIX + user);
+  }
+
+  /** Returns a copy with other permissions. */
+  public Principal with(Permissions other) {
+    return new Principal(name, other, changes, payloads, expiresMillis);
+  }
+
   /** The name of the first unnamed key. Unnamed keys may do everything. */
   private static final String FIRST_KEY = "key-1";
 

@@ -3,6 +3,7 @@
  *
  * <pre>
  *   key, or name and password ──▶ Authenticator, Users ──▶ Principal ──▶ Permissions
+ *   a change of keys, users or rules ──▶ LoginReview ──▶ the logins that end, or gain permissions
  * </pre>
  */
 @NullMarked

@@ -63,7 +63,7 @@ public final class TokenExpiry extends Timeout {
     if (remainingMillis() > 0) {
       schedule();
     } else {
-      connection.close(Cause.TOKEN_EXPIRED, "");
+      connection.endLogin(Cause.TOKEN_EXPIRED, "");
     }
   }
 }
