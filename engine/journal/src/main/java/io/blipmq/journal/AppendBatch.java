@@ -33,6 +33,9 @@ final class AppendBatch {
   private boolean beginsCheckpoint;
   private boolean promised;
 
+  /** The number of records that were awaited when they were added. */
+  private int awaited;
+
   /** The number of listeners that have been notified. */
   private int told;
 
@@ -50,6 +53,7 @@ final class AppendBatch {
     syncWanted |= synced;
     beginsCheckpoint |= record instanceof LogRecord.CheckpointBegin;
     promised = promised || !isRetainedAtQos0(record, listener);
+    awaited += listener.isAwaited() ? 1 : 0;
     size++;
   }
 
@@ -106,6 +110,21 @@ final class AppendBatch {
   /** Returns whether the fsync policy's guarantee applies to any of the records. */
   boolean isPromised() {
     return promised;
+  }
+
+  /** Returns whether somebody now waits for a record whose listener has not been notified. */
+  boolean isAwaited() {
+    for (int i = size - 1; i >= told; i--) {
+      if (there(listeners[i]).isAwaited()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the number of records that were awaited when they were added. */
+  int awaited() {
+    return awaited;
   }
 
   int size() {
@@ -171,6 +190,7 @@ final class AppendBatch {
     syncWanted = false;
     beginsCheckpoint = false;
     promised = false;
+    awaited = 0;
   }
 
   private static <T> T there(@Nullable T element) {

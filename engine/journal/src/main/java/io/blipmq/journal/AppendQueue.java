@@ -258,6 +258,11 @@ final class AppendQueue {
     return filled;
   }
 
+  /** Returns the number of waiting records that somebody awaits. */
+  synchronized int awaited() {
+    return filling.awaited();
+  }
+
   private AppendBatch swap(AppendBatch empty) {
     AppendBatch taken = filling;
     filling = empty;

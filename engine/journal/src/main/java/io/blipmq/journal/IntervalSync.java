@@ -1,5 +1,7 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.FsyncPolicy;
+import java.util.Optional;
 import io.blipmq.api.internal.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
@@ -7,14 +9,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Syncs some time after a write, on its own thread. Publishers do not wait for it, because they are
- * confirmed after the write. Under load it syncs once per interval, and when idle not at all.
+ * Syncs some time after a write, on its own thread, unless the writer syncs first. Nobody waits for
+ * it. Under load it syncs once per interval, and when idle not at all.
  *
  * <p>Records without a durability guarantee wait longer. Each sync writes at least a whole page, so
  * a trickle of such records would wear out flash storage.
  */
 final class IntervalSync {
   private static final long UNPROMISED_NANOS = 5_000_000_000L;
+
+  /** The interval of the policies that sync at once whenever somebody waits. */
+  private static final Duration UNAWAITED = Duration.ofSeconds(1);
 
   private final Syncer syncer;
   private final long intervalNanos;
@@ -30,6 +35,12 @@ final class IntervalSync {
 
   private volatile long lingerUntilNanos;
   private boolean stopped;
+
+  /** When the interval of the pending write ends, by the system's clock. Guarded by this. */
+  private long dueNanos = System.nanoTime();
+
+  /** Whether the thread waits for a write. Guarded by this. */
+  private boolean idle;
 
   /**
    * Calls {@code failed} once, on the sync thread, if a sync fails. Any other failure ends the
@@ -50,6 +61,15 @@ final class IntervalSync {
         Supervisor.essential("blipmq-journal-sync", () -> Supervisor.outlastShortage(loop), owner);
   }
 
+  /** Returns how long a write may stay unsynced under a policy; empty if there is no limit. */
+  static Optional<Duration> interval(FsyncPolicy policy) {
+    return switch (policy) {
+      case FsyncPolicy.EveryN ignored -> Optional.of(UNAWAITED);
+      case FsyncPolicy.Interval chosen -> Optional.of(chosen.interval());
+      case FsyncPolicy.None ignored -> Optional.empty();
+    };
+  }
+
   void start() {
     thread.start();
   }
@@ -58,8 +78,11 @@ final class IntervalSync {
   void wrote(boolean promised) {
     if (promised && !pending) {
       synchronized (this) {
+        dueNanos = System.nanoTime() + intervalNanos;
         pending = true;
-        notifyAll();
+        if (idle) {
+          notifyAll();
+        }
       }
     } else if (!promised && !lingering) {
       synchronized (this) {
@@ -68,6 +91,12 @@ final class IntervalSync {
         notifyAll();
       }
     }
+  }
+
+  /** Cancels the scheduled sync, because the writer has synced all its writes. Writer only. */
+  void synced() {
+    pending = false;
+    lingering = false;
   }
 
   private boolean isDue() {
@@ -107,16 +136,18 @@ final class IntervalSync {
 
   /** Waits for a write and then for the interval; returns false once stopped. */
   private synchronized boolean awaitDue() throws InterruptedException {
-    while (!isDue() && !stopped) {
-      wait(lingering ? Math.max(1, (lingerUntilNanos - nanos.getAsLong()) / 1_000_000) : 0);
+    while (!stopped) {
+      long left = dueNanos - System.nanoTime();
+      idle = !isDue();
+      if (idle) {
+        wait(lingering ? Math.max(1, (lingerUntilNanos - nanos.getAsLong()) / 1_000_000) : 0);
+      } else if (pending && left > 0) {
+        wait(left / 1_000_000, (int) (left % 1_000_000));
+      } else {
+        return true;
+      }
     }
-    long due = System.nanoTime() + intervalNanos;
-    long left = intervalNanos;
-    while (left > 0 && !stopped) {
-      wait(left / 1_000_000, (int) (left % 1_000_000));
-      left = due - System.nanoTime();
-    }
-    return !stopped;
+    return false;
   }
 
   /** Stops the thread, waiting for a running sync. Does not sync the remaining writes. */

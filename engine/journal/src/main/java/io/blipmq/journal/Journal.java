@@ -92,15 +92,8 @@ public final class Journal implements MessageLog {
     var reserve = new Reserve(disk, checkpoints, config.segmentBytes());
     space = new SpaceLimit(config, log, checkpoints, reserve);
     Optional<IntervalSync> intervalSync =
-        config.policy() instanceof FsyncPolicy.Interval interval
-            ? Optional.of(
-                new IntervalSync(
-                    syncer,
-                    interval.interval(),
-                    config.nanos(),
-                    this::syncFailed,
-                    this::threadFailed))
-            : Optional.empty();
+        IntervalSync.interval(config.policy())
+            .map(interval -> new IntervalSync(syncer, interval, config.nanos(), this::syncFailed, this::threadFailed));
     var queue = new AppendQueue(config, space, waitsForSync && threaded ? SPIN_NANOS : 0);
     context =
         new JournalContext(
@@ -114,7 +107,7 @@ public final class Journal implements MessageLog {
             intervalSync,
             health,
             reserve);
-    segments = new SegmentWriter(config, context, waitsForSync);
+    segments = new SegmentWriter(config, context);
     var listeners = new ListenerFailures(failure -> owner.accept(failure));
     writer = new JournalWriter(config, context, segments, listeners);
     writeHere = writer::writeHere;

@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import java.util.concurrent.locks.LockSupport;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.FsyncPolicy;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * Group commit: takes all waiting records, writes them, syncs as the policy requires, and notifies
  * the listeners in order. The next records accumulate meanwhile, so groups grow under load, and a
  * single append to an idle journal does not wait.
+ *
+ * <p>A group that nobody awaits is only written. The next sync covers it, at the latest that of the
+ * {@link IntervalSync}.
  *
  * <p>The journal's thread does this. An event loop does it too, with {@link #writeHere}, for small
  * batches. Only one of them writes at a time.
@@ -85,6 +89,12 @@ final class JournalWriter implements Runnable {
   /** A group takes more records until it has this many; 0 if confirmations wait for no sync. */
   private final int syncRecords;
 
+  /** Used only by the journal's thread. */
+  private final GroupDelay delay;
+
+  /** Whether the last group was synced, so that the next probably will be. */
+  private boolean lastSynced = true;
+
   /** Empty batches for the queue to fill. */
   private final Deque<AppendBatch> spares = new ArrayDeque<>();
 
@@ -130,12 +140,14 @@ final class JournalWriter implements Runnable {
     reserve = context.reserve();
     log = context.log();
     syncRecords = config.policy() instanceof FsyncPolicy.EveryN every ? every.count() : 0;
+    delay = new GroupDelay(queue::awaited, System::nanoTime, LockSupport::parkNanos);
   }
 
   @Override
   public void run() {
     try {
       while (queue.await()) {
+        delay.await();
         step();
       }
     } finally {
@@ -277,11 +289,12 @@ final class JournalWriter implements Runnable {
 
   private void writeAndSync() throws IOException {
     AppendBatch first = group.getFirst();
-    boolean sync = syncRecords > 0 || first.syncWanted();
+    boolean sync = needsSync(first);
+    segments.preallocate(syncRecords > 0 && (sync || lastSynced));
     segments.addSyncMark();
     write(first, !sync);
     int unsynced = first.size();
-    while (unsynced < syncRecords) {
+    while (sync && unsynced < syncRecords) {
       AppendBatch more = queue.poll(spare());
       if (!take(more)) {
         break;
@@ -290,8 +303,11 @@ final class JournalWriter implements Runnable {
       unsynced += more.size();
     }
     flush();
+    // A client that settles begins to wait only after its record is appended.
+    sync = sync || needsSync(first);
+    lastSynced = sync;
     if (sync) {
-      syncer.sync();
+      sync();
     } else if (intervalSync.isPresent()) {
       intervalSync.get().wrote(first.isPromised());
     } else {
@@ -305,6 +321,23 @@ final class JournalWriter implements Runnable {
     segments.mark();
     for (AppendBatch batch : group) {
       confirm(batch, batch.size(), sync ? Durability.SYNCED : Durability.LOG);
+    }
+  }
+
+  private boolean needsSync(AppendBatch batch) {
+    return batch.syncWanted() || (syncRecords > 0 && batch.isAwaited());
+  }
+
+  private void sync() throws IOException {
+    long start = System.nanoTime();
+    syncer.sync();
+    intervalSync.ifPresent(IntervalSync::synced);
+    if (syncRecords > 0) {
+      int awaited = 0;
+      for (AppendBatch batch : group) {
+        awaited += batch.awaited();
+      }
+      delay.synced(System.nanoTime() - start, awaited);
     }
   }
 

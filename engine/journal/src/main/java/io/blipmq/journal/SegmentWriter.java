@@ -45,7 +45,6 @@ final class SegmentWriter {
   private final TopicNames names;
   private final long segmentBytes;
   private final long maxBytes;
-  private final boolean preallocate;
   private final RecordEncoder encoder = new RecordEncoder();
   private final CRC32 crc = new CRC32();
   private final ByteBuffer usualBuffer = direct(BUFFER_BYTES);
@@ -58,6 +57,7 @@ final class SegmentWriter {
   private IndexBuilder index = new IndexBuilder();
 
   private long nextId;
+  private boolean preallocate;
 
   /** The segments that were active at or after the mark, oldest first. */
   private final List<Segment> sinceMark = new ArrayList<>();
@@ -70,7 +70,7 @@ final class SegmentWriter {
 
   private long syncMarkSays;
 
-  SegmentWriter(JournalConfig config, JournalContext context, boolean preallocate) {
+  SegmentWriter(JournalConfig config, JournalContext context) {
     disk = context.syncer().disk();
     syncer = context.syncer();
     counters = context.counters();
@@ -79,7 +79,6 @@ final class SegmentWriter {
     names = context.names();
     segmentBytes = config.segmentBytes();
     maxBytes = config.maxBytes();
-    this.preallocate = preallocate;
     block = direct(Math.clamp(segmentBytes / 4, 1, BLOCK_BYTES));
   }
 
@@ -95,6 +94,11 @@ final class SegmentWriter {
     }
     syncer.resume(end);
     mark();
+  }
+
+  /** Sets whether the next writes preallocate, which pays only if each is synced at once. */
+  void preallocate(boolean wanted) {
+    preallocate = wanted;
   }
 
   /** Returns the free bytes in the active segment, leaving room for a sync mark. */

@@ -1,5 +1,6 @@
 package io.blipmq.core.port;
 
+import java.util.List;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.internal.Supervisor;
@@ -15,6 +16,9 @@ import java.util.function.Consumer;
  * called from within {@code append}.
  */
 public interface MessageLog extends AutoCloseable {
+  /** A record that changes nothing. Its confirmation covers all earlier records. */
+  LogRecord BARRIER = new LogRecord.DedupIds(List.of());
+
   /**
    * Passes every record of the log to the reader, in order.
    *
@@ -25,8 +29,9 @@ public interface MessageLog extends AutoCloseable {
 
   /**
    * Appends a record, makes it as durable as the stricter of the policy and {@code atLeast}
-   * requires, and then calls the listener. After a failure, this and all later appends fail until
-   * the log has recovered.
+   * requires, and then calls the listener. The policy's sync may come later if the record is not
+   * {@linkplain AppendListener#isAwaited awaited}. After a failure, this and all later appends fail
+   * until the log has recovered.
    */
   void append(LogRecord record, Durability atLeast, AppendListener listener);
 
@@ -68,6 +73,11 @@ public interface MessageLog extends AutoCloseable {
 
   /** Returns the durability of a confirmed append under the configured policy. */
   Durability durability();
+
+  /** Returns whether a record that was stored with this durability lacks the policy's sync. */
+  default boolean lacksSync(Durability stored) {
+    return stored == Durability.LOG && durability() == Durability.SYNCED;
+  }
 
   /** Returns whether the log accepts appends now, and if not, why. */
   Health health();
@@ -112,6 +122,15 @@ public interface MessageLog extends AutoCloseable {
      * BlipException.StorageFailed}, …
      */
     void failed(BlipException reason);
+
+    /**
+     * Returns whether somebody waits for the record to be as durable as the policy promises. If
+     * not, the log may report {@link Durability#LOG} and sync later. The answer may change while
+     * the record waits. Any thread; must not block.
+     */
+    default boolean isAwaited() {
+      return true;
+    }
 
     /** Returns how far the record may exceed the log's limit. */
     default Margin margin() {

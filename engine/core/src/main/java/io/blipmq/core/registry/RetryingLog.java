@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The caller of a change waits for the log with {@link #afterRecorded}. On a full disk, a
  * creation fails. A deletion or alteration succeeds, because it may be what frees space.
  *
+ * <p>Publishing creates topics, and expiry deletes them, without anybody waiting. So the change of
+ * a topic is synced only once somebody asks for it.
+ *
  * <p>The change itself is made at once, on the caller's thread, so that a publish right after the
  * creation of its topic finds it. A refused change is not undone, because the topic may hold QoS 0
  * messages by then.
@@ -72,6 +75,9 @@ public final class RetryingLog extends Timeout implements MessageLog {
 
   /** The reason for refusing all other appends; null if no change awaits a retry. */
   private volatile @Nullable BlipException owed;
+
+  /** Whether a stored change of a topic may lack the policy's sync. Set by the log's listeners. */
+  private volatile boolean unsynced;
 
   /** Whether appends are refused permanently. Guarded by this. */
   @GuardedBy("this")
@@ -163,14 +169,24 @@ public final class RetryingLog extends Timeout implements MessageLog {
       change = unrecorded.get(subject);
       if (change != null && change.refusal == null) {
         change.listeners.add(listener);
+        change.awaited = true;
         return;
       }
     }
-    if (change == null) {
-      listener.recorded();
-    } else {
+    if (change != null) {
       change.tell(listener);
+    } else if (unsynced && subject.group().isEmpty()) {
+      afterSync(subject, listener);
+    } else {
+      listener.recorded();
     }
+  }
+
+  private void afterSync(Subject subject, RecordedListener listener) {
+    Change barrier = new Change(subject, BARRIER);
+    barrier.listeners.add(listener);
+    barrier.awaited = true;
+    log.append(BARRIER, Durability.MEMORY, barrier);
   }
 
   /** Calls the listener once the log has stored a consumer's new group and its start position. */
@@ -232,9 +248,10 @@ public final class RetryingLog extends Timeout implements MessageLog {
     }
   }
 
-  private void taken(Change change) {
+  private void taken(Change change, boolean lacksSync) {
     List<RecordedListener> told;
     synchronized (this) {
+      unsynced = lacksSync;
       unrecorded.remove(change.subject, change);
       told = change.listeners;
       if (change.refusal != null) {
@@ -242,7 +259,11 @@ public final class RetryingLog extends Timeout implements MessageLog {
         endRound();
       }
     }
-    told.forEach(RecordedListener::recorded);
+    if (lacksSync) {
+      told.forEach(listener -> afterSync(change.subject, listener));
+    } else {
+      told.forEach(RecordedListener::recorded);
+    }
   }
 
   private void refused(Change change, BlipException reason) {
@@ -304,14 +325,22 @@ public final class RetryingLog extends Timeout implements MessageLog {
     /** Why the log last refused the change; null on the first attempt. */
     private volatile @Nullable BlipException refusal;
 
+    private volatile boolean awaited;
+
     Change(Subject subject, LogRecord record) {
       this.subject = subject;
       this.record = record;
+      awaited = subject.group().isPresent();
+    }
+
+    @Override
+    public boolean isAwaited() {
+      return awaited;
     }
 
     @Override
     public void appended(Durability durability) {
-      taken(this);
+      taken(this, log.lacksSync(durability));
     }
 
     @Override

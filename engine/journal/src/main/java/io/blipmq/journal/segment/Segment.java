@@ -13,8 +13,8 @@ import java.nio.ByteBuffer;
  * only the record's own pages, and not the file's size and block map too. A sparse file would not
  * help, because its blocks are allocated during the sync.
  *
- * <p>The steps keep startup quick and small journals small. Only the policies that sync before they
- * confirm preallocate; the others would write everything to the disk twice. They {@link #pad}
+ * <p>The steps keep startup quick and small journals small. Only writes that are synced at once
+ * preallocate; the others would write everything to the disk twice. They {@link #pad}
  * instead.
  */
 public final class Segment {

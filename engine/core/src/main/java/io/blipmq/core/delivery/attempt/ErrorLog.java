@@ -95,6 +95,11 @@ public final class ErrorLog {
           public void failed(BlipException reason) {
             unwritten.remove(offset);
           }
+
+@Override
+public boolean isAwaited() {
+  return false;
+}
         });
     return offset;
   }

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * that has changed (see {@link SettledOffsets}), while further settlements gather for the next
  * round. So the number of records follows the journal's speed, not the number of acknowledgements.
  *
+ * <p>A round that nobody awaits is written, but not synced. If somebody then waits for it, the next
+ * round syncs it, and consists of a {@link MessageLog#BARRIER} if no cursor has changed.
+ *
  * <p>Guarded by the subscription's lock, which the journal's thread takes to report the outcome of
  * a write.
  */
@@ -31,6 +34,12 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
   private List<RecordedListener> now = new ArrayList<>();
   private List<RecordedListener> next = new ArrayList<>();
   private int underWay;
+
+  /** Whether {@code now} has listeners. The journal reads it without the lock. */
+  private volatile boolean awaited;
+
+  /** Whether the last stored record lacks the sync that the journal's policy promises. */
+  private boolean unsynced;
 
   /** A cursor that is in {@code changed}, which spares most acknowledgements the lookup. */
   private @Nullable Source lastChanged;
@@ -88,12 +97,13 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
       justFailed = false;
       return;
     }
-    if (paused || underWay > 0 || changed.isEmpty()) {
+    if (paused || underWay > 0 || (changed.isEmpty() && (!unsynced || next.isEmpty()))) {
       return;
     }
     List<RecordedListener> empty = now;
     now = next;
     next = empty;
+    awaited = !now.isEmpty();
     written.clear();
     written.addAll(changed);
     changed.clear();
@@ -103,7 +113,11 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
     if (attempts != null) {
       attempts.recording();
     }
-    underWay = written.size();
+    underWay = Math.max(1, written.size());
+    if (written.isEmpty()) {
+      log.append(MessageLog.BARRIER, Durability.MEMORY, this);
+      return;
+    }
     for (Source cursor : written) {
       log.append(cursor.nextRecord(), Durability.MEMORY, this);
     }
@@ -111,30 +125,37 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
 
   /** Returns true if all settlements are recorded; otherwise calls the listener once they are. */
   public boolean isRecorded(RecordedListener listener) {
-    if (!changed.isEmpty()) {
+    if (!changed.isEmpty() || (unsynced && underWay == 0)) {
       next.add(listener);
       flush();
       return false;
     }
     if (underWay > 0) {
       now.add(listener);
+      awaited = true;
       return false;
     }
     return true;
   }
 
   @Override
+  public boolean isAwaited() {
+    return awaited;
+  }
+
+  @Override
   public void appended(Durability durability) {
-    answered(null);
+    answered(log.lacksSync(durability), null);
   }
 
   @Override
   public void failed(BlipException reason) {
-    answered(reason);
+    answered(false, reason);
   }
 
-  private void answered(@Nullable BlipException reason) {
+  private void answered(boolean lacksSync, @Nullable BlipException reason) {
     lock.run(() -> {
+      unsynced = reason == null ? lacksSync : unsynced;
       failure = reason == null ? failure : reason;
       underWay--;
       if (underWay == 0) {
@@ -143,11 +164,13 @@ public final class SettlementRecorder implements MessageLog.AppendListener {
         if (why == null && attempts != null) {
           attempts.recorded();
         }
-        for (RecordedListener listener : now) {
-          lock.later(() -> tell(listener, why));
+        if (why == null && unsynced) {
+          next.addAll(0, now);
+        } else {
+          now.forEach(listener -> lock.later(() -> tell(listener, why)));
         }
         now.clear();
-        if (why == null && changed.isEmpty()) {
+        if (why == null && changed.isEmpty() && !unsynced) {
           // The settlements that these listeners waited for were deleted with their topic.
           next.forEach(listener -> lock.later(listener::recorded));
           next.clear();

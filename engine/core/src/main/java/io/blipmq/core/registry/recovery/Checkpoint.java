@@ -288,6 +288,11 @@ public final class Checkpoint extends Timeout {
               underWay.set(false);
             }
           }
+
+@Override
+public boolean isAwaited() {
+  return false;
+}
         });
   }
 }

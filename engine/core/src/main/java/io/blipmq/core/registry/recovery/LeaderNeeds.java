@@ -4,7 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.port.LogNeeds;
-import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.registry.Registry;
@@ -18,9 +17,6 @@ import java.util.function.Consumer;
  * those, so the log waits for {@link #afterStored} before it deletes messages. Any thread.
  */
 public record LeaderNeeds(EngineNeeds needs, Registry registry) implements LogNeeds {
-  /** Changes nothing. Its confirmation follows those of all earlier records. */
-  private static final LogRecord BARRIER = new LogRecord.DedupIds(List.of());
-
   @Override
   public Need need(int topic, int partition, long first, long last) {
     Need need = needs.need(topic, partition, first, last);
@@ -49,7 +45,7 @@ public record LeaderNeeds(EngineNeeds needs, Registry registry) implements LogNe
     List<Subscription> groups = registry.locked(() -> List.copyOf(registry.subscriptions().all()));
     var answers = new Answers(groups.size() + 1, listener);
     groups.forEach(group -> group.afterRecorded(answers));
-    registry.services().log().orElseThrow().append(BARRIER, Durability.MEMORY, answers);
+    registry.services().log().orElseThrow().append(MessageLog.BARRIER, Durability.MEMORY, answers);
   }
 
   @Override

@@ -29,6 +29,11 @@ public final class Table {
 
         @Override
         public void failed(BlipException reason) {}
+
+@Override
+public boolean isAwaited() {
+  return false;
+}
       };
 
   /** The overhead of an entry, in bytes. */
