@@ -48,6 +48,7 @@ export async function startBroker(options: TestBrokerOptions = {}): Promise<Test
       BLIPMQ_BIND_ADDR: '127.0.0.1',
       BLIPMQ_PORT: '0',
       BLIPMQ_METRICS_ENABLED: 'false',
+      FSYNC_POLICY: 'none', // The short name yields to any other in `settings`.
       ...settings,
     },
   });

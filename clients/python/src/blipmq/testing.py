@@ -43,6 +43,7 @@ def start_broker(
     command = _command()
     env = {name: os.environ[name] for name in _INHERITED if name in os.environ}
     env.update(BLIPMQ_BIND_ADDR="127.0.0.1", BLIPMQ_PORT="0", BLIPMQ_METRICS_ENABLED="false")
+    env["FSYNC_POLICY"] = "none"  # The short name yields to any other in `settings`.
     env.update(settings or {})
     folder = tempfile.mkdtemp(prefix="blipmq-")
     log = Path(folder, "log")

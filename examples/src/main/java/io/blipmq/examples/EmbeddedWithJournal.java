@@ -5,7 +5,6 @@ import io.blipmq.api.Confirmation;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.EmbeddedOptions;
-import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.Settlement;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,8 +17,7 @@ final class EmbeddedWithJournal {
 
   public static void main(String[] args) throws InterruptedException, IOException {
     Path folder = args.length > 0 ? Path.of(args[0]) : Files.createTempDirectory("blipmq-example");
-    EmbeddedOptions options =
-        EmbeddedOptions.journaled(folder).withFsyncPolicy(new FsyncPolicy.EveryN(1));
+    EmbeddedOptions options = EmbeddedOptions.journaled(folder);
 
     System.out.println("-- first run");
     try (BlipMQ blip = BlipMQ.open(options);

@@ -4,7 +4,6 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.EmbeddedOptions;
-import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
@@ -43,10 +42,7 @@ final class ExactlyOnce {
     boolean firstRun = Files.notExists(journal);
     String url = "jdbc:h2:" + folder.toAbsolutePath().resolve("bank") + ";WRITE_DELAY=0";
 
-    // The database must never be ahead of the journal, even after a power failure.
-    try (BlipMQ blip =
-            BlipMQ.open(
-                EmbeddedOptions.journaled(journal).withFsyncPolicy(new FsyncPolicy.EveryN(1)));
+    try (BlipMQ blip = BlipMQ.open(EmbeddedOptions.journaled(journal));
         Connection database = DriverManager.getConnection(url)) {
       if (firstRun) {
         setUp(blip, database);

@@ -101,7 +101,7 @@ final class EmbeddedServerIT {
   void theEngineIsConfiguredAsWithoutAPort() throws Exception {
     EmbeddedOptions changed =
         EmbeddedOptions.journaled(folder)
-            .withFsyncPolicy(new FsyncPolicy.EveryN(1))
+            .withFsyncPolicy(new FsyncPolicy.EveryN(2))
             .withMaxJournalBytes(1L << 30)
             .withMemoryLimitBytes(8 << 20)
             .withDedupWindow(Duration.ofDays(2));
@@ -120,7 +120,7 @@ final class EmbeddedServerIT {
     assertThat(plain.gateway().address().getAddress().isLoopbackAddress()).isTrue();
     var journal = sameEngine(changed, groups).journal().orElseThrow();
     assertThat(journal.folder()).isEqualTo(folder);
-    assertThat(journal.policy()).isEqualTo(new FsyncPolicy.EveryN(1));
+    assertThat(journal.policy()).isEqualTo(new FsyncPolicy.EveryN(2));
     assertThat(journal.maxBytes()).isEqualTo(1L << 30);
     var slow = PORT.withGroups(GroupSettings.unchanged().withRetryBackoff(Duration.ofMinutes(1)));
     assertThat(EmbeddedConfig.load("0", changed, slow).broker().subscriptions().retryBackoff())

@@ -46,7 +46,7 @@ final class ServerProcessIT {
       assertThat(server.errors()).isEmpty();
       assertThat(ServerProcess.value(started, "journal"))
           .isEqualTo(folder.toRealPath().resolve("blipmq.wal").toString());
-      assertThat(started).contains("fsync=interval_ms:20", "keys=open", "recovered_messages=0");
+      assertThat(started).contains("fsync=always", "keys=open", "recovered_messages=0");
     }
   }
 

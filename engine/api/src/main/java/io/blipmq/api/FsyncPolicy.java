@@ -7,7 +7,11 @@ import java.time.Duration;
  * every policy, confirmed QoS 1 messages survive a crash of the process.
  */
 public sealed interface FsyncPolicy {
-  /** Syncs after at most {@code count} records, and confirms a publish only after the sync. */
+  /**
+   * Confirms a change only after its sync, which under load waits for up to {@code count} records.
+   * Records that nobody awaits, such as a subscriber's plain acknowledgement, are synced within a
+   * second.
+   */
   record EveryN(int count) implements FsyncPolicy {
     public EveryN {
       if (count < 1) {
@@ -17,7 +21,7 @@ public sealed interface FsyncPolicy {
 
     @Override
     public String toString() {
-      return "every_n:" + count;
+      return count == 1 ? "always" : "every_n:" + count;
     }
   }
 

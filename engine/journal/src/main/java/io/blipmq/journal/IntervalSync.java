@@ -1,10 +1,10 @@
 package io.blipmq.journal;
 
 import io.blipmq.api.FsyncPolicy;
-import java.util.Optional;
 import io.blipmq.api.internal.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 

@@ -93,7 +93,9 @@ public final class Journal implements MessageLog {
     space = new SpaceLimit(config, log, checkpoints, reserve);
     Optional<IntervalSync> intervalSync =
         IntervalSync.interval(config.policy())
-            .map(interval -> new IntervalSync(syncer, interval, config.nanos(), this::syncFailed, this::threadFailed));
+            .map(interval ->
+                new IntervalSync(
+                    syncer, interval, config.nanos(), this::syncFailed, this::threadFailed));
     var queue = new AppendQueue(config, space, waitsForSync && threaded ? SPIN_NANOS : 0);
     context =
         new JournalContext(

@@ -1,5 +1,6 @@
 package io.blipmq.cli.messages;
 
+import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.bench.Bench;
 import io.blipmq.bench.LatencyChart;
 import io.blipmq.bench.Plan;
@@ -156,7 +157,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "POLICY",
       description =
           "When the journal is synced: always, every_n:N, interval_ms:T or none. Default:"
-              + " interval_ms:20.")
+              + " always.")
   private @Nullable String fsync;
 
   @Option(
@@ -243,7 +244,7 @@ public final class BenchCommand implements Callable<Integer> {
             "wal.path",
             folder.toString(),
             "wal.fsync_policy",
-            fsync == null ? "interval_ms:20" : fsync);
+            fsync == null ? EmbeddedOptions.DEFAULT_FSYNC.toString() : fsync);
     try (BlipServer broker =
         BlipServer.start(ServerConfig.load(Optional.empty(), Map.of(), settings))) {
       return run(URI.create("blip://127.0.0.1:" + broker.port()));

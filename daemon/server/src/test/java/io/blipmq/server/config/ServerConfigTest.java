@@ -27,7 +27,7 @@ final class ServerConfigTest {
       metrics_addr = "127.0.0.1"
       metrics_port = 9090
       wal_path = "blipmq.wal"
-      fsync_policy = "every_n:1"
+      fsync_policy = "every_n:2"
       max_retries = 3
       retry_backoff_ms = 100
       allowed_api_keys = ["dev-key-1", "dev-key-2"]
@@ -73,7 +73,7 @@ final class ServerConfigTest {
     assertThat(config.gateway().address()).isEqualTo(loopback(7878));
     assertThat(config.metrics().gateway().map(GatewayConfig::address)).contains(loopback(9090));
     assertThat(config.journal().map(JournalConfig::folder)).contains(Path.of("blipmq.wal"));
-    assertThat(config.journal().orElseThrow().policy()).isEqualTo(new FsyncPolicy.EveryN(1));
+    assertThat(config.journal().orElseThrow().policy()).isEqualTo(new FsyncPolicy.EveryN(2));
     assertThat(config.broker().subscriptions().maxRetries()).isEqualTo(3);
     assertThat(config.broker().subscriptions().retryBackoff()).isEqualTo(Duration.ofMillis(100));
     assertThat(config.keys().find("dev-key-1")).isPresent();
@@ -126,7 +126,7 @@ final class ServerConfigTest {
     assertThat(config.gateway().address()).isEqualTo(loopback(7878));
     assertThat(config.metrics().gateway().map(GatewayConfig::address)).contains(loopback(9090));
     assertThat(config.journal().map(JournalConfig::folder)).contains(Path.of("blipmq.wal"));
-    assertThat(config.journal().orElseThrow().policy()).hasToString("interval_ms:20");
+    assertThat(config.journal().orElseThrow().policy()).hasToString("always");
     assertThat(config.broker().memoryLimitBytes()).isEqualTo(Runtime.getRuntime().maxMemory() / 2);
   }
 

@@ -1,9 +1,9 @@
 package io.blipmq.core.port;
 
-import java.util.List;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.internal.Supervisor;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**

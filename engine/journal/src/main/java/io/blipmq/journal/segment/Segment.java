@@ -14,8 +14,7 @@ import java.nio.ByteBuffer;
  * help, because its blocks are allocated during the sync.
  *
  * <p>The steps keep startup quick and small journals small. Only writes that are synced at once
- * preallocate; the others would write everything to the disk twice. They {@link #pad}
- * instead.
+ * preallocate; the others would write everything to the disk twice. They {@link #pad} instead.
  */
 public final class Segment {
   private static final long FIRST_STEP_BYTES = 256 << 10;

@@ -96,10 +96,10 @@ public final class ErrorLog {
             unwritten.remove(offset);
           }
 
-@Override
-public boolean isAwaited() {
-  return false;
-}
+          @Override
+          public boolean isAwaited() {
+            return false;
+          }
         });
     return offset;
   }

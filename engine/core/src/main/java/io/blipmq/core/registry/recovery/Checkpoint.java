@@ -289,10 +289,10 @@ public final class Checkpoint extends Timeout {
             }
           }
 
-@Override
-public boolean isAwaited() {
-  return false;
-}
+          @Override
+          public boolean isAwaited() {
+            return false;
+          }
         });
   }
 }

@@ -30,10 +30,10 @@ public final class Table {
         @Override
         public void failed(BlipException reason) {}
 
-@Override
-public boolean isAwaited() {
-  return false;
-}
+        @Override
+        public boolean isAwaited() {
+          return false;
+        }
       };
 
   /** The overhead of an entry, in bytes. */
