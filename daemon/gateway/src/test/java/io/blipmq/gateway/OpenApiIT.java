@@ -180,6 +180,7 @@ final class OpenApiIT {
     call("topic", "put", topic, http.send("PUT", T, "{\"partitions\":2}"), 409);
     call("topic", "patch", topic, http.send("PATCH", T, "{\"retention\":null}"));
     call("topic", "patch", topic, http.send("PATCH", "/api/v1/topics/none", "{}"), 404);
+    call("preview", "post", topic + "/preview", http.post(T + "/preview", options));
     JsonNode shown = call("topic", "get", topic, http.get(T));
     assertThat(shown.has("retention")).isFalse();
     assertThat(shown.get("default_ttl_ms").asInt()).isEqualTo(60_000);

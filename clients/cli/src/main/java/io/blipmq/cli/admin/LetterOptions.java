@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
@@ -30,6 +31,12 @@ final class LetterOptions {
       description = "Only dead letters that match this filter, for example header.kind == 'a'.")
   private String filter = "";
 
+  @Option(
+      names = "--up-to",
+      paramLabel = "OFFSET",
+      description = "Spare the dead letters that arrived after a dry run, which prints this offset.")
+  private @Nullable Long upTo;
+
   @Option(names = "--dry-run", description = "Only show how many dead letters would be affected.")
   private boolean dryRun;
 
@@ -41,6 +48,9 @@ final class LetterOptions {
     }
     if (!filter.isEmpty()) {
       body.put("filter", filter);
+    }
+    if (upTo != null) {
+      body.put("up_to", upTo);
     }
     Map<String, String> parameters = dryRun ? Map.of("dry_run", "true") : Map.of();
     JsonNode answer =
@@ -54,5 +64,8 @@ final class LetterOptions {
                 group,
                 dryRun ? "would be " : "",
                 done));
+    if (dryRun && !blipmq.json() && answer.has("up_to")) {
+      blipmq.tell("to " + how + " exactly these, add --up-to " + answer.path("up_to").asLong());
+    }
   }
 }

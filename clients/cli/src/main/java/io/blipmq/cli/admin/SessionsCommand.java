@@ -8,6 +8,7 @@ import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import tools.jackson.databind.JsonNode;
 
@@ -56,9 +57,12 @@ public final class SessionsCommand implements Callable<Integer> {
       })
   Integer delete(
       @Parameters(index = "0", paramLabel = "<client>", description = "The client identifier.")
-          String client)
+          String client,
+      @Mixin RemovalOptions removal)
       throws IOException {
-    blipmq.api().send("DELETE", HttpApi.path(SESSIONS, client));
+    if (!removal.delete(blipmq, HttpApi.path(SESSIONS, client), "the session of " + client)) {
+      return ExitCode.OK;
+    }
     blipmq.done(
         new JsonWriter().beginObject().name("client").value(client).name("deleted").value(true),
         "deleted the session of " + client);

@@ -5,7 +5,9 @@ import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicSettings;
 import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.shell.ExitCode;
+import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -14,6 +16,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** {@code blipmq topics alter}: changes a topic's options. */
 @Command(
@@ -22,7 +26,8 @@ import picocli.CommandLine.Spec;
     description = "Changes a topic's options.",
     footer = {
       "",
-      "Lowering the retention immediately deletes the messages beyond the new limit.",
+      "Lowering the retention or the TTL immediately deletes the messages beyond the",
+      "new limit. Use --dry-run to count them first.",
       "Subscriptions that have consumers keep their capacity and overflow policy.",
       "",
       "Examples:",
@@ -37,6 +42,8 @@ public final class TopicAlterCommand implements Callable<Integer> {
   private String topic = "";
 
   @Mixin private TopicFlags settings = new TopicFlags();
+
+  @Mixin private RemovalOptions removal = new RemovalOptions();
 
   @Spec
   @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
@@ -59,6 +66,9 @@ public final class TopicAlterCommand implements Callable<Integer> {
       TopicPatch patch = settings.patch();
       // This refuses a wrong option before any setting has changed.
       options = patch.over(broker.topics().describe(topic).options());
+      if (removal.isGiven() && removal.report(blipmq, preview(options), "topic " + topic)) {
+        return ExitCode.OK;
+      }
       TopicFlags.change(broker, topic, changes);
       if (broker.topics() instanceof TopicPatch.Target target && target.patch(topic, patch)) {
         options = broker.topics().describe(topic).options();
@@ -68,5 +78,12 @@ public final class TopicAlterCommand implements Callable<Integer> {
     }
     TopicOptionsReport.done(blipmq, topic, "altered", options, changes);
     return ExitCode.OK;
+  }
+
+  /** Counts the messages that these options would delete; fails if they exceed the bound. */
+  private JsonNode preview(TopicOptions options) throws IOException {
+    String body = new JsonWriter().beginObject().options(options).endObject().toString();
+    String path = removal.bounded(HttpApi.path("topics", topic, "preview"));
+    return blipmq.api().post(path, JsonMapper.shared().readTree(body));
   }
 }

@@ -2,11 +2,13 @@ package io.blipmq.cli.admin;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.cli.command.Blipmq;
+import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code blipmq topics delete}: deletes a topic. */
@@ -19,7 +21,8 @@ import picocli.CommandLine.Parameters;
       "Does not ask for confirmation. Publishing to the same name again creates a new",
       "topic.",
       "",
-      "Example:",
+      "Examples:",
+      "  blipmq topics delete orders --dry-run",
       "  blipmq topics delete orders"
     })
 public final class TopicDeleteCommand implements Callable<Integer> {
@@ -28,14 +31,20 @@ public final class TopicDeleteCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "<topic>", description = "The topic.")
   private String topic = "";
 
+  @Mixin private RemovalOptions removal = new RemovalOptions();
+
   public TopicDeleteCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
   }
 
   @Override
   public Integer call() throws IOException {
-    try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
-      broker.topics().delete(topic);
+    if (!removal.isGiven()) {
+      try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
+        broker.topics().delete(topic);
+      }
+    } else if (!removal.delete(blipmq, HttpApi.path("topics", topic), "topic " + topic)) {
+      return ExitCode.OK;
     }
     blipmq.done(
         new JsonWriter().beginObject().name("topic").value(topic).name("deleted").value(true),

@@ -3,6 +3,7 @@ package io.blipmq.cli.admin;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
+import io.blipmq.cli.command.HttpApi;
 import io.blipmq.cli.shell.ExitCode;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -27,14 +28,21 @@ public final class UnsubCommand implements Callable<Integer> {
 
   @Mixin private GroupOptions group = new GroupOptions();
 
+  @Mixin private RemovalOptions removal = new RemovalOptions();
+
   public UnsubCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
   }
 
   @Override
   public Integer call() throws IOException {
-    try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
-      broker.topics().deleteGroup(group.pattern(), group.name());
+    String path = HttpApi.path("topics", group.pattern(), "groups", group.name());
+    if (!removal.isGiven()) {
+      try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
+        broker.topics().deleteGroup(group.pattern(), group.name());
+      }
+    } else if (!removal.delete(blipmq, path, group.toString())) {
+      return ExitCode.OK;
     }
     blipmq.done(group.json().name("deleted").value(true), "deleted " + group);
     return ExitCode.OK;

@@ -51,7 +51,15 @@ final class DeadLetterQueue {
   private final BrokerTopic letters;
   private final Partition partition;
 
+  /** The dead letters from this offset on are left alone. */
+  private final long upTo;
+
   private DeadLetterQueue(Registry registry, BrokerTopic letters) {
+    this(registry, letters, Long.MAX_VALUE);
+  }
+
+  private DeadLetterQueue(Registry registry, BrokerTopic letters, long upTo) {
+    this.upTo = upTo;
     this.registry = registry;
     this.pending = registry.deadLetters();
     this.letters = letters;
@@ -93,8 +101,22 @@ final class DeadLetterQueue {
         || registry.deadLetters().count(partition, offset, offset + 1) > 0;
   }
 
+  /** Returns only the dead letters before an offset. */
+  DeadLetterQueue before(long offset) {
+    return new DeadLetterQueue(registry, letters, offset);
+  }
+
+  /** Returns the offset after the last dead letter. */
+  long end() {
+    return Math.min(upTo, partition.visible());
+  }
+
   private long count() {
-    return pending.count(partition);
+    return count(end());
+  }
+
+  private long count(long end) {
+    return pending.count(partition, partition.firstKept(), end);
   }
 
   private DeadLetterSummary summary() {
@@ -192,7 +214,7 @@ final class DeadLetterQueue {
       return count();
     }
     long[] count = {0};
-    scan(selection, partition.visible(), (offset, letter) -> ++count[0] > 0);
+    scan(selection, end(), (offset, letter) -> ++count[0] > 0);
     return count[0];
   }
 
@@ -204,8 +226,9 @@ final class DeadLetterQueue {
         lock,
         (group, end) -> {
           if (isAll(selection)) {
-            count[0] = count();
-            group.positions().discard(partition, group.positions().committed(partition), end);
+            count[0] = count(end);
+            long first = group.positions().committed(partition);
+            group.positions().discard(partition, first, Math.max(first, end));
           } else {
             scan(
                 selection,
@@ -310,7 +333,7 @@ final class DeadLetterQueue {
     var ignored = MessageFilter.parse(selection.filter());
     lock.lock();
     try {
-      long end = partition.visible();
+      long end = end();
       ConsumerState consumer = pending.attach(partition);
       try {
         try {

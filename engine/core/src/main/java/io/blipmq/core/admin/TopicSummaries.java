@@ -7,6 +7,7 @@ import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.IndexingReader;
 import io.blipmq.core.topic.TopicEntry;
 import java.util.ArrayList;
@@ -123,6 +124,16 @@ public final class TopicSummaries {
   /** Returns the topics with a prefix that have the highest rates. */
   public List<TopicSummary> busiest(String prefix, int most) {
     return withAllLags(listing.busiest(prefix, most));
+  }
+
+  /** Estimates the size of a topic's messages, in memory and in the log; 0 for no topic. */
+  public long storedBytes(String name) {
+    return switch (registry.topics().entry(name)) {
+      case null -> 0;
+      case DormantTopic dormant -> dormant.bytes();
+      case BrokerTopic topic ->
+          topic.partitions().stream().mapToLong(one -> one.bytes(one.first(), one.visible())).sum();
+    };
   }
 
   private List<TopicSummary> withAllLags(Stream<? extends TopicEntry> entries) {

@@ -5,10 +5,10 @@ import static io.blipmq.gateway.http.Endpoint.watching;
 import static io.blipmq.gateway.http.Routes.Route.get;
 import static io.blipmq.gateway.http.Routes.Route.with;
 
-import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.DeadLetterSelection;
 import io.blipmq.api.DeadLetterSummary;
+import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.http.Exchange;
 import io.blipmq.gateway.http.Json;
 import io.blipmq.gateway.http.Page;
@@ -40,7 +40,7 @@ final class DeadLetterRequests {
         with(
             HttpMethod.POST,
             Api.GROUP + "/dead-letters/discard",
-            managing(exchange -> deal(exchange, Admin::discardDeadLetters))));
+            managing(exchange -> deal(exchange, Administration::discardDeadLetters))));
   }
 
   static void list(Exchange exchange) {
@@ -81,27 +81,38 @@ final class DeadLetterRequests {
 
   static void resend(Exchange exchange) {
     exchange.services().refuseIfGoingDown();
-    deal(exchange, Admin::resendDeadLetters);
+    deal(exchange, Administration::resendDeadLetters);
   }
 
   private interface Deal {
-    long with(Admin admin, String topic, String group, DeadLetterSelection selection);
+    long with(
+        Administration admin, String topic, String group, DeadLetterSelection selection, long upTo);
   }
 
-  private static void deal(Exchange exchange, Deal asked) {
+  /** A dry run returns an offset that can limit the real call to the same dead letters. */
+  private static void deal(Exchange exchange, Deal deal) {
     Request request = exchange.request();
     request.query().allow(List.of(TopicRequests.DRY_RUN, "letter"));
-    Deal deal = request.query().flag(TopicRequests.DRY_RUN) ? Admin::countDeadLetters : asked;
-    DeadLetterSelection selection = selection(request);
+    boolean dryRun = request.query().flag(TopicRequests.DRY_RUN);
+    RequestBody body = body(request);
+    DeadLetterSelection selection = body.selection();
+    String topic = request.path("topic");
+    String group = request.path("group");
     Api.answer(
         exchange,
         admin -> {
-          long count = deal.with(admin, request.path("topic"), request.path("group"), selection);
-          return Response.json(json -> json.beginObject().name("count").value(count).endObject());
+          if (!dryRun) {
+            long count = deal.with(admin, topic, group, selection, body.upTo);
+            return Response.json(json -> json.beginObject().name("count").value(count).endObject());
+          }
+          long upTo = Math.min(body.upTo, admin.nextDeadLetter(topic, group));
+          long count = admin.countDeadLetters(topic, group, selection, upTo);
+          return Response.json(json ->
+              json.beginObject().name("count").value(count).name("up_to").value(upTo).endObject());
         });
   }
 
-  private static DeadLetterSelection selection(Request request) {
+  private static RequestBody body(Request request) {
     RequestBody requested = new RequestBody();
     request.query().text("letter").ifPresent(requested::add);
     byte[] body = request.body();
@@ -112,8 +123,7 @@ final class DeadLetterRequests {
       throw new BlipException.InvalidRequest(
           "the list of letters is empty; name some, or omit the list to select all");
     }
-    return (requested.named ? DeadLetterSelection.of(requested.offsets) : DeadLetterSelection.all())
-        .withFilter(requested.filter);
+    return requested;
   }
 
   /** The parsed body of a request. Used by one thread. */
@@ -121,6 +131,11 @@ final class DeadLetterRequests {
     private final Set<Long> offsets = new HashSet<>();
     private boolean named;
     private String filter = "";
+    private long upTo = Long.MAX_VALUE;
+
+    DeadLetterSelection selection() {
+      return (named ? DeadLetterSelection.of(offsets) : DeadLetterSelection.all()).withFilter(filter);
+    }
 
     void add(String letter) {
       named = true;
@@ -133,6 +148,7 @@ final class DeadLetterRequests {
           named = true;
           Json.strings(name, json, MAX_LETTERS).forEach(this::add);
         }
+        case "up_to" -> upTo = Json.number(name, json, 0, Long.MAX_VALUE >> 1);
         case "filter" -> filter = Json.string(name, json);
         default -> {
           return false;

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -55,12 +56,14 @@ final class GroupList {
 
   static void answer(Exchange exchange) {
     Query query = exchange.request().query();
-    query.allow(List.of("prefix", "after", "limit", "sort", "totals", "pattern", "group"));
+    query.allow(List.of("prefix", "after", "limit", "sort", "totals", "pattern", "group", "search"));
     boolean totals = query.flag("totals");
+    Predicate<String> search = TopicSearch.of(query);
     BiPredicate<String, String> wanted =
         (pattern, group) ->
             query.text("pattern").orElse(pattern).equals(pattern)
-                && query.text("group").orElse(group).equals(group);
+                && query.text("group").orElse(group).equals(group)
+                && (search.test(group) || search.test(pattern));
     String prefix = query.text("prefix").orElse("");
     Page page = Page.of(query);
     boolean byLag = byLag(query);

@@ -160,7 +160,7 @@ final class LiveFigures {
             writeTopics(json, services.broker(), view);
           } else {
             // Every reader may watch, so all of them would see the same figures.
-            writeTopic(json, readers.getFirst().admin(), view);
+            writeTopic(json, services.broker(), readers.getFirst().admin(), view);
           }
           ByteBuffer event = json.endObject().raw(END).view();
           readers.forEach(stream -> stream.tell(event));
@@ -168,7 +168,7 @@ final class LiveFigures {
   }
 
   private static void writeTopics(JsonWriter json, Broker broker, View view) {
-    Consumer<TopicSummary> element = topic -> TopicJson.write(json, topic);
+    Consumer<TopicSummary> element = topic -> TopicJson.write(json, broker, topic);
     if (view.busiest()) {
       Page.writeBounded(json, "topics", view.topics(broker), element);
     } else {
@@ -176,10 +176,10 @@ final class LiveFigures {
     }
   }
 
-  private static void writeTopic(JsonWriter json, Administration admin, View view) {
+  private static void writeTopic(JsonWriter json, Broker broker, Administration admin, View view) {
     try {
       TopicStats topic = admin.describe(view.topic());
-      TopicJson.write(json.name("topic"), topic, null);
+      TopicJson.write(json.name("topic"), broker, new TopicSummary(topic, 0));
       Page.writeBounded(
           json,
           "subscriptions",

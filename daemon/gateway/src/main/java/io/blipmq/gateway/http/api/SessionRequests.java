@@ -1,6 +1,7 @@
 package io.blipmq.gateway.http.api;
 
 import io.blipmq.core.Broker;
+import io.blipmq.core.admin.Administration;
 import io.blipmq.core.admin.AuditEvent;
 import io.blipmq.gateway.connection.MqttAdministration;
 import io.blipmq.gateway.connection.MqttAdministration.KeptSession;
@@ -63,16 +64,19 @@ record SessionRequests(MqttAdministration mqtt) {
   }
 
   void end(Exchange exchange) {
-    exchange.request().query().allow(List.of());
+    Removal removal = Removal.of(exchange.request().query());
     String client = exchange.request().path("client");
-    AuditEvent event = new AuditEvent("session.ended", client, Map.of());
+    Broker broker = exchange.services().broker();
     Api.answer(
         exchange,
-        admin ->
-            admin.clients().change(event, recorded -> mqtt.endSession(client, recorded))
-                ? Response.empty(HttpResponseStatus.NO_CONTENT)
-                : Problem.of(
-                        HttpResponseStatus.NOT_FOUND, "there is no session for client " + client)
-                    .response());
+        admin -> removal.run(() -> Removal.Preview.of(broker.lag("", client)), () -> end(admin, client)));
+  }
+
+  private Response end(Administration admin, String client) {
+    AuditEvent event = new AuditEvent("session.ended", client, Map.of());
+    return admin.clients().change(event, recorded -> mqtt.endSession(client, recorded))
+        ? Response.empty(HttpResponseStatus.NO_CONTENT)
+        : Problem.of(HttpResponseStatus.NOT_FOUND, "there is no session for client " + client)
+            .response();
   }
 }

@@ -57,7 +57,7 @@ final class SubscriptionRequests {
                 without(HttpMethod.POST, Api.GROUP + "/resume", change(Admin::resume))));
     for (String path : List.of(Api.GROUP, DEPRECATED_GROUP)) {
       routes.add(with(HttpMethod.PUT, path, Api.reading(SubscriptionRequests::put)));
-      routes.add(without(HttpMethod.DELETE, path, change(Admin::deleteGroup)));
+      routes.add(without(HttpMethod.DELETE, path, managing(SubscriptionRequests::delete)));
       routes.add(with(HttpMethod.POST, path + "/seek", Api.reading(SubscriptionRequests::seek)));
       routes.add(
           without(HttpMethod.POST, path + "/resend", managing(SubscriptionRequests::resend)));
@@ -77,6 +77,29 @@ final class SubscriptionRequests {
       Api.change(
           exchange, admin -> change.apply(admin, request.path("topic"), request.path("group")));
     });
+  }
+
+  private static void delete(Exchange exchange) {
+    Removal removal = Removal.of(exchange.request().query());
+    String pattern = exchange.request().path("topic");
+    String group = exchange.request().path("group");
+    Api.answer(
+        exchange,
+        admin ->
+            removal.run(
+                () -> Removal.Preview.of(backlog(admin, pattern, group)),
+                () -> {
+                  admin.deleteGroup(pattern, group);
+                  return Response.empty(HttpResponseStatus.NO_CONTENT);
+                }));
+  }
+
+  private static long backlog(Administration admin, String pattern, String group) {
+    var ignored = admin.groupSettings(pattern, group); // throws if there is no such group
+    return admin
+        .groupTotals((itsPattern, name) -> itsPattern.equals(pattern) && name.equals(group))
+        .mapToLong(totals -> totals.stats().lag())
+        .sum();
   }
 
   static void list(Exchange exchange) {

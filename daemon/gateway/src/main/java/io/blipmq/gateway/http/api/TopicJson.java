@@ -10,6 +10,7 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.WhenFull;
 import io.blipmq.api.internal.TopicSetting;
+import io.blipmq.core.Broker;
 import io.blipmq.core.admin.TopicSummary;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.gateway.http.Json;
@@ -36,24 +37,20 @@ final class TopicJson {
 
   private TopicJson() {}
 
-  /** Writes a topic, with its options where they are known. */
-  static void write(JsonWriter json, TopicStats topic, @Nullable TopicOptions options) {
-    write(json, topic, options, TopicSettings.unchanged());
-  }
-
-  /** Writes a topic with its options and settings. */
+  /** Writes a topic with its options, where they are known, and its settings. */
   static void write(
-      JsonWriter json, TopicStats topic, @Nullable TopicOptions options, TopicSettings settings) {
-    write(json, new TopicSummary(topic, 0), options, settings);
+      JsonWriter json, Broker broker, TopicStats topic, @Nullable TopicOptions options, TopicSettings settings) {
+    write(json, broker, new TopicSummary(topic, 0), options, settings);
   }
 
-  /** Writes a topic of a list. */
-  static void write(JsonWriter json, TopicSummary topic) {
-    write(json, topic, null, TopicSettings.unchanged());
+  /** Writes a topic without its options. */
+  static void write(JsonWriter json, Broker broker, TopicSummary topic) {
+    write(json, broker, topic, null, TopicSettings.unchanged());
   }
 
   private static void write(
       JsonWriter json,
+      Broker broker,
       TopicSummary summary,
       @Nullable TopicOptions options,
       TopicSettings settings) {
@@ -69,6 +66,7 @@ final class TopicJson {
         .filter(each -> each.name().equals(LIST_GROUP) && each.pattern().equals(topic.name()))
         .forEach(list -> json.name("list_length").value(list.lag() - list.inFlight()));
     write(json, topic.rates());
+    json.name("stored_bytes").value(broker.summaries().storedBytes(topic.name()));
     if (options != null) {
       json.name("partition").beginArray();
       topic

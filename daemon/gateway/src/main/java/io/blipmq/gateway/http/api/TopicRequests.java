@@ -26,6 +26,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /** The routes that create, change, delete and describe topics. Stateless. */
 final class TopicRequests {
@@ -40,6 +41,7 @@ final class TopicRequests {
         get(Api.TOPIC, watching(TopicRequests::describe)),
         with(HttpMethod.PUT, Api.TOPIC, managing(TopicRequests::create)),
         with(HttpMethod.PATCH, Api.TOPIC, managing(TopicRequests::alter)),
+        with(HttpMethod.POST, Api.TOPIC + "/preview", managing(TopicRequests::preview)),
         without(HttpMethod.DELETE, Api.TOPIC, managing(TopicRequests::delete)),
         with(HttpMethod.POST, Api.TOPIC + "/purge", managing(TopicRequests::purge)));
   }
@@ -60,7 +62,7 @@ final class TopicRequests {
           Json.bytes(json -> {
             json.beginObject();
             page.write(
-                json, "topics", topics, TopicSummary::name, topic -> TopicJson.write(json, topic));
+                json, "topics", topics, TopicSummary::name, topic -> TopicJson.write(json, broker, topic));
             json.endObject();
           }));
     });
@@ -68,7 +70,7 @@ final class TopicRequests {
 
   static void describe(Exchange exchange) {
     String name = name(exchange);
-    Api.answer(exchange, admin -> shown(admin, name));
+    Api.answer(exchange, admin -> shown(exchange, admin, name));
   }
 
   private static String name(Exchange exchange) {
@@ -76,13 +78,14 @@ final class TopicRequests {
     return exchange.request().path("topic");
   }
 
-  private static Response shown(Admin admin, String name) {
+  private static Response shown(Exchange exchange, Admin admin, String name) {
     TopicStats topic = admin.describe(name);
     // The broker's own topics have no options to show.
     TopicOptions options = name.startsWith("$") ? null : topic.options();
     TopicSettings settings =
         options == null ? TopicSettings.unchanged() : admin.topicSettings(name);
-    return Response.json(json -> TopicJson.write(json, topic, options, settings));
+    Broker broker = exchange.services().broker();
+    return Response.json(json -> TopicJson.write(json, broker, topic, options, settings));
   }
 
   private static void change(Admin admin, String name, TopicSettings changes) {
@@ -101,49 +104,68 @@ final class TopicRequests {
         admin -> {
           admin.create(name, options);
           change(admin, name, changes);
-          return shown(admin, name);
+          return shown(exchange, admin, name);
         });
   }
 
   static void alter(Exchange exchange) {
-    String name = name(exchange);
+    alter(exchange, Removal.bounded(exchange.request().query(), false));
+  }
+
+  /** The dry run of {@link #alter}. It is a POST, which every HTTP client can send. */
+  static void preview(Exchange exchange) {
+    alter(exchange, Removal.bounded(exchange.request().query(), true));
+  }
+
+  private static void alter(Exchange exchange, Removal removal) {
+    String name = exchange.request().path("topic");
     exchange.services().refuseIfGoingDown();
     // A missing topic is reported before a wrong body.
     var ignored = exchange.services().broker().options(name);
     byte[] body = exchange.request().body();
     TopicSettings changes = TopicJson.settings(body);
+    UnaryOperator<TopicOptions> options = before -> TopicJson.options(body, before);
     Api.answer(
         exchange,
-        admin -> {
-          admin.change(name, before -> TopicJson.options(body, before));
-          change(admin, name, changes);
-          return shown(admin, name);
-        });
+        admin ->
+            removal.run(
+                () -> Removal.Preview.of(admin.previewChange(name, options)),
+                () -> {
+                  admin.change(name, options);
+                  change(admin, name, changes);
+                  return shown(exchange, admin, name);
+                }));
   }
 
   static void delete(Exchange exchange) {
-    exchange.request().query().allow(List.of(DRY_RUN));
+    Removal removal = Removal.of(exchange.request().query());
     String name = exchange.request().path("topic");
-    if (exchange.request().query().flag(DRY_RUN)) {
-      Api.answer(exchange, admin -> wouldDelete(admin, name));
-    } else {
-      Api.change(exchange, admin -> admin.delete(name));
-    }
+    Api.answer(
+        exchange,
+        admin ->
+            removal.run(
+                () -> wouldDelete(admin, name),
+                () -> {
+                  admin.delete(name);
+                  return Response.empty(HttpResponseStatus.NO_CONTENT);
+                }));
   }
 
-  private static Response wouldDelete(Admin admin, String name) {
+  private static Removal.Preview wouldDelete(Admin admin, String name) {
     TopicStats topic = admin.describe(name);
     Purge all = admin.previewPurge(name);
-    return Response.json(json -> {
-      json.beginObject().name("messages").value(all.messages()).name("bytes").value(all.bytes());
-      List<String> groups =
-          TopicJson.subscriptions(topic).stream()
-              .filter(each -> each.pattern().equals(name) && !each.name().startsWith("#"))
-              .map(SubscriptionStats::name)
-              .toList();
-      Page.writeBounded(json, "groups", groups, json::value);
-      json.name("delayed").value(topic.delayed()).endObject();
-    });
+    List<String> groups =
+        TopicJson.subscriptions(topic).stream()
+            .filter(each -> each.pattern().equals(name) && !each.name().startsWith("#"))
+            .map(SubscriptionStats::name)
+            .toList();
+    return new Removal.Preview(
+        all.messages() + topic.delayed(),
+        json -> {
+          json.name("messages").value(all.messages()).name("bytes").value(all.bytes());
+          Page.writeBounded(json, "groups", groups, json::value);
+          json.name("delayed").value(topic.delayed());
+        });
   }
 
   /**
