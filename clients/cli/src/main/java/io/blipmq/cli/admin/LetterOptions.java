@@ -34,7 +34,8 @@ final class LetterOptions {
   @Option(
       names = "--up-to",
       paramLabel = "OFFSET",
-      description = "Spare the dead letters that arrived after a dry run, which prints this offset.")
+      description =
+          "Spare the dead letters that arrived after a dry run, which prints this offset.")
   private @Nullable Long upTo;
 
   @Option(names = "--dry-run", description = "Only show how many dead letters would be affected.")

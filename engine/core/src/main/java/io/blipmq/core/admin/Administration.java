@@ -185,6 +185,15 @@ public final class Administration
     topicChanged(changed, "topic.altered", name, Map.of());
   }
 
+  /** Returns how many stored messages {@link #change} would delete at once. */
+  public long previewChange(String name, UnaryOperator<TopicOptions> change) {
+    caller.checkManage();
+    refuseOwn(name);
+    LogThread.checkMayWait();
+    BrokerTopic topic = registry.topics().require(name);
+    return new RetentionPreview(topic, change.apply(topic.options())).messages();
+  }
+
   @Override
   public TopicSettings topicSettings(String topic) {
     caller.checkWatch();
@@ -528,7 +537,18 @@ public final class Administration
 
   @Override
   public long countDeadLetters(String topic, String group, DeadLetterSelection selection) {
-    return letters(topic, group).count(selection);
+    return countDeadLetters(topic, group, selection, Long.MAX_VALUE);
+  }
+
+  /** Counts only the dead letters before an offset of the dead-letter topic. */
+  public long countDeadLetters(
+      String topic, String group, DeadLetterSelection selection, long upTo) {
+    return letters(topic, group, upTo).count(selection);
+  }
+
+  /** Returns the offset that a group's next dead letter will have. */
+  public long nextDeadLetter(String topic, String group) {
+    return letters(topic, group, Long.MAX_VALUE).end();
   }
 
   @Override
@@ -538,7 +558,13 @@ public final class Administration
 
   @Override
   public long resendDeadLetters(String topic, String group, DeadLetterSelection selection) {
-    return letters(topic, group)
+    return resendDeadLetters(topic, group, selection, Long.MAX_VALUE);
+  }
+
+  /** Resends only the dead letters before an offset of the dead-letter topic. */
+  public long resendDeadLetters(
+      String topic, String group, DeadLetterSelection selection, long upTo) {
+    return letters(topic, group, upTo)
         .resend(
             topic,
             group,
@@ -549,14 +575,20 @@ public final class Administration
 
   @Override
   public long discardDeadLetters(String topic, String group, DeadLetterSelection selection) {
-    long count = letters(topic, group).discard(selection, shared.deadLetterLock());
+    return discardDeadLetters(topic, group, selection, Long.MAX_VALUE);
+  }
+
+  /** Discards only the dead letters before an offset of the dead-letter topic. */
+  public long discardDeadLetters(
+      String topic, String group, DeadLetterSelection selection, long upTo) {
+    long count = letters(topic, group, upTo).discard(selection, shared.deadLetterLock());
     return counted("dead_letters.discarded", topic, "group", group, count);
   }
 
-  private DeadLetterQueue letters(String topic, String group) {
+  private DeadLetterQueue letters(String topic, String group, long upTo) {
     caller.checkManage();
     LogThread.checkMayWait();
-    return DeadLetterQueue.of(registry, topic, group);
+    return DeadLetterQueue.of(registry, topic, group).before(upTo);
   }
 
   // ---- delayed messages and schedules

@@ -134,7 +134,8 @@ final class DeadLetterRequests {
     private long upTo = Long.MAX_VALUE;
 
     DeadLetterSelection selection() {
-      return (named ? DeadLetterSelection.of(offsets) : DeadLetterSelection.all()).withFilter(filter);
+      return (named ? DeadLetterSelection.of(offsets) : DeadLetterSelection.all())
+          .withFilter(filter);
     }
 
     void add(String letter) {

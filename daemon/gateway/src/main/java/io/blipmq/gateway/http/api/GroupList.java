@@ -56,7 +56,8 @@ final class GroupList {
 
   static void answer(Exchange exchange) {
     Query query = exchange.request().query();
-    query.allow(List.of("prefix", "after", "limit", "sort", "totals", "pattern", "group", "search"));
+    query.allow(
+        List.of("prefix", "after", "limit", "sort", "totals", "pattern", "group", "search"));
     boolean totals = query.flag("totals");
     Predicate<String> search = TopicSearch.of(query);
     BiPredicate<String, String> wanted =

@@ -69,7 +69,9 @@ record SessionRequests(MqttAdministration mqtt) {
     Broker broker = exchange.services().broker();
     Api.answer(
         exchange,
-        admin -> removal.run(() -> Removal.Preview.of(broker.lag("", client)), () -> end(admin, client)));
+        admin ->
+            removal.run(
+                () -> Removal.Preview.of(broker.lag("", client)), () -> end(admin, client)));
   }
 
   private Response end(Administration admin, String client) {

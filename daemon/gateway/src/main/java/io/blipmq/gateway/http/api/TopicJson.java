@@ -39,7 +39,11 @@ final class TopicJson {
 
   /** Writes a topic with its options, where they are known, and its settings. */
   static void write(
-      JsonWriter json, Broker broker, TopicStats topic, @Nullable TopicOptions options, TopicSettings settings) {
+      JsonWriter json,
+      Broker broker,
+      TopicStats topic,
+      @Nullable TopicOptions options,
+      TopicSettings settings) {
     write(json, broker, new TopicSummary(topic, 0), options, settings);
   }
 

@@ -62,7 +62,11 @@ final class TopicRequests {
           Json.bytes(json -> {
             json.beginObject();
             page.write(
-                json, "topics", topics, TopicSummary::name, topic -> TopicJson.write(json, broker, topic));
+                json,
+                "topics",
+                topics,
+                TopicSummary::name,
+                topic -> TopicJson.write(json, broker, topic));
             json.endObject();
           }));
     });
