@@ -123,7 +123,7 @@ public record BrokerConfig(
             65_536,
             OverflowPolicy.DROP_OLDEST,
             Duration.ofSeconds(30),
-            3,
+            SubscriptionSettings.DEFAULT_RETRIES,
             Duration.ofMillis(100),
             Duration.ofSeconds(30),
             true),

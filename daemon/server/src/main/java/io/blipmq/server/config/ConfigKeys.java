@@ -310,8 +310,9 @@ final class ConfigKeys {
       key(
           "delivery.max_retries",
           integer(0, 1_000_000),
-          3,
-          "The number of retries before a message becomes a dead letter.",
+          SubscriptionSettings.GROUP_RETRIES,
+          "The number of retries before a message becomes a dead letter. Unless it is set,"
+              + " subscribers without a group get 3.",
           "max_retries");
   static final ConfigKey<Integer> RETRY_BACKOFF_MS =
       key(

@@ -94,8 +94,8 @@ public final class Subscription {
     this.identity = identity;
     this.dispatcher = new Dispatcher(this);
     this.named = identity.group().isPresent();
-    this.settings = settings;
-    this.defaults = settings;
+    this.defaults = settings.resolved(isGroup());
+    this.settings = defaults;
     this.filter = new GroupFilter(MessageFilter.parse(identity.filter()));
     this.services = services;
     this.deadLetters = deadLetters;
@@ -105,7 +105,7 @@ public final class Subscription {
     this.positions = new Positions(this);
 
     this.stalls = new StallTracker(this);
-    this.times = named && !identity.pattern().isEmpty() ? new AttemptTimes(services) : null;
+    this.times = isGroup() ? new AttemptTimes(services) : null;
   }
 
   public SubscriptionJournal journal() {
@@ -143,6 +143,11 @@ public final class Subscription {
   /** Returns whether the subscription is a group. */
   public boolean named() {
     return named;
+  }
+
+  /** Unlike {@link #named}, this is false for a persistent MQTT session. */
+  private boolean isGroup() {
+    return named && !identity.pattern().isEmpty();
   }
 
   /** Whether it can seek or resume; only MQTT's and Redis's sets of filters cannot. */
@@ -208,8 +213,8 @@ public final class Subscription {
 
   /** Applies the settings of the first consumer. The lock is held. */
   void useDefaults(SubscriptionSettings wanted) {
-    defaults = wanted;
-    settings = wanted.with(own);
+    defaults = wanted.resolved(isGroup());
+    settings = defaults.with(own);
     cursors.all().forEach(Cursor::limitChanged);
   }
 

@@ -11,7 +11,8 @@ import java.util.Optional;
  * A subscription's settings, with the broker's defaults filled in.
  *
  * @param capacity how many messages it may fall behind in memory
- * @param maxRetries attempts after the first before a message is given up
+ * @param maxRetries attempts after the first before a message is given up, or {@link
+ *     #DEFAULT_RETRIES}
  * @param deadLetters whether a message that is given up becomes a dead letter, or is discarded
  * @param maxLostWorkers workers that one message may kill before it is given up; 0 for no limit
  * @param newGroupsAtLatest whether a new group that names no position starts at the latest message
@@ -31,6 +32,14 @@ public record SubscriptionSettings(
     boolean recordsQos0Offsets) {
   /** The default number of workers that one message may kill before it is given up on. */
   public static final int DEFAULT_MAX_LOST_WORKERS = 3;
+
+  /** The value of {@code maxRetries} that leaves the number to {@link #resolved}. */
+  public static final int DEFAULT_RETRIES = -1;
+
+  /** With the default backoff these take about six minutes, which outlasts a short outage. */
+  public static final int GROUP_RETRIES = 20;
+
+  private static final int SUBSCRIBER_RETRIES = 3;
 
   /** Creates settings with the defaults for lost workers, new groups and QoS 0. */
   // style: takes all of the record's components except the last three
@@ -77,6 +86,14 @@ public record SubscriptionSettings(
         maxLostWorkers,
         newGroupsAtLatest,
         recordsQos0Offsets);
+  }
+
+  /** Returns these settings with the default retries of a group, or of any other subscription. */
+  SubscriptionSettings resolved(boolean group) {
+    int retries = group ? GROUP_RETRIES : SUBSCRIBER_RETRIES;
+    return maxRetries == DEFAULT_RETRIES
+        ? with(GroupSettings.unchanged().withMaxRetries(retries))
+        : this;
   }
 
   /** Returns these settings, overridden by those that were set on a group. */

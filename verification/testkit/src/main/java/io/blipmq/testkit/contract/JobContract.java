@@ -85,7 +85,7 @@ public abstract class JobContract extends BrokerContract {
                 "ack_deadline_ms",
                 "30000",
                 "max_retries",
-                "3",
+                "20",
                 "retry_backoff_ms",
                 "100",
                 "max_lost_workers",
