@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
@@ -67,6 +68,7 @@ final class RedisStreamsIT {
     try (var running = RunningGateway.start();
         var client = new Client(running)) {
       client.call("XGROUP CREATE s g 0 MKSTREAM");
+      running.broker().admin().alterGroup("s", "g", GroupSettings.unchanged().withMaxRetries(3));
       client.call("XADD s * job deadly");
       for (String consumer : List.of("ann", "bob", "cy", "di")) {
         assertThat(client.call(READ.formatted(consumer)))

@@ -373,7 +373,9 @@ final class ConfigLoader {
                     get(SUBSCRIBER_CAPACITY),
                     get(OVERFLOW_POLICY),
                     millis(ACK_DEADLINE_MS),
-                    setting(MAX_RETRIES).isPresent() ? get(MAX_RETRIES) : SubscriptionSettings.DEFAULT_RETRIES,
+                    setting(MAX_RETRIES).isPresent()
+                        ? get(MAX_RETRIES)
+                        : SubscriptionSettings.DEFAULT_RETRIES,
                     millis(RETRY_BACKOFF_MS),
                     millis(RETRY_BACKOFF_MAX_MS),
                     get(DEAD_LETTERS) == DeadLetterPolicy.TOPIC,
