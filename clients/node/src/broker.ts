@@ -128,7 +128,7 @@ export class Broker {
     return (await this.#requester.request(topic, line, timeout, send)) as Delivery<Data>;
   }
 
-  /** Answers a request from any client. The reply does not expire, unless it is a job's kept result. */
+  /** Answers a request from any client. The reply expires with the request. */
   async reply(request: Delivery, data: unknown, options: Pick<PublishOptions, 'headers'> = {}): Promise<void> {
     refuseUnknown(options, ['headers']);
     const { [RESPONSE_TOPIC]: topic, [CORRELATION_DATA]: correlation } = request.headers;

@@ -214,7 +214,7 @@ class Broker(_BaseBroker[Consumer]):
         return reply.result()
 
     def reply(self, request: Message, data: object, *, headers: Mapping[str, str] | None = None) -> None:
-        """Answers a request from any client. The reply does not expire, unless it is a job's kept result."""
+        """Answers a request from any client. The reply expires with the request."""
         line = encode_plain(data, headers, None)
         self._publisher.publish(address_reply(request, line), line)
 

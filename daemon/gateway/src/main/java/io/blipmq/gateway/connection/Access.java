@@ -1,5 +1,8 @@
 package io.blipmq.gateway.connection;
 
+import java.util.List;
+import io.blipmq.api.Message;
+import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TopicName;
 import io.blipmq.gateway.connection.auth.Principal;
@@ -21,9 +24,41 @@ public record Access(Principal principal, GatewayStats stats) {
 
   /** Throws unless the client may read every topic that the pattern can match. */
   public void subscribe(String pattern) {
-    if (!subscribes(pattern)) {
-      throw refused("read every topic that " + shown(pattern) + " matches");
+    if (subscribes(pattern)) {
+      return;
     }
+    if (readsOwnReplies(pattern)) {
+      throw refused(
+          "read the replies of other logins",
+          "subscribe to %s alone and without a group, or permit %s/# to read all of them"
+              .formatted(pattern, pattern));
+    }
+    throw refused("read every topic that " + shown(pattern) + " matches");
+  }
+
+  /** Like {@link #subscribe}, before a subscription that the engine narrows to own replies. */
+  public void subscribeOwn(String pattern) {
+    if (!readsOwnReplies(pattern)) {
+      subscribe(pattern);
+    }
+  }
+
+  boolean readsOwnReplies(String pattern) {
+    return principal.permissions().readsOwnReplies(pattern);
+  }
+
+  /** Returns a client's message as it is published: a request is marked, for a private reply. */
+  public Message sent(Message message) {
+    return principal.permissions().namesInbox()
+        ? PrivateReplies.request(message, principal.name())
+        : message;
+  }
+
+  /** Like {@link #sent(Message)}, for a batch. */
+  public List<Message> sent(List<Message> messages) {
+    return principal.permissions().namesInbox()
+        ? messages.stream().map(this::sent).toList()
+        : messages;
   }
 
   /**
@@ -97,6 +132,11 @@ public record Access(Principal principal, GatewayStats stats) {
   /** Whether messages of a topic may be read. */
   public boolean reads(String topic) {
     return principal.permissions().mayRead(topic);
+  }
+
+  /** Whether a message of a topic that may not be read whole answers this client's request. */
+  public boolean ownsReply(String topic, Message message) {
+    return readsOwnReplies(topic) && PrivateReplies.isFor(message, principal.name());
   }
 
   /** Like {@link #reads} for a message that is being delivered; counts it as dropped if denied. */

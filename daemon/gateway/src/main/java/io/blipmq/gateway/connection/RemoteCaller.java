@@ -78,6 +78,11 @@ public record RemoteCaller(Access access, Audit audit, @Nullable ClientConnectio
   }
 
   @Override
+  public boolean readsOwnReplies(String pattern) {
+    return access.readsOwnReplies(pattern);
+  }
+
+  @Override
   public boolean isPassive() {
     return access.principal().holdsToken();
   }

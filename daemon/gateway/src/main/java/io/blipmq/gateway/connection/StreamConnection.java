@@ -331,7 +331,7 @@ public abstract class StreamConnection extends Connection {
       Function<BrokerAccess, ConsumerState> open) {
     GatewayServices services = services();
     // A missing permission is reported before any other refusal.
-    access().subscribe(pattern);
+    access().subscribeOwn(pattern);
     boolean ownLimit = options.capacity() != 0 || options.overflow().isPresent();
     if (ownLimit && services.broker().holdsPublishersBack(pattern, options)) {
       access().holdPublishersBack(pattern);

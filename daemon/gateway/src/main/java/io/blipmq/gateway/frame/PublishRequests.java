@@ -45,7 +45,7 @@ final class PublishRequests {
       inTurn = header.waits();
       check(header.atLeast());
       BrokerTopic topic = topics.topic(decoder.topic(payload), access);
-      List<Message> messages = decoder.messages(payload);
+      List<Message> messages = access.sent(decoder.messages(payload));
       Message first = messages.getFirst();
       boolean unanswered = correlationId == 0 && first.qos() == QoS.AT_MOST_ONCE;
       // A journal record has one sequence number, so numbered frames cannot share a record.

@@ -295,13 +295,14 @@ final class OutgoingPublishes {
     InFlight one = resends.removeFirst();
     Message message = one.message;
     boolean due = one.state == InFlight.State.SENT || one.state == InFlight.State.NOTED;
-    if (due && !one.kept && !peer.access().reads(one.route.topic())) {
+    boolean own = message != null && peer.access().ownsReply(one.route.topic(), message);
+    if (due && !one.kept && !own && !peer.access().reads(one.route.topic())) {
       // Only the session has this message, so keep it for a connection that may read it.
       return true;
     }
     boolean takes =
         message == null
-            || (peer.access().takes(one.route.topic()) && writer.fits(one.route, one.qos, message));
+            || ((own || peer.access().takes(one.route.topic())) && writer.fits(one.route, one.qos, message));
     if (due && !takes) {
       // The previous connection accepted larger packets [MQTT-3.1.2-25], or had more permissions.
       finish(one);

@@ -1,5 +1,7 @@
 package io.blipmq.core.access;
 
+import io.blipmq.core.topic.PrivateReplies;
+import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.admin.Caller;
@@ -12,6 +14,19 @@ import java.util.Optional;
  * that a caller is {@linkplain Caller#isPassive passive}. Any thread.
  */
 record Attacher(Registry registry, Caller caller) {
+  /**
+   * Checks the permission to read a pattern, and returns the options to attach with. They have a
+   * narrower filter if the caller may read only its own replies.
+   */
+  SubscribeOptions permitted(String pattern, SubscribeOptions options) {
+    if (!caller.readsOwnReplies(pattern) || options.group().isPresent() || options.hasRetained()) {
+      caller.checkSubscribe(pattern);
+      return options;
+    }
+    var ignored = MessageFilter.parse(options.filter());
+    return options.withFilter(PrivateReplies.filter(options.filter(), caller.name()));
+  }
+
   ConsumerState attach(
       String pattern, Optional<String> group, SubscribeOptions options, Runnable ready) {
     if (!caller.isPassive()) {

@@ -82,8 +82,8 @@ public final class BrokerAccess {
    *
    * @param ready runs when a poll may find messages; runs on any thread, and must not block
    */
-  public ConsumerState subscribe(String pattern, SubscribeOptions options, Runnable ready) {
-    caller.checkSubscribe(pattern);
+  public ConsumerState subscribe(String pattern, SubscribeOptions asked, Runnable ready) {
+    SubscribeOptions options = attacher.permitted(pattern, asked);
     TopicName.checkPattern(pattern);
     return check.attach(
         pattern, options, () -> attacher.attach(pattern, options.group(), options, ready));
@@ -284,11 +284,11 @@ public final class BrokerAccess {
   public Fetch fetch(
       Receipts receipts,
       String pattern,
-      SubscribeOptions options,
+      SubscribeOptions asked,
       boolean strictFilter,
       String worker,
       Runnable ready) {
-    caller.checkSubscribe(pattern);
+    SubscribeOptions options = attacher.permitted(pattern, asked);
     if (options.group().isPresent()) {
       receipts.refuseIfFull();
       receipts.open(registry);

@@ -118,8 +118,9 @@ public final class Subscriber {
     return Bookmark.resembles(text);
   }
 
-  static Subscriber open(Registry registry, Caller caller, Request request, Runnable ready) {
-    check(caller, request);
+  static Subscriber open(Registry registry, Caller caller, Request asked, Runnable ready) {
+    Request request = permitted(new Attacher(registry, caller), asked);
+    check(request);
     Optional<Bookmark> after = request.after.map(Bookmark::parse);
     StartPosition latest = new StartPosition.Latest();
     StartPosition start = after.isPresent() ? latest : request.options.start().orElse(latest);
@@ -164,8 +165,16 @@ public final class Subscriber {
     return request.patterns.stream().mapToLong(registry.topics().epochs()::since).max().orElse(0);
   }
 
-  private static void check(Caller caller, Request request) {
-    request.patterns.forEach(caller::checkSubscribe);
+  private static Request permitted(Attacher attacher, Request asked) {
+    if (asked.patterns.size() != 1) {
+      asked.patterns.forEach(attacher.caller()::checkSubscribe);
+      return asked;
+    }
+    SubscribeOptions options = attacher.permitted(asked.patterns.getFirst(), asked.options);
+    return new Request(asked.patterns, options, asked.after, asked.remote);
+  }
+
+  private static void check(Request request) {
     request.patterns.forEach(TopicName::checkPattern);
     SubscribeOptions options = request.options;
     if (request.patterns.isEmpty() || options.group().isPresent()) {

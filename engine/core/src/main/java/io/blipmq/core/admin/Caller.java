@@ -47,6 +47,14 @@ public interface Caller {
 
   boolean mayRead(String topic);
 
+  /**
+   * Whether a pattern is the shared inbox, of which the caller may read only the replies to its own
+   * requests. {@link #checkSubscribe} then refuses it.
+   */
+  default boolean readsOwnReplies(String pattern) {
+    return false;
+  }
+
   /** Whether the caller's consumers lose messages rather than make a publisher wait or fail. */
   default boolean isPassive() {
     return false;

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection.auth;
 
+import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Patterns;
 import java.util.List;
@@ -7,6 +8,9 @@ import java.util.List;
 /**
  * A principal's permissions, as topic patterns. Immutable. A connection never loses one: it is
  * closed instead.
+ *
+ * <p>A permission that names the shared inbox {@code replies} covers only the replies to the
+ * principal's own requests. Every check for the whole topic fails, unless a wildcard covers it too.
  */
 public final class Permissions {
   /** Permits everything. Checks recognize this instance by identity, and skip matching. */
@@ -26,8 +30,24 @@ public final class Permissions {
   private final List<String> denied;
   private final boolean filtered;
 
+  /** The patterns of the topics that may be read whole. */
+  private final List<String> whole;
+
+  private final boolean namesInbox;
+
   private Permissions(List<String> publish, List<String> subscribe, boolean manage) {
     this(publish, subscribe, manage, false, List.of(), false);
+  }
+
+  private Permissions(List<String> whole) {
+    this.publish = List.of();
+    this.subscribe = List.copyOf(whole);
+    this.manage = false;
+    this.watch = false;
+    this.denied = List.of();
+    this.filtered = false;
+    this.namesInbox = false;
+    this.whole = this.subscribe;
   }
 
   private Permissions(
@@ -43,6 +63,11 @@ public final class Permissions {
     this.watch = watch;
     this.denied = List.copyOf(denied);
     this.filtered = filtered;
+    this.namesInbox = subscribe.contains(PrivateReplies.INBOX);
+    this.whole =
+        namesInbox
+            ? subscribe.stream().filter(each -> !each.equals(PrivateReplies.INBOX)).toList()
+            : this.subscribe;
   }
 
   /**
@@ -58,6 +83,12 @@ public final class Permissions {
     publish.forEach(TopicName::checkPattern);
     subscribe.forEach(TopicName::checkPattern);
     return new Permissions(publish, subscribe, manage);
+  }
+
+  /** Returns the permissions of a browser token, whose issuer may read these patterns whole. */
+  public static Permissions reading(List<String> patterns) {
+    patterns.forEach(TopicName::checkPattern);
+    return new Permissions(patterns);
   }
 
   /** Returns a copy with or without the permission to see all statistics. */
@@ -81,19 +112,32 @@ public final class Permissions {
 
   /** Whether messages of a topic may be read. */
   public boolean mayRead(String topic) {
-    return this == ALL || (matches(subscribe, topic) && !matches(denied, topic));
+    return this == ALL || (matches(whole, topic) && !matches(denied, topic));
   }
 
   /** Whether a single permission covers every topic that a valid pattern can match. */
   public boolean maySubscribe(String pattern) {
-    return this == ALL || (covers(subscribe, pattern) && !touchesDenied(pattern));
+    return this == ALL || (covers(whole, pattern) && !touchesDenied(pattern));
   }
 
   /**
    * Like {@link #maySubscribe}, for a subscription that checks each message with {@link #mayRead}.
    */
   public boolean maySubscribeFiltered(String pattern) {
-    return filtered || maySubscribe(pattern);
+    return filtered || maySubscribe(pattern) || readsOwnReplies(pattern);
+  }
+
+  /** Whether a pattern is the shared inbox, and only the principal's own replies may be read. */
+  public boolean readsOwnReplies(String pattern) {
+    return namesInbox
+        && pattern.equals(PrivateReplies.INBOX)
+        && !matches(whole, pattern)
+        && !matches(denied, pattern);
+  }
+
+  /** Whether a permission names the shared inbox, so that requests must say whose they are. */
+  public boolean namesInbox() {
+    return namesInbox;
   }
 
   /** Whether all statistics may be seen. That does not include payloads or changes. */

@@ -133,7 +133,7 @@ public record Tokens(GatewayServices services) {
     if (!token.topics().stream().allMatch(issuer.permissions()::maySubscribe)) {
       throw refused("the token's API key may no longer read its topics");
     }
-    Permissions reading = Permissions.of(List.of(), token.topics(), false);
+    Permissions reading = Permissions.reading(token.topics());
     return new Principal(token.issuer(), reading, false, true, token.expiresMillis());
   }
 

@@ -82,7 +82,7 @@ public final class Api {
                 HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(RetainedRequests::forget)),
             with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint(equalJobs))),
             with(HttpMethod.POST, ROOT + "/messages", new MultiTopicEndpoint(equalJobs)),
-            get(TOPIC + "/messages", new Endpoint.ForTokens(reading(messages::read))),
+            get(TOPIC + "/messages", new Endpoint.ForTokens(messages::read)),
             get(ROOT + "/events", new Endpoint.ForTokens(messages::follow)),
             with(HttpMethod.POST, ROOT + "/tokens", TokenEndpoint::handle),
             get(TOPIC + "/messages/{id}", new JobEndpoint(config.maxWait())),

@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.api.Requester;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.api.JobId;
@@ -87,6 +88,10 @@ final class MessageJson {
       json.name("job_id").value(jobId);
     }
     json.message(message);
+    // A responder gives its reply the time to live of the request.
+    if (message.ttlMillis() > 0 && message.headers().get(Requester.RESPONSE_TOPIC).isPresent()) {
+      json.name("ttl_ms").value(message.ttlMillis());
+    }
     if (payload || place.topic().startsWith("$SYS/")) {
       message.readPayload(json::payload);
     }

@@ -20,6 +20,7 @@ record Messages(HttpConfig config, Receipts receipts, EventCache cache) {
    * event stream, depending on what the client accepts.
    */
   void read(Exchange exchange) {
+    exchange.access().subscribeOwn(exchange.request().path("topic"));
     refuseGroupWithToken(exchange);
     String accepted = exchange.request().header("Accept").orElse("");
     boolean events = accepted.contains(EventStream.TYPE);
@@ -50,7 +51,7 @@ record Messages(HttpConfig config, Receipts receipts, EventCache cache) {
     refuseGroupWithToken(exchange);
     EventRequest request =
         EventRequest.forTopics(exchange.request(), exchange.access().principal());
-    request.topics().forEach(exchange.access()::subscribe);
+    request.topics().forEach(exchange.access()::subscribeOwn);
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
       answerHead(exchange, EventStream.TYPE);
     } else {

@@ -113,7 +113,7 @@ final class MultiTopicEndpoint implements Endpoint {
       if (line.message().size() > limit) {
         throw PublishEndpoint.tooLarge("", line.message(), limit);
       }
-      Message message = KeptResults.addressed(line.topic(), line.message());
+      Message message = exchange.access().sent(KeptResults.addressed(line.topic(), line.message()));
       String full = fullTopics.get(line.topic());
       if (full != null) {
         outcome.refused(ErrorCode.QUEUE_FULL, full);

@@ -50,6 +50,7 @@ final class PublishEndpoint implements Endpoint {
         batch ? LineBatch.read(request.body(), limit) : List.of(MessageRequest.read(request));
     messages =
         messages.stream().map(one -> KeptResults.addressed(request.path("topic"), one)).toList();
+    messages = exchange.access().sent(messages);
     if (messages.getFirst().size() > limit) {
       throw tooLarge("", messages.getFirst(), limit);
     }

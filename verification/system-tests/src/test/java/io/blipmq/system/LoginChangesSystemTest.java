@@ -1,0 +1,100 @@
+package io.blipmq.system;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.hivemq.client.mqtt.MqttGlobalPublishFilter;
+import com.hivemq.client.mqtt.datatypes.MqttQos;
+import com.hivemq.client.mqtt.mqtt5.Mqtt5BlockingClient;
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.SubscribeOptions;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A change of users or rules ends the logins that lose something, and disturbs nobody else. */
+final class LoginChangesSystemTest {
+  private static final Duration LONG = Duration.ofSeconds(50);
+  private static final String ACL = "pattern write state/%u\npattern read commands/%c\n";
+  private static final String WIDER = ACL + "pattern read news/%u\n";
+
+  @TempDir Path folder;
+
+  @Test
+  void onOneBroker() throws Exception {
+    run(false);
+  }
+
+  @Test
+  @Tag("slow")
+  void throughAFollower() throws Exception {
+    run(true);
+  }
+
+  private void run(boolean clustered) throws Exception {
+    try (LoginSite site = new LoginSite(folder, clustered, true);
+        BlipMQ backend = site.client(LoginSite.ROOT)) {
+      reloads(site, backend);
+      fromPasswordToCertificate(site);
+    }
+  }
+
+  private static Mqtt5BlockingClient withWill(LoginSite site, String user) {
+    Mqtt5BlockingClient device = site.device(user, user, "secret").buildBlocking();
+    device
+        .connectWith()
+        .willPublish()
+        .topic("state/" + user)
+        .qos(MqttQos.AT_LEAST_ONCE)
+        .payload((user + " is offline").getBytes(UTF_8))
+        .applyWillPublish()
+        .send();
+    return device;
+  }
+
+  private static void reloads(LoginSite site, BlipMQ backend) throws Exception {
+    site.reload(ACL + "user loses\ntopic read extra\n", "stays", "loses", "removed");
+    Mqtt5BlockingClient stays = withWill(site, "stays");
+    Mqtt5BlockingClient loses = withWill(site, "loses");
+    Mqtt5BlockingClient removed = withWill(site, "removed");
+    try (Consumer states = backend.subscribe("state/#", SubscribeOptions.unnamed());
+        var received = stays.publishes(MqttGlobalPublishFilter.ALL)) {
+      stays.subscribeWith().topicFilter("#").send();
+
+      site.reload(WIDER + "user stays\ntopic deny never/granted\n", "stays", "loses");
+
+      await().until(() -> !loses.getState().isConnected() && !removed.getState().isConnected());
+      site.awaitGone("loses");
+      site.awaitGone("removed");
+      stays.publishWith().topic("state/stays").qos(MqttQos.AT_LEAST_ONCE).payload("online".getBytes(UTF_8)).send();
+      assertThat(states.receive(LONG).orElseThrow().text()).as("no will").isEqualTo("online");
+      backend.topic("news/stays").publish("granted in place");
+      assertThat(received.receive().getPayloadAsBytes()).asString(UTF_8).isEqualTo("granted in place");
+      backend.topic("commands/stays").publish("as before");
+      assertThat(received.receive().getPayloadAsBytes()).asString(UTF_8).isEqualTo("as before");
+
+      // It loses what it gained while it was connected.
+      site.reload(ACL, "stays");
+      await().until(() -> !stays.getState().isConnected());
+    }
+  }
+
+  private static void fromPasswordToCertificate(LoginSite site) throws Exception {
+    site.reload(ACL, "d1");
+    site.files.device("d1");
+    site.files.device("d2");
+    Mqtt5BlockingClient before = site.device("pump", "d1", "secret").buildBlocking();
+    before.connectWith().cleanStart(false).noSessionExpiry().send();
+    before.disconnect();
+
+    try (TlsPeer other = TlsPeer.to(site.certificatePort(), site.files.client("d2"));
+        TlsPeer same = TlsPeer.to(site.certificatePort(), site.files.client("d1"))) {
+      assertThat(other.connect("pump")).isFalse();
+      assertThat(same.connect("pump")).isTrue();
+    }
+  }
+}
