@@ -24,15 +24,18 @@ final class AnonymousClientsSystemTest {
 
   private void run(boolean clustered) throws Exception {
     try (LoginSite site = new LoginSite(folder, clustered, false)) {
-      assertThat(site.api("", "POST", "topics/sensors/messages", "warm").statusCode()).isEqualTo(200);
-      assertThat(site.api("", "GET", "topics/sensors/messages?from=earliest", "").body()).contains("warm");
+      assertThat(site.api("", "POST", "topics/sensors/messages", "warm").statusCode())
+          .isEqualTo(200);
+      assertThat(site.api("", "GET", "topics/sensors/messages?from=earliest", "").body())
+          .contains("warm");
 
       assertThat(site.api("", "DELETE", "topics/sensors", "").statusCode()).isEqualTo(403);
       assertThat(site.api("", "POST", "backups", "").statusCode()).isEqualTo(403);
       assertThat(site.api("", "POST", "keys", "{\"name\":\"mine\"}").statusCode()).isEqualTo(403);
       assertThat(site.api("", "GET", "stats", "").statusCode()).isEqualTo(403);
       assertThat(site.api("", "GET", "cluster", "").statusCode()).isEqualTo(403);
-      assertThat(site.api("", "GET", "topics/$SYS%2Faudit/messages", "").statusCode()).isEqualTo(403);
+      assertThat(site.api("", "GET", "topics/$SYS%2Faudit/messages", "").statusCode())
+          .isEqualTo(403);
     }
   }
 }

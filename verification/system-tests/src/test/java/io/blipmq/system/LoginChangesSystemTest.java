@@ -70,10 +70,17 @@ final class LoginChangesSystemTest {
       await().until(() -> !loses.getState().isConnected() && !removed.getState().isConnected());
       site.awaitGone("loses");
       site.awaitGone("removed");
-      stays.publishWith().topic("state/stays").qos(MqttQos.AT_LEAST_ONCE).payload("online".getBytes(UTF_8)).send();
+      stays
+          .publishWith()
+          .topic("state/stays")
+          .qos(MqttQos.AT_LEAST_ONCE)
+          .payload("online".getBytes(UTF_8))
+          .send();
       assertThat(states.receive(LONG).orElseThrow().text()).as("no will").isEqualTo("online");
       backend.topic("news/stays").publish("granted in place");
-      assertThat(received.receive().getPayloadAsBytes()).asString(UTF_8).isEqualTo("granted in place");
+      assertThat(received.receive().getPayloadAsBytes())
+          .asString(UTF_8)
+          .isEqualTo("granted in place");
       backend.topic("commands/stays").publish("as before");
       assertThat(received.receive().getPayloadAsBytes()).asString(UTF_8).isEqualTo("as before");
 

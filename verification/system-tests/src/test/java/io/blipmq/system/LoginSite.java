@@ -104,7 +104,10 @@ final class LoginSite implements AutoCloseable {
   }
 
   private static long reloads(Daemon node) {
-    return node.output().lines().filter(line -> line.matches(".*event=reload(ed|_failed).*")).count();
+    return node.output()
+        .lines()
+        .filter(line -> line.matches(".*event=reload(ed|_failed).*"))
+        .count();
   }
 
   BlipMQ client(String key) {

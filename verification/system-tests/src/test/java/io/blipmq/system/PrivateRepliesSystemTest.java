@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two tenants share the topic {@code replies}, and each gets only the replies that it asked for. */
+/**
+ * Two tenants share the topic {@code replies}, and each gets only the replies that it asked for.
+ */
 final class PrivateRepliesSystemTest {
   private static final Duration LONG = Duration.ofSeconds(50);
   private static final String OWN = "topics/replies/messages?from=earliest&max=100";
@@ -56,7 +58,8 @@ final class PrivateRepliesSystemTest {
     try (BlipMQ acme = site.client("acme-key");
         BlipMQ globex = site.client("globex-key");
         Consumer everything = acme.subscribe("replies", SubscribeOptions.unnamed())) {
-      assertThat(globex.request("quotes/java", "globex", LONG).text()).isEqualTo("prices of globex");
+      assertThat(globex.request("quotes/java", "globex", LONG).text())
+          .isEqualTo("prices of globex");
       assertThat(backend.request("quotes/java", "root", LONG).text()).isEqualTo("prices of root");
       assertThat(acme.request("quotes/java", "acme", LONG).text()).isEqualTo("prices of acme");
 
@@ -84,7 +87,9 @@ final class PrivateRepliesSystemTest {
             .qos(MqttQos.AT_LEAST_ONCE)
             .responseTopic("replies")
             .correlationData(new byte[] {1})
-            .payload(("device of " + tenant.getConfig().getClientIdentifier().orElseThrow()).getBytes(UTF_8))
+            .payload(
+                ("device of " + tenant.getConfig().getClientIdentifier().orElseThrow())
+                    .getBytes(UTF_8))
             .send();
         Mqtt5Publish request = asked.receive();
         responder
@@ -108,7 +113,14 @@ final class PrivateRepliesSystemTest {
         """
         {"payload":"curl","ttl_ms":600000,"headers":{"response-topic":"replies","correlation-data":"my own"}}
         """;
-    var sent = site.api("acme-key", "POST", "topics/quotes%2Fjava/messages", request, "Content-Type", "application/x-ndjson");
+    var sent =
+        site.api(
+            "acme-key",
+            "POST",
+            "topics/quotes%2Fjava/messages",
+            request,
+            "Content-Type",
+            "application/x-ndjson");
     assertThat(sent.statusCode()).as(sent.body()).isEqualTo(200);
 
     String mine = "&wait=50s&filter=header.correlation-data%20==%20'my%20own'";
@@ -119,12 +131,22 @@ final class PrivateRepliesSystemTest {
     assertThat(site.api("globex-key", "GET", OWN, "").body())
         .contains("prices of globex")
         .doesNotContain("acme", "curl");
-    for (String path : List.of("topics/replies/messages?before=latest", "events?topic=replies&topic=quotes")) {
+    for (String path :
+        List.of("topics/replies/messages?before=latest", "events?topic=replies&topic=quotes")) {
       assertThat(site.api("acme-key", "GET", path, "").statusCode()).as(path).isEqualTo(403);
     }
-    assertThat(site.api("acme-key", "POST", "tokens", "{\"topics\":[\"replies\"],\"ttl_ms\":1000}").statusCode()).isEqualTo(403);
+    assertThat(
+            site.api("acme-key", "POST", "tokens", "{\"topics\":[\"replies\"],\"ttl_ms\":1000}")
+                .statusCode())
+        .isEqualTo(403);
     assertThat(site.api(LoginSite.ROOT, "GET", OWN, "").body()).contains("acme", "globex");
-    assertThat(site.api(LoginSite.ROOT, "GET", "topics/quotes%2Fjava/messages?from=earliest&max=100", "").body())
+    assertThat(
+            site.api(
+                    LoginSite.ROOT,
+                    "GET",
+                    "topics/quotes%2Fjava/messages?from=earliest&max=100",
+                    "")
+                .body())
         .as("what a responder needs to let its reply expire")
         .contains("\"ttl_ms\":600000");
   }

@@ -1,12 +1,12 @@
 package io.blipmq.gateway.connection;
 
-import java.util.List;
-import io.blipmq.api.Message;
-import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
+import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.connection.auth.Token;
+import java.util.List;
 import java.util.Map;
 
 /**

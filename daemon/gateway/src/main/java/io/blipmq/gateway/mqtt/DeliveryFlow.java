@@ -368,7 +368,9 @@ final class DeliveryFlow {
     Route route = feed.route(cursor);
     int qos = settled ? 0 : Math.min(MessageMapping.qos(message), route.qos());
     boolean sends =
-        (route.permitted() || peer.access().ownsReply(route.topic(), message) || peer.access().takes(route.topic()))
+        (route.permitted()
+                || peer.access().ownsReply(route.topic(), message)
+                || peer.access().takes(route.topic()))
             && !(route.noLocal() && isLocal(message))
             && writer.fits(route, qos, message);
     if (sends && qos > 0) {

@@ -302,7 +302,8 @@ final class OutgoingPublishes {
     }
     boolean takes =
         message == null
-            || ((own || peer.access().takes(one.route.topic())) && writer.fits(one.route, one.qos, message));
+            || ((own || peer.access().takes(one.route.topic()))
+                && writer.fits(one.route, one.qos, message));
     if (due && !takes) {
       // The previous connection accepted larger packets [MQTT-3.1.2-25], or had more permissions.
       finish(one);

@@ -143,7 +143,10 @@ final class PublishFlow {
       // A retained message may later match a No Local subscription that does not exist yet.
       boolean noLocal = publish.retain() || session.subscriptions.anyNoLocal();
       Message message =
-          peer.access().sent(MessageMapping.message(publish, noLocal ? session.pseudonym : null, readMillis()));
+          peer.access()
+              .sent(
+                  MessageMapping.message(
+                      publish, noLocal ? session.pseudonym : null, readMillis()));
       Answer answer =
           publish.qos() == 0 && !publish.retain()
               ? null

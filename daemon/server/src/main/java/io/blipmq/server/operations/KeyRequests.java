@@ -162,7 +162,9 @@ record KeyRequests(Keys keys) {
       }
       case "subscribe" -> {
         TopicName.checkPattern(topic);
-        yield permissions.readsOwnReplies(topic) ? new Verdict(true, "read the replies to its own requests") : new Verdict(permissions.maySubscribe(topic), "read " + list(permissions.subscribe()));
+        yield permissions.readsOwnReplies(topic)
+            ? new Verdict(true, "read the replies to its own requests")
+            : new Verdict(permissions.maySubscribe(topic), "read " + list(permissions.subscribe()));
       }
       case "manage" ->
           new Verdict(permissions.mayManage(), permissions.mayManage() ? "manage" : "not manage");

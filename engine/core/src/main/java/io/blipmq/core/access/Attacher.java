@@ -1,12 +1,12 @@
 package io.blipmq.core.access;
 
-import io.blipmq.core.topic.PrivateReplies;
-import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.admin.Caller;
 import io.blipmq.core.delivery.ConsumerState;
+import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.topic.PrivateReplies;
 import java.util.Optional;
 
 /**

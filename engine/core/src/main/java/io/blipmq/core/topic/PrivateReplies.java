@@ -51,20 +51,23 @@ public final class PrivateReplies {
   }
 
   /**
-   * Returns a message as a login's request. It is unchanged unless it asks for a reply in the inbox.
-   * A request that a service passes on keeps its first owner.
+   * Returns a message as a login's request. It is unchanged unless it asks for a reply in the
+   * inbox. A request that a service passes on keeps its first owner.
    */
   public static Message request(Message message, String login) {
     Headers headers = message.headers();
     if (!INBOX.equals(headers.getOrNull(Requester.RESPONSE_TOPIC)) || unwrapped(headers) != null) {
       return message;
     }
-    byte[] own = headers.get(Requester.CORRELATION_DATA).orElse("").getBytes(StandardCharsets.UTF_8);
+    byte[] own =
+        headers.get(Requester.CORRELATION_DATA).orElse("").getBytes(StandardCharsets.UTF_8);
     String wrapped = MARK + owner(login) + Base64.getEncoder().encodeToString(own);
     return message.toBuilder().header(Requester.CORRELATION_DATA, wrapped).build();
   }
 
-  /** Returns whether a message for a topic is a reply that must be {@linkplain #reply unwrapped}. */
+  /**
+   * Returns whether a message for a topic is a reply that must be {@linkplain #reply unwrapped}.
+   */
   static boolean isWrapped(Message message, String topic) {
     return message.headers().size() > 0
         && topic.equals(INBOX)

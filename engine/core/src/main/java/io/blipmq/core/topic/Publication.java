@@ -164,6 +164,11 @@ public record Publication(
     return this;
   }
 
+  Publication withMessages(List<Message> others) {
+    return new Publication(
+        others, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis, retains);
+  }
+
   Publication withDedupMillis(long millis) {
     return new Publication(
         messages, atLeast, deadlineNanos, producer, sequence, routing, millis, retains);

@@ -1,8 +1,8 @@
 package io.blipmq.gateway.connection.auth;
 
-import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Patterns;
+import io.blipmq.core.topic.PrivateReplies;
 import java.util.List;
 
 /**

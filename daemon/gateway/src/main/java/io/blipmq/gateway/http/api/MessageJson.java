@@ -1,11 +1,11 @@
 package io.blipmq.gateway.http.api;
 
-import io.blipmq.api.Requester;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Headers;
 import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.Requester;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.delivery.Lease;
 import io.blipmq.core.topic.DeliverySource;
