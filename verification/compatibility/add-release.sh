@@ -28,20 +28,13 @@ echo "Building $name; the log is $work/build.log"
 git -C ../.. archive "$name" | tar -x -C "$tree"
 (
   cd "$tree"
-  # The release has passed these checks, and they take most of the time.
-  grep -v -e '-Xplugin:ErrorProne' pom.xml >pom.xml.new
-  mv pom.xml.new pom.xml
   modules=$(printf '%s,' clients/*/pom.xml)examples
   mvn -B -pl "$modules" -am -Dmaven.test.skip=true -Dstyle.skip package \
-    dependency:copy-dependencies -DincludeScope=compile || exit
-  # Behaviours needs an MQTT client.
-  mvn -B -N dependency:copy -DoutputDirectory=target/recorder \
-    -Dartifact=org.eclipse.paho:org.eclipse.paho.client.mqttv3:1.2.5
+    dependency:copy-dependencies -DincludeScope=compile
 ) >"$work/build.log" 2>&1 || fail "the build failed"
 
 echo "Recording $name"
 jars=(
-  "$tree"/target/recorder/*.jar
   "$tree"/clients/cli/target/blipmq/{.,lib,cluster}/*.jar
   "$tree"/clients/*/target/{.,dependency}/*.jar
 )
@@ -49,8 +42,8 @@ jars=(
   --sun-misc-unsafe-memory-access=allow src/test/java/io/blipmq/compatibility/Recorder.java \
   "$tree" "$work/recording" "$work/scratch"
 git -C ../.. archive --output "$work/recording/packages.zip" "$name:clients" python node
-# The Python tests also run the Django example and the code in two guides.
-git -C ../.. archive --output "$work/recording/django.zip" "$name" docs/{caches,django}.md examples/django
+# The user pages, with the example that the Python tests run.
+git -C ../.. archive --output "$work/recording/manual.zip" "$name" README.md ':(glob)docs/*.md' examples/django
 mkdir -p releases
 mv "$work/recording" "releases/$name"
 echo "Commit verification/compatibility/releases/$name"

@@ -82,8 +82,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.eclipse.paho</groupId>
-      <artifactId>org.eclipse.paho.client.mqttv3</artifactId>
+      <groupId>io.blipmq</groupId>
+      <artifactId>blipmq-testkit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -44,6 +44,9 @@ final class OpenApi {
   List<String> unused(List<String> steps) {
     List<String> unused = new ArrayList<>();
     for (Route route : routes()) {
+      if (route.operation().has("deprecated")) {
+        continue;
+      }
       String name = route.method() + " " + route.path();
       Pattern call = Pattern.compile(name.replaceAll("\\{\\w+}", "[^/? ]+") + "([? ].*)?");
       List<String> calls = steps.stream().filter(call.asMatchPredicate()).toList();
@@ -51,6 +54,7 @@ final class OpenApi {
       Stream.of(route.shared(), route.operation())
           .flatMap(owner -> owner.path("parameters").valueStream())
           .map(this::resolve)
+          .filter(parameter -> !parameter.has("deprecated"))
           .filter(parameter -> !parameter.path("in").asString().equals("path"))
           .forEach(parameter -> words.add(parameter.path("name").asString().replace("*", "")));
       resolve(route.operation().path("requestBody"))

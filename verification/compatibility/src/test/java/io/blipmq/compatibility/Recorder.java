@@ -33,10 +33,8 @@ final class Recorder {
   }
 
   private void record() throws Exception {
-    Facts.write(output.resolve("api.txt"), JavaApi.describe());
     Facts.write(output.resolve("meters.txt"), Meters.describe());
     Facts.write(output.resolve("commands.txt"), Commands.describe());
-    Facts.write(output.resolve("events.txt"), LogEvents.released(tree));
     String page = Files.readString(tree.resolve("docs/configuration.md"));
     Facts.write(
         output.resolve("configuration.txt"),
@@ -45,17 +43,6 @@ final class Recorder {
       Facts.write(output.resolve("frames.txt"), Frames.record(server.port()));
     }
     recordExamples();
-    recordFiles(
-        "contracts.zip",
-        "verification/testkit/src/main/java/io/blipmq/testkit/contract",
-        "*Contract.java");
-    recordFiles("manual.zip", "docs", "{http,cli}.md");
-    List<Facts> behaviours = new ArrayList<>(Behaviours.observe(scratch()));
-    behaviours.stream()
-        .filter(Behaviours::failed)
-        .forEach(it -> System.out.println("Not in this release: " + it));
-    behaviours.removeIf(Behaviours::failed);
-    Facts.write(output.resolve("behaviour.txt"), behaviours);
     List<Facts> steps = new ArrayList<>(recordSteps("session.txt", () -> Session.start(scratch())));
     recordSteps("redis.txt", () -> Session.start(scratch()));
     recordReadBack(recordBackup(), recordCompactedJournal());
@@ -85,16 +72,6 @@ final class Recorder {
       Archives.copy(tree.resolve("examples/" + part.getValue()), folder.resolve(part.getKey()));
     }
     Archives.pack(folder, output.resolve("examples.zip"));
-  }
-
-  private void recordFiles(String archive, String from, String glob) throws IOException {
-    Path folder = scratch();
-    try (var files = Files.newDirectoryStream(tree.resolve(from), glob)) {
-      for (Path file : files) {
-        Files.copy(file, folder.resolve(file.getFileName()));
-      }
-    }
-    Archives.pack(folder, output.resolve(archive));
   }
 
   private List<Facts> recordSteps(String file, Callable<Session> sessions) throws Exception {

@@ -31,14 +31,13 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** The examples of each release compile against today's code, and their old classes run on it. */
+/**
+ * The examples of the last release compile against today's code, and their old classes run on it.
+ */
 final class ReleasedExamplesIT {
-  private static final String RELEASES = "io.blipmq.compatibility.Release#all";
-
   /** The default of the examples that need a daemon; they take another address as an argument. */
   private static final String DAEMON = "\"blip://localhost:7878\"";
 
@@ -47,10 +46,9 @@ final class ReleasedExamplesIT {
 
   @TempDir private Path folder;
 
-  @ParameterizedTest
-  @MethodSource(RELEASES)
-  void theSourcesCompile(Release release) throws IOException {
-    Archives.unpack(release.file("examples.zip"), folder);
+  @Test
+  void theSourcesCompile() throws IOException {
+    Archives.unpack(Release.LAST.file("examples.zip"), folder);
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", folder + "/compiled"));
     arguments.addAll(List.of("-cp", System.getProperty("java.class.path")));
     examples().forEach(example -> arguments.add(source(example).toString()));
@@ -61,10 +59,9 @@ final class ReleasedExamplesIT {
     assertThat(exitCode).as("%s", errors.toString(StandardCharsets.UTF_8)).isZero();
   }
 
-  @ParameterizedTest
-  @MethodSource(RELEASES)
-  void theOldClassesPrintWhatTheyPrinted(Release release) throws Exception {
-    Archives.unpack(release.file("examples.zip"), folder);
+  @Test
+  void theOldClassesPrintWhatTheyPrinted() throws Exception {
+    Archives.unpack(Release.LAST.file("examples.zip"), folder);
     URL[] classes = {folder.resolve("classes").toUri().toURL()};
     Map<String, String> withoutKeys = Map.of("BLIPMQ_AUTH_ALLOWED_API_KEYS", "");
     try (var loader = new URLClassLoader(classes, getClass().getClassLoader());

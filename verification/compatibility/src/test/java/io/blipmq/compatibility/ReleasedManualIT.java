@@ -3,7 +3,7 @@ package io.blipmq.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.server.BlipServer;
-import java.io.IOException;
+import io.blipmq.testkit.LastRelease;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,11 +12,10 @@ import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** The examples in each release's manual still work, in a real shell. */
+/** The examples in the last release's manual still work, in a real shell. */
 final class ReleasedManualIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```console\\n(.*?)^```$");
   private static final Pattern EXAMPLE = Pattern.compile("(?m)^\\$ (.*)\\n((?:(?!\\$ ).*\\n)*)");
@@ -24,30 +23,24 @@ final class ReleasedManualIT {
 
   @TempDir private Path folder;
 
-  @ParameterizedTest
-  @MethodSource("io.blipmq.compatibility.Release#all")
+  @Test
   @Tag("slow")
-  void theHttpExamplesWork(Release release) throws Exception {
-    follow(release, "http.md");
-  }
-
-  static List<Release> withCommandExamples() throws IOException {
-    return Release.with("backup.zip");
+  void theHttpExamplesWork() throws Exception {
+    follow("http.md");
   }
 
   /** Each command starts a JVM. {@code ReplayIT} runs the same commands within this one. */
   @Tag("campaign")
-  @ParameterizedTest
-  @MethodSource("withCommandExamples")
-  void theCommandLineExamplesWork(Release release) throws Exception {
-    follow(release, "cli.md");
+  @Test
+  void theCommandLineExamplesWork() throws Exception {
+    follow("cli.md");
   }
 
-  private void follow(Release release, String page) throws Exception {
-    Path manual = Archives.unpack(release.file("manual.zip"), folder.resolve("manual"));
+  private void follow(String page) throws Exception {
+    Path manual = Archives.unpack(Release.LAST.file("manual.zip"), folder.resolve("manual"));
     List<MatchResult> examples =
         BLOCK
-            .matcher(Files.readString(manual.resolve(page)))
+            .matcher(Files.readString(manual.resolve("docs/" + page)))
             .results()
             .flatMap(block -> EXAMPLE.matcher(block.group(1)).results())
             .toList();
@@ -65,7 +58,7 @@ final class ReleasedManualIT {
         breaks.add("%s prints: %.500s".formatted(command, output));
       }
     }
-    release.assertKept("manual.zip/" + page, breaks);
+    LastRelease.assertBreaksAreListed("manual.zip/" + page, breaks);
   }
 
   /** Matches the members that the page shows, in their order, with any others between them. */

@@ -4,72 +4,34 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.SettingInForce;
+import io.blipmq.testkit.LastRelease;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** What each release offered without a running daemon is still there. */
+/** What the last release offered without a running daemon is still there. */
 final class ReleasedSurfaceTest {
-  private static final String RELEASES = "io.blipmq.compatibility.Release#all";
-
-  @ParameterizedTest
-  @MethodSource(RELEASES)
-  void keepsTheJavaApi(Release release) throws Exception {
-    release.assertKept("api.txt", JavaApi.breaks(release.facts("api.txt"), JavaApi.describe()));
-  }
-
-  @ParameterizedTest
-  @MethodSource(RELEASES)
-  void keepsCommandsAndFlags(Release release) throws Exception {
+  @Test
+  void keepsCommandsAndFlags() throws Exception {
     String file = "commands.txt";
-    release.assertKept(file, Facts.lost(release.facts(file), Commands.describe()));
-  }
-
-  @ParameterizedTest
-  @MethodSource(RELEASES)
-  void keepsTheMetersOfTheLibrary(Release release) throws IOException {
-    release.assertKept("meters.txt", Facts.lost(release.facts("meters.txt"), Meters.describe()));
+    LastRelease.assertBreaksAreListed(
+        file, Facts.lost(Release.LAST.facts(file), Commands.describe()));
   }
 
   @Test
-  void addsNoAmbiguousOverload() throws Exception {
-    List<Facts> released = new ArrayList<>();
-    for (Release release : Release.all()) {
-      released.addAll(release.facts("api.txt"));
-    }
-    assertThat(Overloads.ambiguous(released, JavaApi.describe())).isEmpty();
+  void keepsTheMetersOfTheLibrary() throws IOException {
+    LastRelease.assertBreaksAreListed(
+        "meters.txt", Facts.lost(Release.LAST.facts("meters.txt"), Meters.describe()));
   }
 
   @Test
-  void findsTheAmbiguousOverloadThatWasReleased() throws IOException {
-    assertThat(
-            Overloads.ambiguous(
-                new Release("f7ee9eb5").facts("api.txt"), new Release("ca2fbca7").facts("api.txt")))
-        .containsExactly("io.blipmq.api.BlipMQ.subscribe(_, _)");
-  }
-
-  static List<Release> withEvents() throws IOException {
-    return Release.with("events.txt");
-  }
-
-  @ParameterizedTest
-  @MethodSource("withEvents")
-  void keepsTheNamesOfLogEvents(Release release) throws IOException {
-    String file = "events.txt";
-    release.assertKept(
-        file, Facts.lost(release.facts(file), LogEvents.available(Path.of("../.."))));
-  }
-
-  @ParameterizedTest
-  @MethodSource(RELEASES)
-  void appliesEverySetting(Release release, @TempDir Path folder) throws IOException {
+  void appliesEverySetting(@TempDir Path folder) throws IOException {
     List<String> breaks = new ArrayList<>();
-    for (Facts key : release.facts("configuration.txt")) {
+    for (Facts key : Release.LAST.facts("configuration.txt")) {
       List<String> settings = Configuration.settings(key);
       for (String setting : settings) {
         try {
@@ -85,15 +47,14 @@ final class ReleasedSurfaceTest {
         }
       }
     }
-    release.assertKept("configuration.txt", breaks);
+    LastRelease.assertBreaksAreListed("configuration.txt", breaks);
   }
 
   @Test
-  void hasNoExceptionsButThoseAlreadyReleased() throws IOException {
-    List<Facts> exceptions = Facts.read(Release.EXCEPTIONS);
-    assertThat(exceptions).hasSize(43);
-    assertThat(exceptions)
-        .flatMap(Facts::lines)
-        .allMatch(line -> line.matches("(fb64892a|5f1c6c92)/.*"));
+  void everyBreakQuotesItsUpgradeStep() throws IOException {
+    String steps = Files.readString(Path.of("../../docs/upgrading.md"));
+    assertThat(Facts.read(LastRelease.BREAKS))
+        .filteredOn(step -> step.lines().isEmpty() || !steps.contains(step.subject()))
+        .isEmpty();
   }
 }

@@ -3,6 +3,7 @@ package io.blipmq.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blipmq.testkit.LastRelease;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class StoredDataIT {
   @TempDir private Path folder;
 
-  /** The first release had neither backups nor clusters. */
   static List<Release> releases() throws IOException {
     return Release.with("backup.zip");
   }
@@ -100,7 +100,8 @@ final class StoredDataIT {
       try (var files = Files.walk(folder)) {
         assertThat(files).noneMatch(it -> String.valueOf(it.getFileName()).startsWith("damaged"));
       }
-      release.assertKept("cluster.txt", leader.replay(release.facts("cluster.txt")));
+      LastRelease.assertBreaksAreListed(
+          "cluster.txt", leader.replay(Release.LAST.facts("cluster.txt")));
     }
   }
 
@@ -108,7 +109,7 @@ final class StoredDataIT {
   private static void assertReadsBack(Release release, Session session) throws Exception {
     String file = "read-back.txt";
     if (Files.exists(release.file(file))) {
-      release.assertKept(file, session.replay(release.facts(file)));
+      assertThat(session.replay(release.facts(file))).as("lost from %s", release).isEmpty();
     }
   }
 

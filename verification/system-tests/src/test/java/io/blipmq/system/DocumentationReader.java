@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 
@@ -47,13 +48,18 @@ final class DocumentationReader {
   }
 
   void follow(DocumentedPage page) throws Exception {
+    follow(page, this::check);
+  }
+
+  /** Follows a page, and lets the caller judge the answer to each command in the foreground. */
+  void follow(DocumentedPage page, BiConsumer<Step, Terminal.Answer> judge) throws Exception {
     Map<Step, Terminal> background = new LinkedHashMap<>();
     try (Terminal terminal = open()) {
       for (Block block : page.blocks()) {
         switch (block) {
           case Block.Commands(var steps) -> {
             for (Step step : steps) {
-              run(terminal, step);
+              judge.accept(step, terminal.run(withOwnPorts(step.command())));
             }
           }
           case Block.Background(var step) -> background.put(step, start(step));
@@ -116,8 +122,8 @@ final class DocumentationReader {
             "localhost,127.0.0.1"));
   }
 
-  private void run(Terminal terminal, Step step) throws IOException {
-    Terminal.Answer answer = terminal.run(withOwnPorts(step.command()));
+  /** Fails unless a command has done what the page shows. */
+  void check(Step step, Terminal.Answer answer) {
     if (step.shown().isEmpty()) {
       assertThat(answer.exitCode()).as("%s: %s", step.command(), answer.text()).isZero();
     }

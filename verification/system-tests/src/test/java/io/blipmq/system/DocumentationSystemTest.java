@@ -11,6 +11,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.Settlement;
+import io.blipmq.server.config.ConfigException;
 import io.blipmq.server.config.ServerConfig;
 import io.blipmq.testkit.daemon.Ports;
 import java.io.IOException;
@@ -58,12 +59,16 @@ final class DocumentationSystemTest {
 
   @TempDir private Path folder;
 
-  /** In the order in which they are read. */
   private static List<Path> pages() throws IOException {
+    return pages(ROOT);
+  }
+
+  /** Lists the pages below a folder, in the order in which they are read. */
+  static List<Path> pages(Path root) throws IOException {
     Set<Path> pages = new LinkedHashSet<>();
-    pages.add(ROOT.resolve("README.md"));
-    pages.add(ROOT.resolve("docs/getting-started.md"));
-    try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
+    pages.add(root.resolve("README.md"));
+    pages.add(root.resolve("docs/getting-started.md"));
+    try (Stream<Path> docs = Files.walk(root.resolve("docs"))) {
       docs.filter(page -> page.toString().endsWith(".md"))
           .filter(page -> !page.endsWith("benchmarks.md")) // takes hours, and machines of its own
           .sorted()
@@ -75,13 +80,7 @@ final class DocumentationSystemTest {
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES) // each command has a limit of its own
   void everythingWorksOneAfterTheOther() throws Exception {
-    for (String program :
-        List.of("bash", "curl", "jq", "mosquitto_sub", "node", "openssl", "python3", "redis-cli")) {
-      assumeTrue(Programs.exists(program, "--version"), program + " is not installed");
-    }
-    Path home = Files.createDirectory(folder.resolve("home"));
-    moveIn(home);
-    installNodePackage(home);
+    Path home = home(folder);
     try (Daemon daemon = Daemon.in(Files.createDirectory(folder.resolve("daemon"))).start()) {
       DocumentationReader reader = new DocumentationReader(home, daemon.port());
       assertAll(pages().stream().map(page -> () -> reader.follow(DocumentedPage.read(page))));
@@ -105,16 +104,21 @@ final class DocumentationSystemTest {
 
   @Test
   void configurationsAreValid() throws IOException {
-    Path empty = Files.createFile(folder.resolve("empty"));
-    Path file = folder.resolve("blipmq.toml");
     for (Path page : pages()) {
       for (String toml : DocumentedPage.snippets(page, "toml")) {
-        Files.writeString(file, NAMED_FILE.matcher(toml).replaceAll("$1'" + empty + "'"));
-        assertThatCode(() -> ServerConfig.load(Optional.of(file), Map.of(), Map.of()))
+        assertThatCode(() -> load(toml, folder))
             .as("%s:%n%s", page, toml)
             .doesNotThrowAnyException();
       }
     }
+  }
+
+  /** Loads a page's configuration, with an empty file for each one that it names. */
+  static void load(String toml, Path folder) throws IOException, ConfigException {
+    Path empty = Files.writeString(folder.resolve("empty"), "");
+    Path file = folder.resolve("blipmq.toml");
+    Files.writeString(file, NAMED_FILE.matcher(toml).replaceAll("$1'" + empty + "'"));
+    ServerConfig.load(Optional.of(file), Map.of(), Map.of());
   }
 
   /** For those that no command runs, such as the scripts of web pages. */
@@ -160,6 +164,18 @@ final class DocumentationSystemTest {
       thread.join();
     }
     assertThatThrownBy(program::get).hasRootCauseInstanceOf(InterruptedException.class);
+  }
+
+  /** Creates the reader's home in a folder. Skips the test if the pages need a missing program. */
+  static Path home(Path folder) throws Exception {
+    for (String program :
+        List.of("bash", "curl", "jq", "mosquitto_sub", "node", "openssl", "python3", "redis-cli")) {
+      assumeTrue(Programs.exists(program, "--version"), program + " is not installed");
+    }
+    Path home = Files.createDirectory(folder.resolve("home"));
+    moveIn(home);
+    installNodePackage(home);
+    return home;
   }
 
   /** What the reader has: the command, and the files that the pages speak of. */

@@ -35,6 +35,10 @@ final class DocumentedJavaTest {
   @ParameterizedTest
   @MethodSource("pages")
   void compilesAndRuns(Path page) throws Exception {
+    compileAndRun(page, classes);
+  }
+
+  static void compileAndRun(Path page, Path classes) throws Exception {
     assertThat(DocumentedJava.compile(page, classes, source -> source)).isEmpty();
     if (SELF_CONTAINED.contains(String.valueOf(page.getFileName()))) {
       List<String> blocks = DocumentedJava.blocks(page);

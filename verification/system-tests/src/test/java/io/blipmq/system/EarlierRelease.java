@@ -2,9 +2,12 @@ package io.blipmq.system;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.testkit.LastRelease;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
@@ -13,9 +16,17 @@ import java.util.List;
  * @param source a commit, or the path of a built checkout
  */
 record EarlierRelease(String source) {
-  /** Releases 1.0.0 to 1.6.0, one for each minor version. */
+  /** Releases 1.0.0 to 1.7.0, one for each minor version. */
   private static final List<String> COMMITS =
-      List.of("089bc02d", "f7ee9eb5", "ca2fbca7", "98e89a8e", "abdad916", "82649eb1", "d4927bc1");
+      List.of(
+          "089bc02d",
+          "f7ee9eb5",
+          "ca2fbca7",
+          "98e89a8e",
+          "abdad916",
+          "82649eb1",
+          "d4927bc1",
+          LastRelease.COMMIT);
 
   /** Names a built checkout to use instead, by its absolute path. */
   private static final String PROPERTY = "blipmq.earlier.checkout";
@@ -25,25 +36,36 @@ record EarlierRelease(String source) {
     return (built.isEmpty() ? COMMITS : List.of(built)).stream().map(EarlierRelease::new).toList();
   }
 
-  /** Lists the releases that have no bookmarks, or the built checkout. */
-  static List<EarlierRelease> withoutBookmarks() {
-    return all().stream().limit(2).toList();
+  /** Returns the release whose clients and nodes must work with this build. */
+  static EarlierRelease last() {
+    return all().getLast();
   }
 
-  static String newestCommit() {
-    return COMMITS.getLast();
-  }
-
-  /** Returns the release's jar, which by default is built from git history in that folder. */
-  Path jar(Path folder) throws IOException, InterruptedException {
-    Path jar = checkout(folder).resolve("clients/cli/target/blipmq/blipmq.jar");
+  /** Returns the release's jar, which by default is built from git history. */
+  Path jar() throws IOException, InterruptedException {
+    Path jar = checkout().resolve("clients/cli/target/blipmq/blipmq.jar");
     assertThat(jar).as("the earlier release; -D%s must name a built checkout", PROPERTY).exists();
     return jar;
   }
 
   /** Returns the release's built checkout; see {@link #jar}. */
-  Path checkout(Path folder) throws IOException, InterruptedException {
-    return COMMITS.contains(source) ? build(folder) : Path.of(source).toAbsolutePath();
+  Path checkout() throws IOException, InterruptedException {
+    return COMMITS.contains(source) ? build() : Path.of(source).toAbsolutePath();
+  }
+
+  /** Builds the release once, for all the test JVMs of this module. */
+  private Path build() throws IOException, InterruptedException {
+    Path builds = Files.createDirectories(Path.of("target", "releases").toAbsolutePath());
+    Path built = builds.resolve(source);
+    try (var lock =
+        FileChannel.open(
+            builds.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      lock.lock();
+      if (!Files.exists(built)) {
+        Files.move(build(Files.createTempDirectory(builds, "build")), built);
+      }
+    }
+    return built;
   }
 
   private Path build(Path folder) throws IOException, InterruptedException {

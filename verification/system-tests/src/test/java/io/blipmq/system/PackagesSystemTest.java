@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -107,14 +109,19 @@ final class PackagesSystemTest extends PackageSuites {
   @MethodSource("io.blipmq.system.EarlierRelease#all")
   @Tag("campaign")
   void everySubscriberReplaysAnEarlierJournal(EarlierRelease release) throws Exception {
-    runSubscribers("--journal-of=" + release.checkout(folder), "--cuts=10", "--failovers=0");
+    runSubscribers("--journal-of=" + release.checkout(), "--cuts=10", "--failovers=0");
   }
 
   @Test
-  @Tag("campaign")
+  @Tag("slow")
   void everySubscriberOfThePreviousReleaseResumes() throws Exception {
-    Path previous = EarlierRelease.all().getLast().checkout(folder);
-    runSubscribers("--clients-of=" + previous, "--journal-of=" + previous);
+    Path previous = EarlierRelease.last().checkout();
+    List<String> options =
+        new ArrayList<>(List.of("--clients-of=" + previous, "--journal-of=" + previous));
+    if (!Boolean.getBoolean("blipmq.campaign")) {
+      options.addAll(List.of("--cuts=3", "--kills=1", "--failovers=0"));
+    }
+    runSubscribers(options.toArray(String[]::new));
   }
 
   @Test

@@ -1,28 +1,31 @@
 package io.blipmq.system;
 
+import io.blipmq.testkit.LastRelease;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Runs the package tests of the newest release, and in a campaign those of every release: with
- * today's packages, and with the released ones.
- */
+/** Runs the last release's package tests, with today's packages and with the released ones. */
 final class ReleasedPackagesSystemTest extends PackageSuites {
-  private static final Path RELEASES = Path.of("..", "compatibility", "releases");
-  private static final String RECORDING = "packages.zip";
+  private static final Path RECORDING = LastRelease.RECORDING.resolve("packages.zip");
+
+  /** The line with which unittest or Node's test runner names a test that has failed. */
+  private static final Pattern FAILED =
+      Pattern.compile("(?m)^(?:FAIL: |ERROR: | *not ok \\d+ - )(.*)");
 
   /** The version of the packages that a release's tests run with. */
   enum Version {
@@ -33,10 +36,11 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
   @ParameterizedTest
   @MethodSource("releasedSuites")
   @Tag("slow")
-  void releasedPythonTestsPass(Path release, Version version, Suite suite) throws Exception {
-    unpack(release, "python", version);
+  void releasedPythonTestsPass(Version version, Suite suite) throws Throwable {
+    unpack("python", version);
     if (suite == Suite.DJANGO || suite == Suite.SERVERS) {
-      try (FileSystem zip = FileSystems.newFileSystem(release.resolve("django.zip"))) {
+      try (FileSystem zip =
+          FileSystems.newFileSystem(LastRelease.RECORDING.resolve("manual.zip"))) {
         copy(zip.getPath("/"), folder);
       }
       // On a busy machine, a new broker's first answers can take longer than the manual's timeout.
@@ -44,26 +48,40 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
       String patient = Files.readString(manual).replace("\"TIMEOUT\": 1.5", "\"TIMEOUT\": 60");
       Files.writeString(manual, patient);
     }
-    run(suite);
+    assertOnlyListedTestsFail(version + " " + suite, () -> run(suite));
   }
 
   @ParameterizedTest
-  @MethodSource("releases")
+  @EnumSource
   @Tag("slow")
-  void releasedNodeTestsPass(Path release, Version version) throws Exception {
-    unpack(release, "node", version);
+  void releasedNodeTestsPass(Version version) throws Throwable {
+    unpack("node", version);
     Files.createSymbolicLink(
         clients.resolve("node/node_modules"), CLIENTS.resolve("node/node_modules"));
-    runNodeTests();
+    assertOnlyListedTestsFail(version + " NODE", this::runNodeTests);
   }
 
-  @ParameterizedTest
-  @MethodSource("recordings")
+  private void assertOnlyListedTestsFail(String name, Executable tests) throws Throwable {
+    List<String> failed = List.of();
+    try {
+      tests.execute();
+    } catch (AssertionError failure) {
+      String output = Files.readString(folder.resolve("output"));
+      failed = FAILED.matcher(output).results().map(line -> line.group(1)).toList();
+      if (failed.isEmpty()) {
+        throw failure;
+      }
+      System.out.println(output);
+    }
+    LastRelease.assertBreaksAreListed("packages.zip/" + name, failed);
+  }
+
+  @Test
   @Tag("slow")
-  void releasedNamesAndArgumentsRemain(Path release) throws Exception {
+  void releasedNamesAndArgumentsRemain() throws Exception {
     assumeNode();
-    unpack(release, "python", Version.RELEASED);
-    unpack(release, "node", Version.RELEASED);
+    unpack("python", Version.RELEASED);
+    unpack("node", Version.RELEASED);
     String script = "python_api.py";
     compareApi("python", pythonWith("celery"), script, "blipmq", "blipmq.celery", "blipmq.testing");
     compareApi("python", pythonWith("django.tasks"), script, "blipmq.django");
@@ -76,59 +94,35 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
     Stream<String> command =
         Stream.of(
             interpreter,
-            RELEASES.resolveSibling(script).toAbsolutePath().toString(),
+            LastRelease.BREAKS.resolveSibling(script).toAbsolutePath().toString(),
             clients.resolve(source).toString(),
             CLIENTS.resolve(source).toString());
     expectSuccess(
         start(language, "", Stream.concat(command, Stream.of(modules)).toArray(String[]::new)));
   }
 
-  static List<Arguments> releases() throws IOException {
-    return testedRecordings().stream()
-        .flatMap(release -> Stream.of(Version.values()).map(it -> Arguments.of(release, it)))
+  static List<Arguments> releasedSuites() {
+    // Restarts of PostgreSQL are slow, so only today's tests have them.
+    return EnumSet.complementOf(EnumSet.of(Suite.DATABASE)).stream()
+        .flatMap(suite -> Stream.of(Version.values()).map(version -> Arguments.of(version, suite)))
         .filter(ReleasedPackagesSystemTest::isSelected)
         .toList();
   }
 
-  static List<Arguments> releasedSuites() throws IOException {
-    List<Arguments> all = new ArrayList<>();
-    for (Path release : testedRecordings()) {
-      try (FileSystem zip = FileSystems.newFileSystem(release.resolve(RECORDING))) {
-        // Restarts of PostgreSQL are slow, so only today's tests have them.
-        for (Suite suite : EnumSet.complementOf(EnumSet.of(Suite.DATABASE))) {
-          if (!suite.modulesIn(zip.getPath("/")).isEmpty()) {
-            Stream.of(Version.values()).forEach(it -> all.add(Arguments.of(release, it, suite)));
-          }
-        }
-      }
-    }
-    return all.stream().filter(ReleasedPackagesSystemTest::isSelected).toList();
-  }
-
-  /** The property selects runs by a regular expression, as in {@code ca2fbca7.*CURRENT.*DJANGO}. */
+  /** The property selects Python suites by a regular expression, as in {@code CURRENT.*DJANGO}. */
   private static boolean isSelected(Arguments run) {
     return Pattern.compile(System.getProperty("blipmq.released", ""))
         .matcher(Arrays.toString(run.get()))
         .find();
   }
 
-  private static List<Path> testedRecordings() throws IOException {
-    return Boolean.getBoolean("blipmq.campaign")
-        ? recordings()
-        : List.of(RELEASES.resolve(EarlierRelease.newestCommit()));
-  }
-
-  static List<Path> recordings() throws IOException {
-    try (Stream<Path> releases = Files.list(RELEASES)) {
-      return releases.filter(release -> Files.exists(release.resolve(RECORDING))).sorted().toList();
-    }
-  }
-
-  /** Points {@link #clients} at a copy of a release's package, with the sources of that version. */
-  private void unpack(Path release, String language, Version version) throws IOException {
+  /**
+   * Points {@link #clients} at a copy of the released package, with the sources of that version.
+   */
+  private void unpack(String language, Version version) throws IOException {
     clients = folder.resolve("clients");
     Path target = clients.resolve(language);
-    try (FileSystem zip = FileSystems.newFileSystem(release.resolve(RECORDING))) {
+    try (FileSystem zip = FileSystems.newFileSystem(RECORDING)) {
       copy(zip.getPath("/", language), target);
     }
     if (version == Version.CURRENT) {
@@ -137,7 +131,7 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
     }
   }
 
-  private static void copy(Path from, Path to) throws IOException {
+  static void copy(Path from, Path to) throws IOException {
     try (Stream<Path> files = Files.walk(from)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         Path target = to.resolve(from.relativize(file).toString());

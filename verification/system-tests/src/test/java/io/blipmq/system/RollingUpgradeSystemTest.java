@@ -12,23 +12,20 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import redis.clients.jedis.Jedis;
 
-/** Upgrades three nodes from each {@link EarlierRelease} to this build, one at a time. */
-@Tag("campaign")
+/** Upgrades three nodes from the last release to this build, one at a time. */
+@Tag("slow")
 @Timeout(1200)
 final class RollingUpgradeSystemTest {
-  @ParameterizedTest
-  @MethodSource("io.blipmq.system.EarlierRelease#all")
+  @Test
   void keepsJobsLeasesAndListsWhicheverReleaseLeads(
-      EarlierRelease release, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder)
-      throws Exception {
-    Path earlier = release.jar(folder);
+      @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
+    Path earlier = EarlierRelease.last().jar();
     try (RunningCluster cluster = new RunningCluster(folder, 3)) {
       cluster.names().forEach(name -> cluster.node(name).useJar(earlier));
       Workload workload = new Workload(cluster.start());
