@@ -65,6 +65,7 @@ final class RedisExpiryIT extends RedisFixture {
 
   @Test
   void commandsSeeTheDueTimeBeforeTheTimerDoes() {
+    retryMoves();
     for (String key : List.of("push", "move", "pop", "persist", "retyped")) {
       redis.is("RPUSH " + key + " running old", ":2").is("EXPIRE " + key + " 1", ":1");
     }
@@ -108,6 +109,7 @@ final class RedisExpiryIT extends RedisFixture {
 
   @Test
   void retriesResumeAfterAListIsDeletedDuringAJob() {
+    retryMoves();
     String take = "LMOVE q held LEFT RIGHT";
     for (String removal : List.of("DEL q", "EXPIRE q 1")) {
       redis.is("RPUSH q a unwanted", ":2").is(take, "a").is(removal, ":1");

@@ -1,5 +1,7 @@
 package io.blipmq.gateway;
 
+import io.blipmq.gateway.connection.config.RedisConfig;
+import java.util.function.UnaryOperator;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
@@ -11,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 /** A broker that a test can replace or kill, and its Redis clients. */
 abstract class RedisFixture {
   private final List<RedisPeer> peers = new ArrayList<>();
+  UnaryOperator<GatewayConfig> config = UnaryOperator.identity();
   KeptLog log = new KeptLog();
   RunningGateway gateway = RunningGateway.withLog(log);
   RedisPeer redis = connect();
@@ -34,9 +37,19 @@ abstract class RedisFixture {
     redis = connect();
   }
 
+  /** Starts a broker that retries moved values, as do those that replace it after a kill. */
+  final void retryMoves() {
+    config = RedisFixture::retrying;
+    kill();
+  }
+
+  static GatewayConfig retrying(GatewayConfig base) {
+    return base.withRedis(new RedisConfig(Duration.ofHours(1), false, "m", false, false, true));
+  }
+
   final void kill() {
     log = log.copy();
-    replace(RunningGateway.withLog(log));
+    replace(RunningGateway.withLog(log, config));
   }
 
   static void until(Callable<Boolean> condition) {

@@ -80,6 +80,7 @@ final class RedisIT extends RedisFixture {
 
   @Test
   void aMovedValueComesBackAfterItsDeadlineAndEndsAsADeadLetter() {
+    retryMoves();
     redis.is("LPUSH jobs a b", ":2").is("BRPOPLPUSH jobs busy 0", "a");
     redis.is("RPOPLPUSH jobs busy", "b").is("LRANGE busy 0 -1", "[b, a]").is("LLEN jobs", ":0");
     redis.is("LREM busy 1 a", ":1");
@@ -99,6 +100,7 @@ final class RedisIT extends RedisFixture {
 
   @Test
   void aKillReturnsWhatWasMovedAndNotRemoved() {
+    retryMoves();
     redis.is("LPUSH jobs a b c d", ":4").is("RPOPLPUSH jobs busy", "a");
     redis.is("RPOPLPUSH jobs busy", "b").is("LREM busy 0 b", ":1");
     kill();
@@ -138,6 +140,7 @@ final class RedisIT extends RedisFixture {
 
   @Test
   void anIdleEmptyListStaysForItsDeadLetters() {
+    retryMoves();
     try (RedisPeer once = new RedisPeer(gateway.port())) {
       once.is("RPUSH jobs a", ":1").is("RPUSH reply b", ":1").is("LPOP reply", "b");
       var noRetries = GroupSettings.unchanged().withMaxRetries(0);

@@ -108,6 +108,7 @@ final class RedisListsIT extends RedisFixture {
 
   @Test
   void aValueThatReturnsFromAViewHasItsOldPlace() {
+    retryMoves();
     redis.is("LPUSH q a b c", ":3").is("LMOVE q busy LEFT LEFT", "c").is("LPUSH q d", ":3");
     gateway.advance(Duration.ofMinutes(61));
     gateway.advance(Duration.ofMinutes(1));
@@ -116,6 +117,7 @@ final class RedisListsIT extends RedisFixture {
 
   @Test
   void aViewBecomesAListWhenItIsPushedToOrLosesItsSource() {
+    retryMoves();
     redis.is("RPUSH q a b c", ":3").is("LMOVE q busy LEFT LEFT", "a");
     redis.is("LMOVE busy done LEFT LEFT", "a").is("LMOVE q busy LEFT LEFT", "b");
     redis.is("LPUSH busy x", ":2").is("LMOVE q other LEFT LEFT", "c").call("XADD q * f v");
@@ -126,6 +128,7 @@ final class RedisListsIT extends RedisFixture {
 
   @Test
   void aViewSurvivesAKillIfItsGroupKeepsLeases() {
+    retryMoves();
     redis.is("RPUSH q a b c", ":3");
     gateway
         .broker()
@@ -141,6 +144,7 @@ final class RedisListsIT extends RedisFixture {
 
   @Test
   void aKeptViewThatIsFilledFromTheLeftKeepsItsOrder() {
+    retryMoves();
     redis.is("LPUSH q a b c", ":3");
     var kept = GroupSettings.unchanged().withKeepLeases(true);
     gateway.broker().admin().alterGroup("q", "redis", kept);
@@ -209,6 +213,7 @@ final class RedisListsIT extends RedisFixture {
 
   @Test
   void theDefaultDeadlineIsNotStoredWithTheList() {
+    retryMoves();
     redis.is("RPUSH q a", ":1").is("LMOVE q busy LEFT LEFT", "a");
     var group = gateway.broker().findGroup("q", "redis").orElseThrow();
     assertThat(group.ownSettings().ackDeadline()).isEmpty();

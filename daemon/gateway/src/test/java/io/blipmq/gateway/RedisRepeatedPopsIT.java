@@ -35,6 +35,7 @@ final class RedisRepeatedPopsIT extends RedisFixture {
 
   @Test
   void transactionsCountsViewsAndErrorsAnswerEachCopy() {
+    retryMoves();
     redis.is("RPUSH q a b c d e f g h", ":8");
     redis.send("MULTI", "LPOP q", "LPOP q", "EXEC", "EXEC", "LPOP q 1", "LPOP q 1");
     redis.expect("+OK", "+QUEUED", "+QUEUED", "[a, b]", "-ERR EXEC without MULTI", "[c]", "[d]");

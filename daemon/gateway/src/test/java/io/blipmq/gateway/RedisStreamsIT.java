@@ -217,7 +217,7 @@ final class RedisStreamsIT {
             .with("writer", List.of("s"), List.of())
             .with("app", List.of("s"), List.of("s"));
     for (boolean allowed : List.of(false, true)) {
-      var redis = new RedisConfig(Duration.ofHours(1), false, "mymaster", allowed);
+      var redis = new RedisConfig(Duration.ofHours(1), true, "mymaster", allowed, false, true);
       try (var running = RunningGateway.with(keys, config -> config.withRedis(redis));
           var writer = new Client(running);
           var app = new Client(running)) {

@@ -60,12 +60,13 @@ final class RedisTransactionsIT extends RedisFixture {
     "RPOP busy, LPUSH next a, LLEN next"
   })
   void aKillAtAnyRecordKeepsTheJob(String removal, String push, String length) {
+    retryMoves();
     redis.is("SELECT 2", "+OK").is("RPUSH work a b", ":2").is("LMOVE work busy LEFT LEFT", "a");
     int before = log.size();
     redis.send("MULTI", removal, push, "EXEC").expect("+OK", "+QUEUED", "+QUEUED").next();
     until(() -> pendingPushes().entries().isEmpty());
     for (int records = before; records <= log.size(); records++) {
-      replace(RunningGateway.withLog(log.copy(records)));
+      replace(RunningGateway.withLog(log.copy(records), config));
       until(() -> pendingPushes().entries().isEmpty());
       redis.is("SELECT 2", "+OK");
       if (records == before) {

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Going down gracefully. */
 final class ShutdownIT {
-  private static GatewayConfig draining(GatewayConfig base) {
-    return base.withRedis(new RedisConfig(Duration.ofHours(1), false, "m", false, false, true));
+  private static GatewayConfig notDraining(GatewayConfig base) {
+    return base.withRedis(new RedisConfig(Duration.ofHours(1), false, "m", false, false, false));
   }
 
   @Test
@@ -90,7 +90,7 @@ final class ShutdownIT {
   @ValueSource(booleans = {false, true})
   void aRedisWorkerPublishesAndThenSettles(boolean journaled) throws IOException {
     try (RunningGateway server =
-            journaled ? RunningGateway.withLog(new KeptLog()) : RunningGateway.start();
+            journaled ? RunningGateway.withLog(new KeptLog(), RedisFixture::retrying) : RunningGateway.start(RedisFixture::retrying);
         RedisPeer streams = new RedisPeer(server.port());
         RedisPeer lists = new RedisPeer(server.port())) {
       String id = streams.is("XGROUP CREATE jobs g $ MKSTREAM", "+OK").call("XADD jobs * n 1");
@@ -140,7 +140,7 @@ final class ShutdownIT {
         "XREADGROUP GROUP g one BLOCK 10 STREAMS jobs >"
       })
   void aRedisWorkerGetsNoJobAtItsTimeout(String take) throws IOException {
-    try (RunningGateway server = RunningGateway.withLog(new KeptLog(), ShutdownIT::draining);
+    try (RunningGateway server = RunningGateway.withLog(new KeptLog());
         RedisPeer worker = new RedisPeer(server.port())) {
       String nothing = worker.is("XGROUP CREATE jobs g $ MKSTREAM", "+OK").call(take);
       server.gateway().beginShutdown();
@@ -153,7 +153,7 @@ final class ShutdownIT {
 
   @Test
   void aRedisWorkerThatWasAlreadyWaitingGetsNoJob() throws IOException {
-    try (RunningGateway server = RunningGateway.withLog(new KeptLog(), ShutdownIT::draining);
+    try (RunningGateway server = RunningGateway.withLog(new KeptLog());
         RedisPeer writer = new RedisPeer(server.port());
         RedisPeer worker = new RedisPeer(server.port());
         RedisPeer reader = new RedisPeer(server.port())) {
@@ -173,7 +173,7 @@ final class ShutdownIT {
 
   @Test
   void redisCommandsThatStartNoJobOrCannotWaitStillGetValues() throws IOException {
-    try (RunningGateway server = RunningGateway.withLog(new KeptLog(), ShutdownIT::draining);
+    try (RunningGateway server = RunningGateway.withLog(new KeptLog(), RedisFixture::retrying);
         RedisPeer worker = new RedisPeer(server.port())) {
       String id = worker.is("XGROUP CREATE jobs g $ MKSTREAM", "+OK").call("XADD jobs * n 1");
       worker.is("RPUSH letters a b", ":2").is("BLMOVE letters sending LEFT RIGHT 0", "a");
@@ -187,8 +187,8 @@ final class ShutdownIT {
   }
 
   @Test
-  void byDefaultARunningRedisJobGetsTheJobThatItWaitsFor() throws IOException {
-    try (RunningGateway server = RunningGateway.withLog(new KeptLog());
+  void withoutDrainingARunningRedisJobGetsTheJobThatItWaitsFor() throws IOException {
+    try (RunningGateway server = RunningGateway.withLog(new KeptLog(), ShutdownIT::notDraining);
         RedisPeer worker = new RedisPeer(server.port());
         RedisPeer printer = new RedisPeer(server.port())) {
       worker.is("LPUSH letters a", ":1").is("BRPOPLPUSH letters sending 0", "a");
@@ -201,7 +201,7 @@ final class ShutdownIT {
 
   @Test
   void aRedisWorkerStillGetsAJobThatNoJournalWouldKeep() throws IOException {
-    try (RunningGateway server = RunningGateway.start(ShutdownIT::draining);
+    try (RunningGateway server = RunningGateway.start();
         RedisPeer worker = new RedisPeer(server.port()).is("LPUSH letters a", ":1")) {
       server.gateway().beginShutdown();
 

@@ -1,5 +1,6 @@
 package io.blipmq.server;
 
+import io.blipmq.api.Retention;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -84,6 +85,12 @@ final class StoredStateIT {
     assertThat(sample.redis("XACK events g " + stored("read.id"))).isEqualTo("1");
     assertThat(sample.redis("XREADGROUP GROUP g c STREAMS events >"))
         .isEqualTo("events " + stored("unread.id") + " n 2");
+  }
+
+  @Test
+  void storedStreamsKeepTheirEntriesUntilTheyAreTrimmed() {
+    assertThat(sample.broker.topic("events").options().retention()).contains(Retention.unlimited());
+    assertThat(sample.broker.topic("jobs").options().retention()).isEmpty();
   }
 
   @Test

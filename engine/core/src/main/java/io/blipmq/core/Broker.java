@@ -1,5 +1,6 @@
 package io.blipmq.core;
 
+import java.util.function.Predicate;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Durability;
@@ -444,6 +445,21 @@ public final class Broker implements AutoCloseable {
       }
       return topic;
     });
+  }
+
+  /** Makes a stream keep every entry until it is trimmed, unless it has a retention of its own. */
+  public void keepUntilTrimmed(BrokerTopic stream) {
+    registry.locked(() -> {
+      if (!stream.deleted() && !stream.retentionConfigured()) {
+        topics.alter(stream, stream.options().withRetention(Retention.unlimited(), stream.options().whenFull()));
+      }
+      return stream;
+    });
+  }
+
+  /** Applies {@link #keepUntilTrimmed(BrokerTopic)} to the matching topics that are awake. */
+  public void keepUntilTrimmed(Predicate<BrokerTopic> streams) {
+    topics.all().stream().filter(streams).forEach(this::keepUntilTrimmed);
   }
 
   /** Returns the group with this name on a topic or pattern. */

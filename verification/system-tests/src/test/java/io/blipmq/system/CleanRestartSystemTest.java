@@ -123,6 +123,7 @@ final class CleanRestartSystemTest {
         .with("PORT", "" + port)
         .with("BLIPMQ_SERVER_SHUTDOWN_TIMEOUT_MS", "" + LONG.toMillis())
         .with("BLIPMQ_MQTT_MAX_TOPIC_ALIASES", "0")
+        .with("BLIPMQ_REDIS_EXACT", "false")
         .start();
   }
 

@@ -38,7 +38,7 @@ final class StreamBroker implements AutoCloseable {
   private final List<Jedis> clients = new ArrayList<>();
 
   StreamBroker(Path folder, Duration ackDeadline) throws IOException {
-    this(folder, new RedisConfig(ackDeadline, false, "mymaster"));
+    this(folder, new RedisConfig(ackDeadline, true, "mymaster", false, false, true));
   }
 
   StreamBroker(Path folder, RedisConfig redis) throws IOException {

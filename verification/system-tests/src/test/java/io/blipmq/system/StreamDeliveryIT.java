@@ -240,7 +240,7 @@ final class StreamDeliveryIT {
     Table marks = broker.engine.table("redis/delivered");
     marks.entries().keySet().forEach(row -> marks.remove(row, Table.NOBODY));
     broker.close();
-    broker = new StreamBroker(folder, new RedisConfig(HOUR, false, "mymaster", false, enabled));
+    broker = new StreamBroker(folder, new RedisConfig(HOUR, true, "mymaster", false, enabled, true));
     redis = broker.client();
     add("s", "after");
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Seeded conversations get the same replies from BlipMQ and from Valkey: 200 of them, and 10,000 in
- * a campaign. Odd seeds use {@code redis.exact}. {@code -Dblipmq.seed=17} runs only that one.
+ * a campaign. Even seeds turn {@code redis.exact} off. {@code -Dblipmq.seed=17} runs only that one.
  */
 @Tag("slow")
 final class ValkeyRefereeSystemTest {
@@ -42,12 +42,10 @@ final class ValkeyRefereeSystemTest {
     Long only = Long.getLong("blipmq.seed");
     int count = only != null ? 1 : Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
     try (Valkey referee = Valkey.start(folder);
-        Daemon daemon = Daemon.in(folder).with("FSYNC_POLICY", "none").start();
+        Daemon daemon = Daemon.in(folder).with("FSYNC_POLICY", "none").with("BLIPMQ_REDIS_EXACT", "false").start();
         Daemon exact =
             Daemon.in(Files.createDirectory(folder.resolve("exact")))
-                .with("FSYNC_POLICY", "none")
-                .with("BLIPMQ_REDIS_EXACT", "true")
-                .start();
+                .with("FSYNC_POLICY", "none").start();
         ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE)) {
       List<Daemon> daemons = List.of(daemon, exact);
       Set<String> used = new TreeSet<>(compare(referee, daemons, only != null ? only : 0, true));
@@ -75,7 +73,6 @@ final class ValkeyRefereeSystemTest {
     }
   }
 
-  /** Without {@code redis.exact}, a restart would return moved values to their first list. */
   @Test
   @Timeout(1_800)
   void aRestartChangesNoListOrStream() throws Exception {
@@ -84,9 +81,7 @@ final class ValkeyRefereeSystemTest {
     try (Valkey referee = Valkey.start(folder);
         Daemon daemon =
             Daemon.in(folder)
-                .with("FSYNC_POLICY", "none")
-                .with("BLIPMQ_REDIS_EXACT", "true")
-                .start()) {
+                .with("FSYNC_POLICY", "none").start()) {
       for (int seed = 0; seed < count; seed++) {
         conversations.add(new ValkeyConversation(referee.port(), daemon.port(), seed, true));
         conversations.getLast().begin();

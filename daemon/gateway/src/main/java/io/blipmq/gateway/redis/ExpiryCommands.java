@@ -15,14 +15,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** EXPIRE, PEXPIRE, TTL, PTTL and PERSIST. Changing a key's time takes the permission of DEL. */
+/** The commands that set and read when a key expires. Changing that takes the permission of DEL. */
 record ExpiryCommands(RedisContext context) {
   List<Command> all() {
     return List.of(
-        Command.of("expire", -3, (client, args) -> expire(client, args, 1_000)),
-        Command.of("pexpire", -3, (client, args) -> expire(client, args, 1)),
-        Command.of("ttl", 2, (client, args) -> timeLeft(client, args, 1_000)),
-        Command.of("pttl", 2, (client, args) -> timeLeft(client, args, 1)),
+        Command.of("expire", -3, (client, args) -> expire(client, args, 1_000, context.nowMillis())),
+        Command.of("pexpire", -3, (client, args) -> expire(client, args, 1, context.nowMillis())),
+        Command.of("expireat", -3, (client, args) -> expire(client, args, 1_000, 0)),
+        Command.of("pexpireat", -3, (client, args) -> expire(client, args, 1, 0)),
+        Command.of("ttl", 2, (client, args) -> due(client, args, 1_000, context.nowMillis())),
+        Command.of("pttl", 2, (client, args) -> due(client, args, 1, context.nowMillis())),
+        Command.of("expiretime", 2, (client, args) -> due(client, args, 1_000, 0)),
+        Command.of("pexpiretime", 2, (client, args) -> due(client, args, 1, 0)),
         Command.of("persist", 2, this::persist));
   }
 
@@ -30,11 +34,11 @@ record ExpiryCommands(RedisContext context) {
     return context.keys().key(client.caller(), client.key(args.bytes(1)).topic());
   }
 
-  private Reply expire(Client client, Arguments args, long unitMillis) {
+  private Reply expire(Client client, Arguments args, long unitMillis, long sinceMillis) {
     Set<String> options = options(args);
     long due;
     try {
-      due = Math.addExact(Math.multiplyExact(args.integer(2), unitMillis), context.nowMillis());
+      due = Math.addExact(Math.multiplyExact(args.integer(2), unitMillis), sinceMillis);
     } catch (ArithmeticException e) {
       throw new RedisError("ERR invalid expire time in '" + args.word(0) + "' command");
     }
@@ -74,14 +78,15 @@ record ExpiryCommands(RedisContext context) {
     return options;
   }
 
-  private Reply timeLeft(Client client, Arguments args, long unitMillis) {
+  private Reply due(Client client, Arguments args, long unitMillis, long sinceMillis) {
     KeyAccess key = key(client, args);
     if (!key.exists()) {
       return Reply.integer(-2);
     }
     long due = key.dueMillis();
-    return Reply.integer(
-        due == NEVER ? -1 : (Math.max(0, due - context.nowMillis()) + unitMillis / 2) / unitMillis);
+    long millis = Math.max(0, due - sinceMillis);
+    long rounded = millis / unitMillis + (millis % unitMillis * 2 >= unitMillis ? 1 : 0);
+    return Reply.integer(due == NEVER ? -1 : rounded);
   }
 
   private Reply persist(Client client, Arguments args) {

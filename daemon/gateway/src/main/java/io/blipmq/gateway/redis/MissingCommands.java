@@ -42,10 +42,6 @@ final class MissingCommands implements Check {
           SCRIPTS,
           new Family("watch|unwatch", true, "BlipMQ's transactions are not isolated." + FRAMEWORKS),
           new Family(
-              "p?expire.*|p?ttl|persist",
-              true,
-              "BlipMQ's keys do not expire; give the topic a TTL for its messages instead"),
-          new Family(
               "m?get.*|[mp]?set.*|incr.*|decr.*|append|strlen|[hz].*|bz.*|pf.*|geo.*|bit.*|json\\..*"
                   + "|s(add|rem|card|members|m?ismember|pop|randmember|scan|move|inter.*|union.*"
                   + "|diff.*)",

@@ -1,5 +1,6 @@
 package io.blipmq.core.admin;
 
+import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.api.Admin;
 import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
@@ -147,7 +148,7 @@ public final class Administration
           BrokerTopic existing = registry.topics().find(name);
           if (existing == null) {
             registry.make(name, options, TopicOrigin.DECLARED);
-          } else if (!existing.options().equals(options)) {
+          } else if (!existing.options().equals(TopicRegistry.applied(existing, options))) {
             throw new BlipException.Conflict(
                 "topic %s already exists with different options: %s; alter it, or delete it first"
                     .formatted(name, Previews.differences(existing.options(), options)));
@@ -180,7 +181,7 @@ public final class Administration
           TopicOptions before = topic.options();
           TopicOptions options = change.apply(before);
           registry.topics().alter(topic, options);
-          return !before.equals(options);
+          return !before.equals(topic.options());
         });
     topicChanged(changed, "topic.altered", name, Map.of());
   }

@@ -70,7 +70,7 @@ public final class Keyspace {
 
   private void recover() {
     declared.entries().keySet().stream()
-        .filter(name -> !broker.hasTopic(name))
+        .filter(name -> !name.equals(Streams.VERSION_ROW) && !broker.hasTopic(name))
         .forEach(name -> declared.remove(name, Table.NOBODY));
     lists.recover();
     streams.recover();

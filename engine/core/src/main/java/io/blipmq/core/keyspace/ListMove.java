@@ -48,6 +48,11 @@ public final class ListMove {
     return lists.views.has(source.key);
   }
 
+  /** Returns whether the value returns to its own key, which therefore keeps its expiry. */
+  boolean rotates() {
+    return target.equals(source.key);
+  }
+
   /** As in Redis, the type of the destination counts only if there is something to move. */
   void beforeTaking() {
     fromView = isFromView();
@@ -62,6 +67,16 @@ public final class ListMove {
    */
   public CompletableFuture<Optional<BlipException>> place(Element element) {
     ListQueue queue = lists.queues.known(target);
+    if (queue != null && rotates()) {
+      queue.rotating.incrementAndGet();
+      try {
+        route(element);
+      } catch (RuntimeException e) {
+        queue.rotating.decrementAndGet();
+        throw e;
+      }
+      return done.whenComplete((result, failure) -> queue.rotating.decrementAndGet());
+    }
     if (queue == null || !queue.replacesView) {
       route(element);
     } else {
@@ -87,7 +102,7 @@ public final class ListMove {
   private void route(Element element) {
     boolean isNew = lists.isVacant(target);
     if (lists.views.has(target)
-        || (isNew && !lists.exact && (!fromView || target.equals(source.key)))) {
+        || (isNew && !lists.exact && (!fromView || rotates()))) {
       show(element);
     } else if (fromView
         && element.lease.needsSettling()

@@ -31,6 +31,9 @@ public final class ListQueue {
   /** The number of transfers to it that are not stored yet. */
   final AtomicInteger arriving = new AtomicInteger();
 
+  /** The number of values that are moving to it from itself. It exists while there are any. */
+  final AtomicInteger rotating = new AtomicInteger();
+
   /** The number of sweeps since it was last used. Only the sweep accesses it. */
   int idleSweeps;
 

@@ -146,7 +146,9 @@ public final class ListTake<R> {
         return null;
       }
       if (!taken.isEmpty()) {
-        lists.keys.expirations.clearIfEmpty(keys.get(i).key);
+        if (move == null || !move.rotates()) {
+          lists.keys.expirations.clearIfEmpty(keys.get(i).key);
+        }
         R reply = taker.took(i, List.copyOf(taken));
         taken.clear();
         return reply;

@@ -43,12 +43,20 @@ public final class Lists {
 
   /** Opens the stored lists. */
   void recover() {
-    restored =
+    CompletableFuture<?> shown =
         CompletableFuture.allOf(
             queues.recover().stream()
                 .filter(queue -> queue.leases.areKept())
                 .map(queue -> queue.leases.restored().thenRun(() -> restoreViews(queue)))
                 .toArray(CompletableFuture<?>[]::new));
+    restored = exact ? shown.thenRun(this::storeViews) : shown;
+  }
+
+  /** Turns the views that were kept through a restart into lists, since no move is retried. */
+  private void storeViews() {
+    for (String view : views.names()) {
+      var ignored = store(view);
+    }
   }
 
   /** Repeats the moves in the order of their offsets. The owner of a pop's lease is empty. */
@@ -56,7 +64,7 @@ public final class Lists {
     for (Lease lease : queue.leases.list(null, 0, Integer.MAX_VALUE)) {
       Element element = new Element(queue, lease);
       String owner = lease.owner();
-      if (exact || owner.isEmpty() || !isVacant(owner.substring(1))) {
+      if (owner.isEmpty() || !isVacant(owner.substring(1))) {
         element.giveBack();
       } else {
         views.add(owner.substring(1), element, owner.startsWith(ListMove.LEFT));
@@ -126,7 +134,7 @@ public final class Lists {
       return true;
     }
     ListQueue queue = isList(key) && !isStream(key) ? queues.find(key) : null;
-    return queue != null && queue.group.waiting() > 0;
+    return queue != null && (queue.rotating.get() > 0 || queue.group.waiting() > 0);
   }
 
   /** Returns whether the key's topic serves as a list, even if that is empty. */

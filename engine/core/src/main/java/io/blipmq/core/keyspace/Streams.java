@@ -24,6 +24,13 @@ import org.jspecify.annotations.Nullable;
 /** Finds and creates streams. Methods that take a caller check its permissions. Any thread. */
 public final class Streams {
   private static final Logger LOG = Logger.of(Streams.class);
+
+  /**
+   * The row that holds the version of the stored streams; no topic has this name. A node that does
+   * not know the row removes it, so the streams which that node creates are converted too.
+   */
+  static final String VERSION_ROW = "#";
+
   private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(1);
   private static final GroupSettings DEFAULT_DEADLINE =
       GroupSettings.of(Map.of("ack_deadline_ms", ""));
@@ -44,6 +51,7 @@ public final class Streams {
 
   /** Loads the state of earlier runs from the broker's tables, and removes obsolete rows. */
   void recover() {
+    keepStoredStreams();
     dropStoredDefaults();
     DeletedEntries.removeOrphans(
         broker.table(DeletedEntries.TABLE),
@@ -57,6 +65,18 @@ public final class Streams {
               groups.remove(number, Table.NOBODY);
             }
           });
+    }
+  }
+
+  /**
+   * Gives the streams of an older journal the retention that an append gives them now. Such a
+   * journal does not say which timestamped topics are streams, so all of them keep their messages.
+   */
+  private void keepStoredStreams() {
+    Table declared = broker.table(BrokerAccess.DECLARED_STREAMS);
+    if (broker.journaled() && declared.get(VERSION_ROW) == null) {
+      broker.keepUntilTrimmed(topic -> isStream(topic) && topic.partitions().size() == 1);
+      declared.putBack(VERSION_ROW, Message.of("2"), Table.NOBODY);
     }
   }
 
@@ -181,7 +201,7 @@ public final class Streams {
   // ---- appending
 
   /**
-   * Returns the topic that takes a key's entries.
+   * Returns the topic that takes a key's entries, and keeps them until they are trimmed.
    *
    * @param creates whether a missing stream is created; if not, the result for it is null
    * @throws Postponed if the command must run again later
@@ -196,7 +216,11 @@ public final class Streams {
       create(key);
     }
     // If the topic was deleted meanwhile, this creates it again.
-    return stamped(publisher.topicToPublish(key));
+    BrokerTopic topic = stamped(publisher.topicToPublish(key));
+    if (!topic.retentionConfigured()) {
+      broker.keepUntilTrimmed(topic);
+    }
+    return topic;
   }
 
   /** Returns whether an append to a topic should be followed by {@link #trimAfterAppend}. */

@@ -67,6 +67,8 @@ final class ClusterProcesses implements AutoCloseable {
           // A dead letter that a full disk refused waits this long, and a drain waits for it.
           .with("BLIPMQ_DELIVERY_RETRY_BACKOFF_MAX_MS", "2000")
           .with("BLIPMQ_WAL_HISTORY_PERCENT", "2")
+          // The Redis workers follow the recipe in which the broker retries their jobs.
+          .with("BLIPMQ_REDIS_EXACT", "false")
           .withJvmFlag("-Xmx256m")
           .withJvmFlag("-XX:+UseSerialGC")
           .withJvmFlag("-XX:+ExitOnOutOfMemoryError")

@@ -40,6 +40,8 @@ final class KillLoop {
     broker = new BrokerProcess(folder, jar);
     broker
         .with("BLIPMQ_WAL_SEGMENT_SIZE_BYTES", Integer.toString(1 << 20))
+        // The Redis workers follow the recipe in which the broker retries their jobs.
+        .with("BLIPMQ_REDIS_EXACT", "false")
         .with("BLIPMQ_WAL_MAX_BYTES", Integer.toString(64 << 20))
         .withJvmFlag("-Xmx192m")
         .withJvmFlag("-XX:+UseSerialGC")

@@ -19,28 +19,8 @@ public record RedisConfig(
     boolean trimDeclared,
     boolean ackUndelivered,
     boolean drainOnStop) {
-  /** Creates settings with which workers keep getting jobs in a clean stop. */
-  public RedisConfig(
-      Duration ackDeadline,
-      boolean exact,
-      String masterName,
-      boolean trimDeclared,
-      boolean ackUndelivered) {
-    this(ackDeadline, exact, masterName, trimDeclared, ackUndelivered, false);
-  }
-
-  /** Creates settings with which XACK settles only delivered entries. */
-  public RedisConfig(Duration ackDeadline, boolean exact, String masterName, boolean trimDeclared) {
-    this(ackDeadline, exact, masterName, trimDeclared, false);
-  }
-
-  /** Creates settings that protect declared topics from trimming. */
-  public RedisConfig(Duration ackDeadline, boolean exact, String masterName) {
-    this(ackDeadline, exact, masterName, false);
-  }
-
   /** Returns the settings that apply if none are configured. */
   public static RedisConfig defaults() {
-    return new RedisConfig(Duration.ofHours(1), false, "mymaster");
+    return new RedisConfig(Duration.ofHours(1), true, "mymaster", false, false, true);
   }
 }

@@ -135,6 +135,9 @@ public record EngineNeeds(
   }
 
   private Holder of(BrokerTopic topic, long bytes) {
+    if (TopicRegistry.keepsUntilTrimmed(topic)) {
+      return new Holder(bytes, "the untrimmed stream " + topic.name());
+    }
     String otherwise = topic.hasDeadLetters() ? "dead-letter topic " : "the retention of topic ";
     return subscriptions.reading(topic.name()).stream()
         .limit(MAX_SUBSCRIPTIONS)
