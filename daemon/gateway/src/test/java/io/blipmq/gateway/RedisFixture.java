@@ -1,13 +1,13 @@
 package io.blipmq.gateway;
 
-import io.blipmq.gateway.connection.config.RedisConfig;
-import java.util.function.UnaryOperator;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.gateway.connection.config.RedisConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 
 /** A broker that a test can replace or kill, and its Redis clients. */

@@ -23,7 +23,10 @@ final class RedisKeepsIT extends RedisFixture {
 
   @Test
   void aStreamObeysARetentionOfItsOwn() {
-    gateway.broker().admin().create("s", TopicOptions.defaults().withRetention(Retention.ofMessages(1)));
+    gateway
+        .broker()
+        .admin()
+        .create("s", TopicOptions.defaults().withRetention(Retention.ofMessages(1)));
     redis.call("XADD s * n 1");
     redis.call("XADD s * n 2");
     redis.is("XLEN s", ":1");
@@ -41,7 +44,10 @@ final class RedisKeepsIT extends RedisFixture {
   @Test
   void topicsThatNoClientAddsEntriesToKeepOnlyHistory() {
     gateway.broker().admin().create("stamped", TopicOptions.defaults());
-    gateway.broker().admin().alterTopic("stamped", TopicSettings.unchanged().withBrokerTimestamps());
+    gateway
+        .broker()
+        .admin()
+        .alterTopic("stamped", TopicSettings.unchanged().withBrokerTimestamps());
     redis.is("XGROUP CREATE read g 0 MKSTREAM", "+OK");
     kill();
     assertThat(gateway.broker().topic("stamped").options().retention()).isEmpty();
@@ -88,7 +94,11 @@ final class RedisKeepsIT extends RedisFixture {
     redis.is("RPUSH ring a", ":1").is("EXPIRE ring 100", ":1");
     redis.is("RPOPLPUSH ring ring", "a").is("TTL ring", ":100");
     redis.is("BLMOVE ring ring LEFT RIGHT 0", "a").is("TTL ring", ":100");
-    redis.is("LPOP ring", "a").is("EXISTS ring", ":0").is("RPUSH ring b", ":1").is("TTL ring", ":-1");
+    redis
+        .is("LPOP ring", "a")
+        .is("EXISTS ring", ":0")
+        .is("RPUSH ring b", ":1")
+        .is("TTL ring", ":-1");
   }
 
   @Test
@@ -99,6 +109,10 @@ final class RedisKeepsIT extends RedisFixture {
     redis.is("PEXPIREAT q " + (due + 1) * 1_000 + " LT", ":0").is("EXPIRETIME q", ":" + due);
     redis.fails("EXPIREAT q " + Long.MAX_VALUE, "ERR invalid expire time in 'expireat' command");
     gateway.advance(Duration.ofSeconds(101));
-    redis.is("EXISTS q", ":0").is("RPUSH r a", ":1").is("PEXPIREAT r -1", ":1").is("EXISTS r", ":0");
+    redis
+        .is("EXISTS q", ":0")
+        .is("RPUSH r a", ":1")
+        .is("PEXPIREAT r -1", ":1")
+        .is("EXISTS r", ":0");
   }
 }

@@ -90,7 +90,9 @@ final class ShutdownIT {
   @ValueSource(booleans = {false, true})
   void aRedisWorkerPublishesAndThenSettles(boolean journaled) throws IOException {
     try (RunningGateway server =
-            journaled ? RunningGateway.withLog(new KeptLog(), RedisFixture::retrying) : RunningGateway.start(RedisFixture::retrying);
+            journaled
+                ? RunningGateway.withLog(new KeptLog(), RedisFixture::retrying)
+                : RunningGateway.start(RedisFixture::retrying);
         RedisPeer streams = new RedisPeer(server.port());
         RedisPeer lists = new RedisPeer(server.port())) {
       String id = streams.is("XGROUP CREATE jobs g $ MKSTREAM", "+OK").call("XADD jobs * n 1");

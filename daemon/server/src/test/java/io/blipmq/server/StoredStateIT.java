@@ -1,9 +1,9 @@
 package io.blipmq.server;
 
-import io.blipmq.api.Retention;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.api.Retention;
 import io.blipmq.gateway.connection.config.MqttConfig;
 import java.io.IOException;
 import java.io.Reader;

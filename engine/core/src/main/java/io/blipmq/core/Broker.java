@@ -1,6 +1,5 @@
 package io.blipmq.core;
 
-import java.util.function.Predicate;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Durability;
@@ -70,6 +69,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 // style: the protocols' single entry point to the engine; other classes do the work
 /**
@@ -451,7 +451,9 @@ public final class Broker implements AutoCloseable {
   public void keepUntilTrimmed(BrokerTopic stream) {
     registry.locked(() -> {
       if (!stream.deleted() && !stream.retentionConfigured()) {
-        topics.alter(stream, stream.options().withRetention(Retention.unlimited(), stream.options().whenFull()));
+        topics.alter(
+            stream,
+            stream.options().withRetention(Retention.unlimited(), stream.options().whenFull()));
       }
       return stream;
     });

@@ -240,7 +240,8 @@ final class StreamDeliveryIT {
     Table marks = broker.engine.table("redis/delivered");
     marks.entries().keySet().forEach(row -> marks.remove(row, Table.NOBODY));
     broker.close();
-    broker = new StreamBroker(folder, new RedisConfig(HOUR, true, "mymaster", false, enabled, true));
+    broker =
+        new StreamBroker(folder, new RedisConfig(HOUR, true, "mymaster", false, enabled, true));
     redis = broker.client();
     add("s", "after");
 

@@ -22,7 +22,8 @@ final class UntrimmedStreamSystemTest {
   private final List<StreamEntryID> ids = new ArrayList<>();
 
   @Test
-  void aFullJournalRefusesEntriesUntilTheStreamIsTrimmed(@TempDir Path folder) throws InterruptedException {
+  void aFullJournalRefusesEntriesUntilTheStreamIsTrimmed(@TempDir Path folder)
+      throws InterruptedException {
     try (Daemon daemon =
         Daemon.in(folder)
             .with("FSYNC_POLICY", "none")
@@ -41,7 +42,8 @@ final class UntrimmedStreamSystemTest {
       daemon.start();
       try (Jedis redis = connect(daemon)) {
         assertThat(redis.xlen("ledger")).isEqualTo(ids.size());
-        assertThat(redis.xrange("ledger", "-", "+", 1).getFirst().getID()).isEqualTo(ids.getFirst());
+        assertThat(redis.xrange("ledger", "-", "+", 1).getFirst().getID())
+            .isEqualTo(ids.getFirst());
         assertThat(redis.xtrim("ledger", 1, false)).isEqualTo(ids.size() - 1);
         await().atMost(PATIENCE).pollInSameThread().until(() -> add(redis).isEmpty());
       }

@@ -42,10 +42,15 @@ final class ValkeyRefereeSystemTest {
     Long only = Long.getLong("blipmq.seed");
     int count = only != null ? 1 : Boolean.getBoolean("blipmq.campaign") ? 10_000 : 200;
     try (Valkey referee = Valkey.start(folder);
-        Daemon daemon = Daemon.in(folder).with("FSYNC_POLICY", "none").with("BLIPMQ_REDIS_EXACT", "false").start();
+        Daemon daemon =
+            Daemon.in(folder)
+                .with("FSYNC_POLICY", "none")
+                .with("BLIPMQ_REDIS_EXACT", "false")
+                .start();
         Daemon exact =
             Daemon.in(Files.createDirectory(folder.resolve("exact")))
-                .with("FSYNC_POLICY", "none").start();
+                .with("FSYNC_POLICY", "none")
+                .start();
         ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE)) {
       List<Daemon> daemons = List.of(daemon, exact);
       Set<String> used = new TreeSet<>(compare(referee, daemons, only != null ? only : 0, true));
@@ -79,9 +84,7 @@ final class ValkeyRefereeSystemTest {
     int count = Boolean.getBoolean("blipmq.campaign") ? 200 : 30;
     List<ValkeyConversation> conversations = new ArrayList<>();
     try (Valkey referee = Valkey.start(folder);
-        Daemon daemon =
-            Daemon.in(folder)
-                .with("FSYNC_POLICY", "none").start()) {
+        Daemon daemon = Daemon.in(folder).with("FSYNC_POLICY", "none").start()) {
       for (int seed = 0; seed < count; seed++) {
         conversations.add(new ValkeyConversation(referee.port(), daemon.port(), seed, true));
         conversations.getLast().begin();

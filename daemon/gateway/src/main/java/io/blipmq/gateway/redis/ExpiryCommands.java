@@ -19,7 +19,8 @@ import java.util.Set;
 record ExpiryCommands(RedisContext context) {
   List<Command> all() {
     return List.of(
-        Command.of("expire", -3, (client, args) -> expire(client, args, 1_000, context.nowMillis())),
+        Command.of(
+            "expire", -3, (client, args) -> expire(client, args, 1_000, context.nowMillis())),
         Command.of("pexpire", -3, (client, args) -> expire(client, args, 1, context.nowMillis())),
         Command.of("expireat", -3, (client, args) -> expire(client, args, 1_000, 0)),
         Command.of("pexpireat", -3, (client, args) -> expire(client, args, 1, 0)),

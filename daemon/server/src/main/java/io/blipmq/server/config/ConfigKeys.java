@@ -600,9 +600,10 @@ final class ConfigKeys {
       key(
           "redis.exact",
           truth(),
-          false,
-          "Makes `LMOVE` and its variants behave exactly as in Redis: every destination is a stored"
-              + " list, and moved values are never retried.");
+          true,
+          "Makes `LMOVE` and its variants final, as in Redis. If false, the broker"
+              + " [retries](redis.md#retries) a value that was moved to a new key and not"
+              + " removed.");
   static final ConfigKey<Boolean> REDIS_TRIM_DECLARED =
       key(
           "redis.trim_declared",
@@ -621,7 +622,7 @@ final class ConfigKeys {
       key(
           "redis.drain_on_stop",
           truth(),
-          false,
+          true,
           "Gives blocking moves and `XREADGROUP` no new jobs in a clean stop, so that busy workers"
               + " can finish.");
   static final ConfigKey<String> REDIS_MASTER_NAME =

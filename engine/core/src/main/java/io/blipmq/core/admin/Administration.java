@@ -1,6 +1,5 @@
 package io.blipmq.core.admin;
 
-import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.api.Admin;
 import io.blipmq.api.Backup;
 import io.blipmq.api.BlipException;
@@ -41,6 +40,7 @@ import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
+import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.search.Lookup;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Chunk;

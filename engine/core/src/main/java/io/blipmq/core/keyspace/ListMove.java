@@ -101,8 +101,7 @@ public final class ListMove {
 
   private void route(Element element) {
     boolean isNew = lists.isVacant(target);
-    if (lists.views.has(target)
-        || (isNew && !lists.exact && (!fromView || rotates()))) {
+    if (lists.views.has(target) || (isNew && !lists.exact && (!fromView || rotates()))) {
       show(element);
     } else if (fromView
         && element.lease.needsSettling()

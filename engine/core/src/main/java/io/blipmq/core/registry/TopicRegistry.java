@@ -1,7 +1,7 @@
 package io.blipmq.core.registry;
 
-import io.blipmq.api.Retention;
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
