@@ -37,6 +37,7 @@ import io.blipmq.core.registry.PendingDeadLetters;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.RegistryConfig;
 import io.blipmq.core.registry.RetryingLog;
+import io.blipmq.core.registry.StreamRetention;
 import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.registry.recovery.Checkpoint;
@@ -451,9 +452,7 @@ public final class Broker implements AutoCloseable {
   public void keepUntilTrimmed(BrokerTopic stream) {
     registry.locked(() -> {
       if (!stream.deleted() && !stream.retentionConfigured()) {
-        topics.alter(
-            stream,
-            stream.options().withRetention(Retention.unlimited(), stream.options().whenFull()));
+        topics.alter(stream, StreamRetention.unlimited(stream.options()));
       }
       return stream;
     });

@@ -40,7 +40,7 @@ import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.Registry;
-import io.blipmq.core.registry.TopicRegistry;
+import io.blipmq.core.registry.StreamRetention;
 import io.blipmq.core.search.Lookup;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Chunk;
@@ -148,7 +148,7 @@ public final class Administration
           BrokerTopic existing = registry.topics().find(name);
           if (existing == null) {
             registry.make(name, options, TopicOrigin.DECLARED);
-          } else if (!existing.options().equals(TopicRegistry.applied(existing, options))) {
+          } else if (!existing.options().equals(StreamRetention.applied(existing, options))) {
             throw new BlipException.Conflict(
                 "topic %s already exists with different options: %s; alter it, or delete it first"
                     .formatted(name, Previews.differences(existing.options(), options)));

@@ -1,7 +1,6 @@
 package io.blipmq.core.registry;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
@@ -311,24 +310,10 @@ public final class TopicRegistry {
    * Changes a topic's options, and exempts it from automatic deletion. Requires the registry lock.
    */
   public void alter(BrokerTopic topic, TopicOptions wanted) {
-    TopicOptions options = applied(topic, wanted);
+    TopicOptions options = StreamRetention.applied(topic, wanted);
     tails().altering(topic, options);
     record(topic, topic.alter(options));
     noteRetention(topic);
-  }
-
-  /** Returns the options that a topic would get. A stream's default retention is unlimited. */
-  public static TopicOptions applied(BrokerTopic topic, TopicOptions wanted) {
-    return wanted.retention().isEmpty() && keepsUntilTrimmed(topic)
-        ? wanted.withRetention(Retention.unlimited(), wanted.whenFull())
-        : wanted;
-  }
-
-  /** Returns whether a topic is a stream that keeps every entry. */
-  public static boolean keepsUntilTrimmed(BrokerTopic topic) {
-    return topic.partitions().size() == 1
-        && topic.settings().brokerTimestamps()
-        && topic.options().retention().equals(Optional.of(Retention.unlimited()));
   }
 
   /**

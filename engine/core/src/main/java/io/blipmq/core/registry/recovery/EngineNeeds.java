@@ -4,6 +4,7 @@ import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.registry.StreamRetention;
 import io.blipmq.core.registry.SubscriptionRegistry;
 import io.blipmq.core.registry.TopicRegistry;
 import io.blipmq.core.topic.BrokerTopic;
@@ -135,7 +136,7 @@ public record EngineNeeds(
   }
 
   private Holder of(BrokerTopic topic, long bytes) {
-    if (TopicRegistry.keepsUntilTrimmed(topic)) {
+    if (StreamRetention.isUnlimited(topic)) {
       return new Holder(bytes, "the untrimmed stream " + topic.name());
     }
     String otherwise = topic.hasDeadLetters() ? "dead-letter topic " : "the retention of topic ";
