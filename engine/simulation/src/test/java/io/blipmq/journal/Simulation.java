@@ -1,5 +1,6 @@
 package io.blipmq.journal;
 
+import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.QoS;
@@ -334,8 +335,10 @@ final class Simulation implements SimulationWorld {
     publisher.forget(topic);
     groups.forEach(group -> group.topicDeleted(topic));
     if (random.nextBoolean()) {
+      var recorded = new RecordedFuture();
+      broker.afterRecorded(topic, recorded);
       pump();
-      if (plan.calm() && !disk.ended()) {
+      if (plan.calm() && !disk.ended() && recorded.isDone()) {
         promises.deletionRecorded(gone);
       }
     }
@@ -524,6 +527,10 @@ final class Simulation implements SimulationWorld {
       keyspace = Keyspace.open(broker(), Duration.ofDays(1), false);
     }
     return keyspace;
+  }
+
+  SimulationClients clients() {
+    return clients;
   }
 
   Journal journal() {
