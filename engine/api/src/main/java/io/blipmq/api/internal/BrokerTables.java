@@ -15,6 +15,9 @@ public interface BrokerTables<M> {
   /** The table in which bridges keep their state across restarts. */
   String BRIDGES = "connectors/bridges";
 
+  /** The table of the API keys that were added at run time, by name. */
+  String API_KEYS = "api-keys";
+
   /** The header that asks the broker to retain a message. It becomes {@link #WAS_RETAINED}. */
   String RETAIN = "blip-retain";
 

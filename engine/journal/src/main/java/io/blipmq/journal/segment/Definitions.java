@@ -1,20 +1,24 @@
 package io.blipmq.journal.segment;
 
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.port.LogRecord;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that have defined topics and groups since the last checkpoint. The log has each of
- * them only once, and messages mean nothing without them. Immutable; {@link DefinitionCopy} stores
- * them.
+ * The records that have defined topics and groups, or revoked API keys, since the last checkpoint.
+ * The log has each of them only once. Messages mean nothing without the former, and losing a
+ * revocation would let a key in again. Immutable; {@link DefinitionCopy} stores them.
  */
 public final class Definitions {
   public static final Definitions NONE = new Definitions(null, null, 0);
 
   /** Records beyond this size have no copy until the next checkpoint repeats them. */
   static final int MAX_BYTES = 128 << 10;
+
+  /** Revocations have room of their own, so that many new topics cannot crowd them out. */
+  private static final int MAX_BYTES_WITH_REVOCATIONS = 4 * MAX_BYTES;
 
   /** A record, and its id in the log. */
   public record Entry(long id, LogRecord record) {}
@@ -43,7 +47,10 @@ public final class Definitions {
             || record instanceof LogRecord.MessageFilterChanged
             || record instanceof LogRecord.FilterAdded
             || record instanceof LogRecord.FilterRemoved;
-    return defines && bytes < MAX_BYTES
+    boolean revokes =
+        record instanceof LogRecord.TableRemoved removal
+            && removal.table().equals(BrokerTables.API_KEYS);
+    return (defines && bytes < MAX_BYTES) || (revokes && bytes < MAX_BYTES_WITH_REVOCATIONS)
         ? new Definitions(this, new Entry(id, record), bytes + recordBytes)
         : this;
   }
