@@ -53,7 +53,7 @@ expect "the unit's rules for restarts" $'StartLimitIntervalSec=0\nRestart=on-fai
   "$(grep -E '^(StartLimit|Restart)' "$unit")"
 expect "the unit's answer to a filtered system call" SystemCallErrorNumber=EPERM \
   "$(grep '^SystemCallErrorNumber' "$unit")"
-expect "the data folder" "blipmq 750" "$(chroot "$root" stat --format '%U %a' /var/lib/blipmq)"
+expect "the data folder" "blipmq 700" "$(chroot "$root" stat --format '%U %a' /var/lib/blipmq)"
 expect "the configuration" "root blipmq 640" "$(chroot "$root" stat --format '%U %G %a' /etc/blipmq/blipmq.toml)"
 inside /usr/bin/blipmq-cli version
 inside /usr/bin/blipmqd --help

@@ -2,6 +2,7 @@ package io.blipmq.cluster;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.api.internal.RecordCheck;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.LogSnapshot.StoredFile;
@@ -108,7 +109,7 @@ final class JournalCopy implements JournalReceiver {
       throws IOException {
     ByteBuffer piece = ByteBuffer.allocate(SnapshotServer.PIECE_BYTES);
     try (FileChannel channel =
-        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       long at = Math.min(channel.size(), file.bytes());
       channel.truncate(at);
       while (at < file.bytes()) {

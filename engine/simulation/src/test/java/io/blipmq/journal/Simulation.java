@@ -1,6 +1,5 @@
 package io.blipmq.journal;
 
-import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.QoS;
@@ -13,6 +12,7 @@ import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.core.port.LogSnapshot;
 import io.blipmq.core.port.RecordedListener;
+import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.registry.recovery.EngineNeeds;
 import io.blipmq.testkit.Ending;
 import io.blipmq.testkit.Got;

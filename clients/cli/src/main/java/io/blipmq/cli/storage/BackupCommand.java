@@ -5,6 +5,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.ProgressLine;
 import io.blipmq.cli.shell.CommandException;
@@ -33,7 +34,8 @@ import picocli.CommandLine.Parameters;
       "To resume after an interruption, run the same command again.",
       "",
       "If the broker has another journal, or has lost records, the earlier backup moves",
-      "to a subfolder named kept-..., and the command prints a warning.",
+      "to a subfolder named kept-... The command then makes the backup, but exits with 1,",
+      "as it does whenever it has copied damaged records.",
       "",
       "The API key needs permission to manage the broker and to read all topics (#).",
       "",
@@ -60,7 +62,7 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Option(
       names = "--strict",
-      description = "Fail if the journal is damaged or does not continue the earlier backup.")
+      description = "Do not update the backup if the journal is damaged or has lost records.")
   private boolean strict;
 
   public BackupCommand(Blipmq blipmq) {
@@ -75,7 +77,7 @@ public final class BackupCommand implements Callable<Integer> {
       load(download);
     }
     report(download);
-    return ExitCode.OK;
+    return download.result(Backup::of).warning().isPresent() ? ExitCode.FAILED : ExitCode.OK;
   }
 
   private void load(BackupDownload download) throws IOException {
@@ -156,6 +158,7 @@ public final class BackupCommand implements Callable<Integer> {
         noteKept(blipmq, kept);
       }
     }
+    PrivateFiles.exposure(folder).ifPresent(blipmq::hint);
     blipmq.done(
         json,
         String.format(

@@ -1,6 +1,7 @@
 package io.blipmq.cli.storage;
 
 import io.blipmq.api.internal.IncomingJournal;
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.ProgressLine;
 import io.blipmq.cli.shell.CommandException;
@@ -11,7 +12,6 @@ import io.blipmq.wire.JsonWriter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -113,7 +113,7 @@ public final class RestoreCommand implements Callable<Integer> {
     for (var sum : sums.entrySet()) {
       Path source = backup.resolve(sum.getKey());
       Path arrived = target.incoming(sum.getKey());
-      Files.copy(source, arrived, StandardCopyOption.REPLACE_EXISTING);
+      PrivateFiles.copy(source, arrived);
       if (!IncomingJournal.sha256(arrived).equals(sum.getValue())) {
         throw new CommandException(
             ExitCode.FAILED,

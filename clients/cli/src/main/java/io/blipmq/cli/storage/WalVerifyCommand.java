@@ -19,10 +19,9 @@ import picocli.CommandLine.Option;
     description = "Checks a journal for damage.",
     footer = {
       "",
-      "Changes nothing. If the journal is damaged, it exits with 1 and reports where,",
-      "and which records, topics and offsets are lost, as far as it can tell. An",
-      "incomplete write that a crash left at the end is reported, but is not damage.",
-      "Nor is an end that was lost after a clean stop, unless you add --fail-on-loss.",
+      "Changes nothing. If the journal is damaged or has lost records, it exits with 1",
+      "and reports which records, topics and offsets are lost, as far as it can tell.",
+      "An incomplete write that a crash left at the end is reported, but is no loss.",
       "",
       "Examples:",
       "  blipmq wal verify blipmq.wal",
@@ -33,9 +32,8 @@ public final class WalVerifyCommand implements Callable<Integer> {
 
   @Mixin private WalFolder folder = new WalFolder();
 
-  @Option(
-      names = "--fail-on-loss",
-      description = "Also fail if the end is lost, or lost records were set aside earlier.")
+  @SuppressWarnings("unused") // accepted for existing scripts; a loss always fails
+  @Option(names = "--fail-on-loss", hidden = true)
   private boolean failOnLoss;
 
   public WalVerifyCommand(Blipmq blipmq) {
@@ -45,9 +43,7 @@ public final class WalVerifyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (OfflineJournal journal = folder.open(blipmq)) {
-      var progress = folder.progress(blipmq, "verifying");
-      Inspection inspection =
-          failOnLoss ? journal.inspectForSalvage(progress) : journal.inspect(progress);
+      Inspection inspection = journal.inspectForSalvage(folder.progress(blipmq, "verifying"));
       new WalReport(blipmq.shell().out(), blipmq.json()).verify(inspection);
       if (inspection.isDamaged()) {
         long places =
@@ -63,11 +59,14 @@ public final class WalVerifyCommand implements Callable<Integer> {
                     places == 1 ? "place" : "places",
                     ShellCommand.of("blipmq wal repair").argument(folder.path().toString())));
       }
-      if (failOnLoss && inspection.hasLoss()) {
+      if (inspection.hasLoss()) {
         throw new CommandException(
             ExitCode.FAILED,
-            "the journal in %s has lost records; restore the folder from a backup"
-                .formatted(folder.path()));
+            ("the journal in %s has lost records; restore the folder from a backup, or accept the"
+                    + " loss: run %s --apply, and move the damaged-... files out of the folder")
+                .formatted(
+                    folder.path(),
+                    ShellCommand.of("blipmq wal repair").argument(folder.path().toString())));
       }
     }
     return ExitCode.OK;

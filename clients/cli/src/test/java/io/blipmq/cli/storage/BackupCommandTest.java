@@ -61,7 +61,7 @@ final class BackupCommandTest {
   }
 
   @Test
-  void warnsOfAnotherJournalOrRefusesIt() throws Exception {
+  void failsForAnotherJournalAndKeepsBothCopies() throws Exception {
     String backup = folder.resolve("backup").toString();
     try (BlipMQ earlier = BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("earlier")))) {
       earlier.topic("saved").publish("x");
@@ -82,7 +82,7 @@ final class BackupCommandTest {
       assertThat(strict.errText()).contains("another journal", "was not updated");
 
       Run usual = Run.connecting(BlipMQ::connect);
-      assertThat(usual.exit("backup", backup, address, "--json")).isEqualTo(ExitCode.OK);
+      assertThat(usual.exit("backup", backup, address, "--json")).isEqualTo(ExitCode.FAILED);
       assertThat(usual.errText()).startsWith("{\"warning\":\"the broker has another journal");
       assertThat(usual.outText()).contains("\"set_aside\":", "kept-");
 
@@ -151,7 +151,7 @@ final class BackupCommandTest {
     serve(
         live,
         address -> {
-          backUp(address, false, ExitCode.OK);
+          assertThat(backUp(address, false, ExitCode.FAILED)).contains("was set aside");
           backUp(address, true, ExitCode.OK);
         });
   }

@@ -142,22 +142,32 @@ final class WalCommandsTest {
   }
 
   @Test
-  void verifyReportsALostEndButFailsOnlyIfAsked() throws Exception {
+  void verifyFailsForALostEndUntilTheLossIsAccepted() throws Exception {
     wal(ExitCode.OK, "verify", "--fail-on-loss");
     byte[] bytes = Files.readAllBytes(segment());
     Files.write(segment(), Arrays.copyOf(bytes, bytes.length / 2));
 
-    assertThat(wal(ExitCode.OK, "verify").outText())
+    assertThat(wal(ExitCode.FAILED, "verify").outText())
         .contains("ends earlier than it did at its last clean stop", " to 13 are lost");
     wal(ExitCode.FAILED, "verify", "--fail-on-loss");
 
     wal(ExitCode.OK, "repair", "--apply");
-    assertThat(wal(ExitCode.OK, "verify").outText())
+    assertThat(wal(ExitCode.FAILED, "verify").outText())
         .contains("set aside: damaged-")
         .doesNotContain("ends earlier");
     wal(ExitCode.FAILED, "verify", "--fail-on-loss");
     try (Journal journal = open()) {
       assertThat(journal.damages()).hasSize(1);
+    }
+    acceptTheLoss();
+    wal(ExitCode.OK, "verify");
+  }
+
+  private void acceptTheLoss() throws IOException {
+    try (var damaged = Files.newDirectoryStream(folder, "damaged-*")) {
+      for (Path file : damaged) {
+        Files.delete(file);
+      }
     }
   }
 
@@ -283,7 +293,7 @@ final class WalCommandsTest {
 
     assertThat(run.outText()).contains("did mark the unreadable part as lost");
     assertThat(again.outText()).isEqualTo("{\"kind\":\"result\",\"steps\":0,\"applied\":true}\n");
-    assertThat(wal(ExitCode.OK, "verify").outText()).contains("records  ok\n");
+    assertThat(wal(ExitCode.FAILED, "verify").outText()).contains("records  ok\n", "set aside");
     assertThat(wal(ExitCode.OK, "ls").outText()).contains("set aside: damaged-1-at-");
     try (Journal journal = open()) {
       assertThat(journal.damages()).hasSize(1);

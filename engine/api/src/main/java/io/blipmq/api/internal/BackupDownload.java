@@ -3,6 +3,7 @@ package io.blipmq.api.internal;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -185,7 +186,8 @@ public final class BackupDownload {
     if (lastId > 0) {
       // A backup is synced to its end, like a journal after a clean stop.
       String marker = JournalMarker.CLEAN_END.file(lastId);
-      sums.put(marker, IncomingJournal.sha256(Files.write(target.incoming(marker), new byte[0])));
+      sums.put(
+          marker, IncomingJournal.sha256(PrivateFiles.write(target.incoming(marker), new byte[0])));
     }
     target.complete(sums);
     target.deleteReplaced();
@@ -223,7 +225,7 @@ public final class BackupDownload {
           return sum;
         }
       } else if (size < file.bytes()) {
-        Files.copy(current, incoming);
+        PrivateFiles.copy(current, incoming);
       }
     }
     for (int attempt = 0; attempt < 2; attempt++) {
@@ -249,7 +251,8 @@ public final class BackupDownload {
   /** Adds the bytes that a file still lacks. */
   private void append(RemoteFile file, Path incoming) throws IOException {
     try (OutputStream out =
-        Files.newOutputStream(incoming, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+        Channels.newOutputStream(
+            PrivateFiles.open(incoming, StandardOpenOption.CREATE, StandardOpenOption.APPEND))) {
       long size = Files.size(incoming);
       while (size < file.bytes()) {
         byte[] block = file.source().read(file.backup(), file.name(), size);

@@ -59,7 +59,7 @@ public final class FolderLock implements AutoCloseable {
 
   private void lock(Path place, String name) throws IOException {
     FileChannel channel =
-        FileChannel.open(
+        PrivateFiles.open(
             folder.resolve(name),
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,

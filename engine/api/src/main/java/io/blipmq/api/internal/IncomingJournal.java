@@ -67,7 +67,7 @@ public final class IncomingJournal implements AutoCloseable {
    * @throws IOException with a message for the operator, if a broker holds it
    */
   public static IncomingJournal open(Path folder) throws IOException {
-    Files.createDirectories(folder);
+    PrivateFiles.createFolder(folder);
     var journal = new IncomingJournal(folder, FolderLock.take(folder));
     try {
       JournalFiles.renameLocalDigits(folder);
@@ -173,7 +173,7 @@ public final class IncomingJournal implements AutoCloseable {
           JournalFiles.delete(current(leftover));
         }
       }
-      Files.createDirectories(incoming);
+      PrivateFiles.createFolder(incoming);
     }
     begun = true;
     return incoming.resolve(name);
@@ -191,7 +191,7 @@ public final class IncomingJournal implements AutoCloseable {
    * @param sums the checksums of all its files, by name
    */
   public void complete(Map<String, String> sums) throws IOException {
-    Files.createDirectories(incoming);
+    PrivateFiles.createFolder(incoming);
     for (String name : names(incoming, NAME)) {
       if (sums.containsKey(name)) {
         JournalFiles.sync(incoming.resolve(name));
@@ -204,7 +204,7 @@ public final class IncomingJournal implements AutoCloseable {
             .map(sum -> sum.getValue() + "  " + sum.getKey() + "\n")
             .collect(Collectors.joining());
     Path unfinished = incoming.resolve(SUMS + ".tmp");
-    Files.writeString(unfinished, lines, StandardCharsets.US_ASCII);
+    PrivateFiles.write(unfinished, lines.getBytes(StandardCharsets.US_ASCII));
     JournalFiles.sync(unfinished);
     JournalFiles.syncFolder(incoming);
     JournalFiles.move(unfinished, incoming.resolve(SUMS));
@@ -244,15 +244,15 @@ public final class IncomingJournal implements AutoCloseable {
     if (!Files.exists(kept)) {
       Path unfinished = folder.resolve("keeping");
       deleteFolder(unfinished, Pattern.compile(NAME + "|" + SUMS));
-      Files.createDirectories(unfinished);
+      PrivateFiles.createFolder(unfinished);
       for (String name : names()) {
         // A file that stays gets a real copy, so that one bad sector cannot spoil both backups.
         boolean leaves = !arriving.contains(name) || Files.exists(incoming.resolve(name));
         if (!leaves || !link(current(name), unfinished.resolve(name))) {
-          JournalFiles.sync(Files.copy(current(name), unfinished.resolve(name)));
+          JournalFiles.sync(PrivateFiles.copy(current(name), unfinished.resolve(name)));
         }
       }
-      JournalFiles.sync(Files.copy(sums, unfinished.resolve(SUMS)));
+      JournalFiles.sync(PrivateFiles.copy(sums, unfinished.resolve(SUMS)));
       JournalFiles.syncFolder(unfinished);
       JournalFiles.move(unfinished, kept);
     }
@@ -314,7 +314,7 @@ public final class IncomingJournal implements AutoCloseable {
     if (sums.isPresent()) {
       for (String name : names(folder, OLD)) {
         if (!sums.get().containsKey(name) || Files.exists(incoming.resolve(name))) {
-          Files.createDirectories(replaced);
+          PrivateFiles.createFolder(replaced);
           move(folder, name, replaced);
         }
       }
@@ -338,7 +338,7 @@ public final class IncomingJournal implements AutoCloseable {
   private void mark() throws IOException {
     Path mark = folder.resolve(INCOMPLETE);
     if (!Files.exists(mark)) {
-      Files.createFile(mark);
+      PrivateFiles.write(mark, new byte[0]);
       JournalFiles.syncFolder(folder);
     }
   }

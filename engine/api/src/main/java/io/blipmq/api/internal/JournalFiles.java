@@ -35,7 +35,7 @@ public final class JournalFiles {
 
   private JournalFiles() {}
 
-  private static boolean isPosix(Path path) {
+  static boolean isPosix(Path path) {
     return path.getFileSystem().supportedFileAttributeViews().contains("posix");
   }
 

@@ -3,6 +3,7 @@ package io.blipmq.journal.disk;
 import io.blipmq.api.internal.FolderLock;
 import io.blipmq.api.internal.IncomingJournal;
 import io.blipmq.api.internal.JournalFiles;
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.api.spi.Logger;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -40,7 +41,9 @@ public final class FileDisk implements Disk {
     }
     IncomingJournal.refuseIncomplete(folder);
     boolean made = !Files.exists(folder);
-    Files.createDirectories(folder);
+    PrivateFiles.createFolder(folder);
+    PrivateFiles.exposure(folder)
+        .ifPresent(advice -> LOG.warn("event=journal_readable folder={} {}", folder, advice));
     Path parent = folder.toAbsolutePath().getParent();
     if (made && parent != null) {
       JournalFiles.syncFolder(parent);
@@ -78,7 +81,7 @@ public final class FileDisk implements Disk {
   public SegmentFile create(String name) throws IOException {
     try {
       return new ChannelFile(
-          FileChannel.open(
+          PrivateFiles.open(
               folder.resolve(name),
               StandardOpenOption.CREATE,
               StandardOpenOption.TRUNCATE_EXISTING,

@@ -2,6 +2,7 @@ package io.blipmq.journal.tool;
 
 import io.blipmq.api.internal.JournalFiles;
 import io.blipmq.api.internal.JournalMarker;
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.journal.disk.Disk;
 import io.blipmq.journal.disk.FileDisk;
 import io.blipmq.journal.format.SegmentDescriptor;
@@ -68,7 +69,7 @@ public final class SegmentRepairer implements AutoCloseable {
     }
     Path unfinished = folder.resolve(name + UNFINISHED);
     try (FileChannel copy =
-        FileChannel.open(
+        PrivateFiles.open(
             unfinished,
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,

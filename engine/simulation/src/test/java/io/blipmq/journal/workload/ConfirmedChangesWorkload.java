@@ -99,7 +99,8 @@ public final class ConfirmedChangesWorkload implements SimulationWorkload {
         jobs,
         text,
         true,
-        () -> world.publish(world.broker().topic(QUEUE), message(text), Durability.MEMORY, _ -> {}));
+        () ->
+            world.publish(world.broker().topic(QUEUE), message(text), Durability.MEMORY, _ -> {}));
   }
 
   private void acknowledge() {
@@ -165,8 +166,10 @@ public final class ConfirmedChangesWorkload implements SimulationWorkload {
     asWorker(worker -> {
       List<Job> pending = receive(worker, published + 1);
       check(jobs, pending.stream().map(Job::text).toList()::contains);
-      pending.reversed()
-          .forEach(job -> worker.settle(job.cursor, job.offset, job.offset, new Disposition.GiveBack(true)));
+      pending
+          .reversed()
+          .forEach(job ->
+              worker.settle(job.cursor, job.offset, job.offset, new Disposition.GiveBack(true)));
     });
   }
 
