@@ -20,6 +20,8 @@ final class HttpPreviewsIT {
 
   @BeforeEach
   void aGroupWithABacklog() {
+    // The broker's clock begins in 1970, and messages are created now.
+    server.advance(Duration.ofMillis(System.currentTimeMillis()));
     http.send("PUT", T + "/groups/Billing", "{\"max_retries\":0}").expect(204);
     publish(20);
   }
@@ -65,13 +67,13 @@ final class HttpPreviewsIT {
   @Test
   void aLowerAgeOrTtlCountsTheMessagesThatAreOlder() {
     http.post(T + "/messages", "own", "Blipmq-Ttl-Ms", "3600000").expect(200);
-    server.advance(Duration.ofMinutes(2));
-    publish(1);
+    server.advance(Duration.ofMinutes(10));
+    assertThat(preview("{\"retention\":{\"age_ms\":\"1h\"}}")).isZero();
     assertThat(preview("{\"retention\":{\"age_ms\":\"1m\"}}")).isEqualTo(21);
     assertThat(preview("{\"default_ttl_ms\":\"1m\"}")).isEqualTo(20);
     assertThat(preview("{\"default_ttl_ms\":60000,\"retention\":{\"messages\":5}}")).isEqualTo(20);
     http.send("PATCH", T + "?at_most=21", "{\"retention\":{\"age_ms\":\"1m\"}}").expect(200);
-    assertThat(depth()).isEqualTo(1);
+    assertThat(http.get(T + "/messages?from=earliest&wait=0ms").messages()).isEmpty();
   }
 
   @Test
