@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -39,9 +40,9 @@ final class HttpEventsIT {
               + "/messages HTTP/1.1\r\nHost: x\r\nAccept: text/event-stream\r\n"
               + "Last-Event-ID: 0\r\n\r\n");
       assertThat(events.head()).contains("200 OK", "text/event-stream", "chunked");
-      assertThat(events.until("\n\n")).contains("id: 1\ndata: {", "\"payload\":\"one\"");
+      assertThat(next(events)).contains("\"offset\":1", "\"payload\":\"one\"");
       http.post(T + "/messages", "two\nlines").expect(200);
-      assertThat(events.until("\n\n")).contains("id: 2\ndata: {", "\"payload\":\"two\\nlines\"");
+      assertThat(events.until("\n\n")).contains("id: b", "\"payload\":\"two\\nlines\"");
     }
     await().atMost(SOON).until(() -> server.broker().stats().subscriptions() == 0);
   }
@@ -82,9 +83,9 @@ final class HttpEventsIT {
     retain("%2Fc", "current", "Blipmq-Key", "k");
     server.advanceWithoutTimers(Duration.ofSeconds(1));
     try (RawHttp events = followRetained("%2F%23", "&filter=key%3D%3D'k'")) {
-      assertThat(events.until("\n\n")).contains("current", "\"offset\":1", "\"retained\":true");
+      assertThat(next(events)).contains("current", "\"offset\":1", "\"retained\":true");
       retain("%2Fc", "next", "Blipmq-Key", "k");
-      assertThat(events.until("\n\n")).contains("next").doesNotContain("\"retained\"");
+      assertThat(next(events)).contains("next").doesNotContain("\"retained\"");
     }
     http.get(T + "/messages?retained=true&from=earliest", "Accept", "text/event-stream")
         .expect(400);
@@ -92,34 +93,34 @@ final class HttpEventsIT {
 
   @Test
   @Tag("slow")
-  void retainedValuesSpanSeveralPartsWithoutIds() {
+  void retainedValuesSpanSeveralParts() {
     for (int i = 10; i < 40; i++) {
       retain("%2F" + i, "x".repeat(5_000));
     }
     try (RawHttp all = followRetained("%2F%23", "");
         RawHttp one = followRetained("%2F10", "")) {
       for (int i = 10; i < 40; i++) {
-        assertThat(all.until("\n\n")).startsWith("data: {\"topic\":\"t/" + i);
+        assertThat(next(all)).startsWith("data: {\"topic\":\"t/" + i);
       }
-      assertThat(one.until("\n\n")).startsWith("data: {\"topic\":\"t/10");
+      assertThat(next(one)).startsWith("data: {\"topic\":\"t/10");
     }
   }
 
   @Test
   void streamsOfOneTopicKeepTheirOwnIdsAndFilters() {
     http.post(T + "/messages", "before").expect(200);
-    try (RawHttp offsets = follow("");
+    try (RawHttp plain = follow("");
         RawHttp bookmarks = follow("Blipmq-Bookmarks: true\r\n");
         RawHttp filtered = followRetained("", "&filter=key%3D%3D'k'")) {
-      offsets.until("\n\n");
+      plain.until("\n\n");
       bookmarks.until("\n\n");
       http.post(T + "/messages", "plain").expect(200);
       http.post(T + "/messages", "keyed", "Blipmq-Key", "k").expect(200);
-      assertThat(offsets.until("\n\n")).startsWith("id: 1\ndata: {").contains("plain");
+      assertThat(plain.until("\n\n")).startsWith("id: b").contains("plain");
       assertThat(bookmarks.until("\n\n")).startsWith("id: b").contains("plain");
-      String keyed = filtered.until("\n\n");
+      String keyed = next(filtered);
       assertThat(keyed).startsWith("data: {").contains("keyed");
-      assertThat(offsets.until("\n\n")).isEqualTo("id: 2\n" + keyed);
+      assertThat(next(plain)).isEqualTo(keyed);
       assertThat(bookmarks.until("\n\n")).startsWith("id: b").endsWith("\n" + keyed);
     }
   }
@@ -134,12 +135,12 @@ final class HttpEventsIT {
       events.send(
           "GET " + T + "/messages HTTP/1.1\r\nHost: x\r\nAccept: text/event-stream\r\n\r\n");
       events.head();
-      assertThat(events.until("\n\n\r\n")).isEqualTo("8\r\nid: -1\n\n\r\n");
+      assertThat(events.until("\n\n\r\n")).contains("id: b");
       publisher.send(publish + "a" + publish + "b");
       assertThat(publisher.answer()).contains("\"offset\":0");
       assertThat(publisher.answer()).contains("\"offset\":1");
       int size = Integer.parseInt(events.until("\r\n").strip(), 16);
-      assertThat(events.until("\r\n")).hasSize(size + 2).contains("id: 0\n", "id: 1\n");
+      assertThat(events.until("\r\n")).hasSize(size + 2).contains("\"offset\":0", "\"offset\":1");
     }
   }
 
@@ -153,14 +154,65 @@ final class HttpEventsIT {
   @Test
   void aStreamThatBreaksBeforeItsFirstEventResumesWithoutAGap() {
     for (int offset = 0; offset < 2; offset++) {
+      String bookmark;
       try (RawHttp events = follow("")) {
-        assertThat(events.until("\n\n")).isEqualTo("id: " + (offset - 1) + "\n\n");
+        bookmark = id(events.until("\n\n"));
       }
       http.post(T + "/messages", "meanwhile").expect(200);
-      try (RawHttp events = follow("Last-Event-ID: " + (offset - 1) + "\r\n")) {
-        assertThat(events.until("\n\n")).startsWith("id: " + offset + "\ndata: {");
+      for (String last : List.of(bookmark, Integer.toString(offset - 1))) {
+        try (RawHttp events = follow("Last-Event-ID: " + last + "\r\n")) {
+          assertThat(next(events)).startsWith("data: {").contains("\"offset\":" + offset);
+        }
       }
     }
+  }
+
+  @Test
+  void aStreamMissesNothingOfATopicThatWasRecreatedAndHasGrownPastItsPlace() {
+    String last;
+    try (RawHttp events = follow("")) {
+      events.until("\n\n");
+      http.post(T + "/messages", "seen").expect(200);
+      last = id(events.until("\n\n"));
+    }
+    http.send("DELETE", T, "").expect(204);
+    for (String text : List.of("first", "second", "third")) {
+      http.post(T + "/messages", text).expect(200);
+    }
+    try (RawHttp events = follow("Last-Event-ID: " + last + "\r\n")) {
+      assertThat(events.until("third")).contains("first", "second");
+    }
+  }
+
+  @Test
+  void aStreamOfRetainedValuesGetsTheChangesThatItMissed() {
+    retain("", "old");
+    String last;
+    try (RawHttp events = followRetained("", "")) {
+      events.until("old");
+      retain("", "seen");
+      String text = events.until("seen");
+      last = id(text.substring(Math.max(0, text.lastIndexOf("id: "))));
+    }
+    retain("", "missed");
+    retain("", "current");
+    try (RawHttp events = followRetained("", "&lastEventId=" + last)) {
+      assertThat(events.until("current")).contains("missed").doesNotContain("seen");
+    }
+  }
+
+  private static String id(String event) {
+    assertThat(event).startsWith("id: ");
+    return event.substring("id: ".length(), event.indexOf('\n'));
+  }
+
+  /** Returns the next event with data, without its id. */
+  private static String next(RawHttp events) {
+    String event;
+    do {
+      event = events.until("\n\n");
+    } while (!event.contains("data:"));
+    return event.replaceFirst("(?s)^.*?id: b\\S+\n", "");
   }
 
   @Test
@@ -172,16 +224,16 @@ final class HttpEventsIT {
     http.post(T + "/messages", "meanwhile").expect(200);
     try (RawHttp events = follow("Last-Event-ID: 4\r\n")) {
       http.post(T + "/messages", "next").expect(200);
-      assertThat(events.until("\n\n")).isEqualTo("event: gap\n\n");
-      assertThat(events.until("\n\n")).startsWith("id: 0\ndata: {").contains("meanwhile");
-      assertThat(events.until("\n\n")).startsWith("id: 1\ndata: {").contains("next");
+      assertThat(events.until("\n\n")).startsWith("event: gap\ndata:{");
+      assertThat(next(events)).startsWith("data: {").contains("meanwhile");
+      assertThat(next(events)).startsWith("data: {").contains("next");
     }
   }
 
   @Test
-  void bookmarksReplaceTheFirstIdIfTheTopicGetsSeveralPartitions() {
+  void aStreamGoesOnIfItsTopicGetsSeveralPartitions() {
     try (RawHttp events = follow("")) {
-      events.until("id: -1\n\n");
+      events.until("\n\n");
       http.send("PUT", T, "{\"partitions\":2}").expect(200);
       http.post(T + "/messages", "x").expect(200);
       assertThat(events.until("\n\n")).matches("(?s)id: [A-Za-z]\\S+\ndata: .*");

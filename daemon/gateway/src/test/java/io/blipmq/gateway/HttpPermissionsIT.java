@@ -1,5 +1,8 @@
 package io.blipmq.gateway;
 
+import java.nio.charset.StandardCharsets;
+import java.io.InputStreamReader;
+import java.io.BufferedReader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.gateway.connection.MqttAdministration;
@@ -110,8 +113,9 @@ final class HttpPermissionsIT {
     try (var body = answer.body()) {
       assertThat(answer.statusCode()).isEqualTo(200);
       http.post(T + "out%2Fa/messages", "seen", ALL).expect(200);
-      assertThat(new String(body.readNBytes(14), java.nio.charset.StandardCharsets.UTF_8))
-          .isEqualTo("id: -1\n\nid: 0\n");
+      var lines = new BufferedReader(new InputStreamReader(body, StandardCharsets.UTF_8)).lines();
+      assertThat(lines.filter(line -> line.startsWith("data: ")).findFirst().orElseThrow())
+          .contains("seen");
     }
   }
 

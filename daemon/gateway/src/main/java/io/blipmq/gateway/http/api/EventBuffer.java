@@ -81,11 +81,6 @@ final class EventBuffer {
     return ascii(escaped.toString());
   }
 
-  void id(long offset) {
-    add(ascii("id: " + offset + "\n"));
-  }
-
-  /** Writes an id; an empty one makes the peer forget its last id. */
   void id(String text) {
     add(ascii("id: " + text + "\n"));
   }
@@ -117,18 +112,14 @@ final class EventBuffer {
     add(end(event.name("reason").value(gap.reason()).endObject()));
   }
 
-  void gapWithoutData() {
-    add(ascii("event: gap\n\n"));
-  }
-
   /** Writes an event that has only a name. */
   void notice(String name) {
     add(end(named(name).endObject()));
   }
 
   /**
-   * Begins a named event. The space after "data:" is optional and left out, because the packages of
-   * release 1.0.0 take every line that has it for a message.
+   * Begins a named event. The optional space after "data:" is left out, because simple clients take
+   * every line that has it for a message.
    */
   private static JsonWriter named(String name) {
     return new JsonWriter().raw(ascii("event: " + name + "\ndata:")).beginObject();

@@ -15,8 +15,7 @@ import java.util.Optional;
 /**
  * A request for an event stream. Immutable.
  *
- * @param asksForBookmarks whether the client wants bookmarks as ids on every kind of stream, and
- *     understands all named events
+ * @param asksForBookmarks whether the client understands all named events
  * @param lastId the id to resume after: an offset, a bookmark or {@link #NO_BOOKMARK}
  */
 record EventRequest(
@@ -24,11 +23,11 @@ record EventRequest(
     SubscribeOptions options,
     boolean asksForBookmarks,
     Optional<String> lastId) {
-  /** The header that asks for bookmarks. The response repeats it unless its ids are offsets. */
+  /** The header that asks for all named events. The response repeats it. */
   static final String BOOKMARKS = "Blipmq-Bookmarks";
 
   /**
-   * The id of a stream that asks for bookmarks while a cluster has none. It marks the next request
+   * The id of a stream while a cluster has no bookmarks. It marks the next request
    * as a reconnect, which is told of a gap.
    */
   static final String NO_BOOKMARK = "none";
@@ -82,18 +81,13 @@ record EventRequest(
             .filter(id -> !id.isEmpty())
             .or(() -> query.text(POLYFILL_ID).filter(id -> !id.isEmpty()))
             .or(() -> query.text(AFTER))
-            .filter(id -> !id.isEmpty() && (asks || !query.flag("retained")));
+            .filter(id -> !id.isEmpty());
     return new EventRequest(topics, options, asks, lastId);
   }
 
-  /** Whether the ids can be offsets, provided that the topic has one partition. */
-  boolean allowsOffsets() {
+  /** Whether the last id can be an offset. */
+  private boolean allowsOffsets() {
     return topics.size() == 1 && !TopicName.isPattern(topics.getFirst()) && !options.hasRetained();
-  }
-
-  /** Whether the ids can be bookmarks. */
-  boolean allowsBookmarks() {
-    return asksForBookmarks || !options.hasRetained();
   }
 
   /** Whether the client has reconnected, but has no position to resume from. */

@@ -24,9 +24,7 @@ import org.jspecify.annotations.Nullable;
  * peer that reconnects with its last event id resumes there, and a {@code gap} event tells it if
  * messages may be missing. Used on the connection's event loop.
  *
- * <p>Ids are bookmarks, with two exceptions for peers that do not ask for them. On a topic with one
- * partition, they are offsets. A stream that begins with the retained messages has none, so each
- * reconnect gets the current values.
+ * <p>Ids are bookmarks. On one topic, a peer can also resume after an offset.
  *
  * <p>Nothing is polled while the socket is unwritable, so a peer that does not read costs only the
  * socket's buffer.
@@ -40,12 +38,6 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   /** The number of parts sent before yielding to the event loop's other connections. */
   private static final int MAX_PARTS = 16;
 
-  private enum Ids {
-    OFFSETS,
-    BOOKMARKS,
-    NONE
-  }
-
   private final Exchange exchange;
   private final Broker broker;
   private final EventRequest request;
@@ -53,7 +45,6 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   private final EventCache cache;
   private final EventBuffer part;
   private @Nullable Subscriber subscriber;
-  private Ids ids = Ids.NONE;
   private boolean sending;
 
   /** Whether the last part came from the journal. That is expensive, so the stream then yields. */
@@ -97,25 +88,16 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     cache.join(exchange.services().buffers());
     exchange.hold(this);
     exchange.connection().countSubscriptions(() -> exchange.over() ? 0 : request.topics().size());
-    // A topic that does not exist yet has no partitions, and is expected to get one.
-    List<Long> positions =
-        request.allowsOffsets()
-            ? new ConsumerProgress(subscriber().consumer()).committed()
-            : List.of();
-    ids =
-        request.allowsOffsets() && positions.size() <= 1 && !prefersBookmarks()
-            ? Ids.OFFSETS
-            : otherIds();
-    boolean confirmed = request.asksForBookmarks() && ids != Ids.OFFSETS;
-    exchange.stream(TYPE, confirmed ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
+    exchange.stream(
+        TYPE, request.asksForBookmarks() ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
     if (isBrowser(exchange)) {
       part.retry();
     }
     if (request.hasLostItsPlace()) {
-      writeGap(Gap.possible("the previous stream had no bookmarks"));
+      part.gap(Gap.possible("the previous stream had no bookmarks"));
     }
-    catchUpIfBeyondTheEnd(positions);
-    writeFirstId(positions);
+    request.nextOffset().ifPresent(this::catchUpIfBeyondTheEnd);
+    writeFirstId();
     flush();
     subscriber().consumer().addCredit(2 * POLL_MESSAGES, 0);
     send();
@@ -134,38 +116,24 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     return exchange.request().header("User-Agent").orElse("").startsWith("Mozilla/");
   }
 
-  private boolean prefersBookmarks() {
-    return subscriber().hasBookmarks()
-        && (request.asksForBookmarks() || request.bookmark().isPresent());
-  }
-
-  /** Returns the kind of ids to use where they are not offsets. */
-  private Ids otherIds() {
-    return request.allowsBookmarks() && subscriber().hasBookmarks() ? Ids.BOOKMARKS : Ids.NONE;
-  }
-
   /**
    * Handles an offset that the topic has not reached: the topic was deleted, or a restart has lost
    * its last messages. Starting at the end would skip the messages that were published since then.
    */
-  private void catchUpIfBeyondTheEnd(List<Long> positions) {
-    long next = request.nextOffset().orElse(0L);
+  private void catchUpIfBeyondTheEnd(long next) {
+    // A topic that does not exist yet has no partitions, and is expected to get one.
+    List<Long> positions = new ConsumerProgress(subscriber().consumer()).committed();
     if (positions.size() <= 1 && (positions.isEmpty() ? 0 : positions.getFirst()) < next) {
-      writeGap(Gap.possible("the topic was deleted, or has lost its last messages"));
+      part.gap(Gap.possible("the topic was deleted, or has lost its last messages"));
       subscriber().consumer().seek(new StartPosition.Time(broker.opened()));
     }
   }
 
   /** Tells the peer its position, so that it can resume even before the first message. */
-  private void writeFirstId(List<Long> positions) {
-    StartPosition start = request.resumingOptions().start().orElseGet(StartPosition.Latest::new);
-    boolean latest =
-        start instanceof StartPosition.Latest || start instanceof StartPosition.LastCommitted;
-    if (ids == Ids.OFFSETS && latest) {
-      writePosition(Long.toString((positions.isEmpty() ? 0 : positions.getFirst()) - 1));
-    } else if (ids == Ids.BOOKMARKS) {
+  private void writeFirstId() {
+    if (subscriber().hasBookmarks()) {
       subscriber().bookmark().ifPresent(this::writePosition);
-    } else if (ids == Ids.NONE && request.asksForBookmarks()) {
+    } else {
       writePosition(EventRequest.NO_BOOKMARK);
     }
   }
@@ -181,18 +149,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   }
 
   private void writeBookmark() {
-    if (ids == Ids.BOOKMARKS) {
-      subscriber().bookmark().ifPresent(part::id);
-    }
-  }
-
-  /** Programs that read a stream without bookmarks may take any event with data for a message. */
-  private void writeGap(Gap gap) {
-    if (ids == Ids.BOOKMARKS || request.asksForBookmarks() || isBrowser(exchange)) {
-      part.gap(gap);
-    } else {
-      part.gapWithoutData();
-    }
+    subscriber().bookmark().ifPresent(part::id);
   }
 
   private Subscriber subscriber() {
@@ -253,15 +210,6 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
       return false;
     }
     catchingUp |= !cursor.readsFromMemory();
-    if (ids == Ids.OFFSETS && cursor.brokerTopic().partitions().size() > 1) {
-      ids = otherIds();
-      if (ids == Ids.NONE) {
-        part.id(request.asksForBookmarks() ? EventRequest.NO_BOOKMARK : "");
-      }
-    }
-    if (ids == Ids.OFFSETS) {
-      part.id(offset);
-    }
     writeBookmark();
     part.message(new MessageJson.Place(cursor, offset, attempt, qos), message);
     return true;
@@ -279,7 +227,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
   @Override
   public void gap(Gap gap) {
     writeBookmark();
-    writeGap(gap);
+    part.gap(gap);
   }
 
   @Override
@@ -294,6 +242,8 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     if (request.asksForBookmarks()) {
       writeBookmark();
       part.notice("synced");
+    } else {
+      subscriber().bookmark().ifPresent(this::writePosition);
     }
   }
 
@@ -305,7 +255,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     if (!exchange.over()) {
       if (exchange.writable()) {
         part.heartbeat();
-        if (ids == Ids.BOOKMARKS) {
+        if (subscriber().hasBookmarks()) {
           subscriber().advance();
           subscriber().bookmark().ifPresent(this::writePosition);
         }

@@ -3,7 +3,6 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.gateway.http.Request;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -13,14 +12,9 @@ import java.util.Set;
 final class LineBatch {
   static final int MAX_MESSAGES = 10_000;
 
-  /** Bounds the time that the event loop spends on telling a batch from a file. */
-  private static final int LINES_TO_CHECK = 100;
-
-  private static final String BATCH_TYPE = "application/x-ndjson";
-
-  /** Other media types of JSON lines. They can label a batch, or a file that is one message. */
-  private static final Set<String> FILE_TYPES =
+  private static final Set<String> TYPES =
       Set.of(
+          "application/x-ndjson",
           "application/ndjson",
           "application/jsonl",
           "application/x-jsonl",
@@ -33,29 +27,7 @@ final class LineBatch {
   /** Returns whether a request's body is a batch, rather than the payload of one message. */
   static boolean isBatch(Request request) {
     String type = request.header("Content-Type").orElse("");
-    type = type.split("[;,]", 2)[0].strip().toLowerCase(Locale.ROOT);
-    return type.equals(BATCH_TYPE)
-        || (FILE_TYPES.contains(type)
-            && !MessageRequest.describesMessage(request)
-            && hasBatchLine(request.body()));
-  }
-
-  /** One valid batch line is enough, so that a mistake in another line is reported as an error. */
-  private static boolean hasBatchLine(byte[] body) {
-    if (isUtf16(body)) {
-      return new String(body, StandardCharsets.ISO_8859_1)
-          .replace("\0", "")
-          .contains("\"payload\"");
-    }
-    int from = 0;
-    for (int line = 0; line < LINES_TO_CHECK && from < body.length; line++) {
-      int to = lineEnd(body, from);
-      if (MessageJson.hasMembersOfMessage(body, from, to - from)) {
-        return true;
-      }
-      from = to + 1;
-    }
-    return false;
+    return TYPES.contains(type.split("[;,]", 2)[0].strip().toLowerCase(Locale.ROOT));
   }
 
   private static boolean isUtf16(byte[] body) {

@@ -81,16 +81,6 @@ final class MessageRequest {
     }
   }
 
-  /** Returns whether a request has a header that applies only to a single message. */
-  static boolean describesMessage(Request request) {
-    for (Map.Entry<String, String> each : request.headers()) {
-      if (isOfMessage(each.getKey().toLowerCase(Locale.ROOT))) {
-        return true;
-      }
-    }
-    return false;
-  }
-
   private static boolean isOfMessage(String name) {
     return OF_MESSAGE.contains(name) || name.startsWith(HEADER_PREFIX);
   }
