@@ -1,6 +1,5 @@
 package io.blipmq.gateway;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +9,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.core.topic.table.Tables;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;

@@ -24,13 +24,15 @@ final class HttpImportIT {
 
   private List<String> stored(String topic) {
     return http.get(TOPICS + topic + "/messages?after=").messages().stream()
-        .map(one -> one.path("qos") + " " + one.path("key") + one.path("headers") + one.path("payload"))
+        .map(one ->
+            one.path("qos") + " " + one.path("key") + one.path("headers") + one.path("payload"))
         .toList();
   }
 
   @Test
   void whatAReadReturnsIsStoredAgain() {
-    http.post(TOPICS + "t/messages", "two\nhats", "Blipmq-Key", "k", "Blipmq-Header-A", "b").expect(200);
+    http.post(TOPICS + "t/messages", "two\nhats", "Blipmq-Key", "k", "Blipmq-Header-A", "b")
+        .expect(200);
     List<String> before = stored("t");
     for (var read :
         List.of(

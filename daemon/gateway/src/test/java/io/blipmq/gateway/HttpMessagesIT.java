@@ -447,15 +447,16 @@ final class HttpMessagesIT {
   }
 
   @Test
-  void aFileOfJsonLinesIsOneMessage() {
+  void jsonLinesAreAlwaysABatch() {
     String records = "{\"id\":1}\n{\"id\":2,\"payload\":\"x\"}\n";
-    String batch = "{\"payload\":\"a\"}\n";
-    String type = "application/jsonl";
-    http.post(T + "/messages", records, "Content-Type", type).expect(200);
-    http.post(T + "/messages", batch, "Content-Type", type, "Blipmq-Key", "file").expect(200);
-    http.post(T + "/messages", records + batch, "Content-Type", type).expect(400);
-    http.post(T + "/messages", records, "Content-Type", LINES).expect(400);
-    assertThat(http.get(T + "/messages?after=").payloads()).containsExactly(records, batch);
+    for (String type : List.of("application/jsonl", LINES)) {
+      http.post(T + "/messages", records, "Content-Type", type).expect(400);
+      http.post(T + "/messages", "{\"payload\":\"a\"}", "Content-Type", type, "Blipmq-Key", "k")
+          .expect(400);
+    }
+    http.post(T + "/messages", records, "Blipmq-Header-Content-Type", "application/jsonl")
+        .expect(200);
+    assertThat(http.get(T + "/messages?after=").payloads()).containsExactly(records);
   }
 
   @Test

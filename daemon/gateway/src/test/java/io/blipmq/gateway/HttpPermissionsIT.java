@@ -1,8 +1,5 @@
 package io.blipmq.gateway;
 
-import java.nio.charset.StandardCharsets;
-import java.io.InputStreamReader;
-import java.io.BufferedReader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.gateway.connection.MqttAdministration;
@@ -13,7 +10,10 @@ import io.blipmq.gateway.connection.config.MqttConfig;
 import io.blipmq.gateway.http.Routes;
 import io.blipmq.gateway.http.api.Api;
 import io.blipmq.gateway.mqtt.MqttProtocol;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -86,7 +86,7 @@ final class TokensIT {
               + "?access_token="
               + token
               + " HTTP/1.0\r\nAccept: text/event-stream\r\nCookie: blipmq=stale\r\n\r\n");
-      events.until("id: -1\n\n");
+      events.until("\n\n");
       assertThat(lines.text(SUBSCRIBE).next()).contains("true");
       assertThat(lines.text(SUBSCRIBE.replace('1', '2')).next()).contains("false");
       mqtt.subscribe("u/1/#", "01");

@@ -27,8 +27,8 @@ record EventRequest(
   static final String BOOKMARKS = "Blipmq-Bookmarks";
 
   /**
-   * The id of a stream while a cluster has no bookmarks. It marks the next request
-   * as a reconnect, which is told of a gap.
+   * The id of a stream while a cluster has no bookmarks. It marks the next request as a reconnect,
+   * which is told of a gap.
    */
   static final String NO_BOOKMARK = "none";
 

@@ -30,8 +30,18 @@ final class MessageJson {
   static final String BASE64 = "base64";
   static final long MAX_MILLIS = 1L << 53;
 
-  private static final Set<String> MEMBERS =
-      Set.of("payload", "encoding", "key", "headers", "qos", "ttl_ms", "delay_ms");
+  /** The members that describe where and how an exported message was stored or delivered. */
+  private static final Set<String> OF_EXPORT =
+      Set.of(
+          "topic",
+          "partition",
+          "attempt",
+          "failures",
+          "receipt",
+          "id",
+          "job_id",
+          "created",
+          "retained");
 
   private MessageJson() {}
 
@@ -127,7 +137,7 @@ final class MessageJson {
   static Message read(String what, byte[] bytes, int from, int length, int maxMessageBytes) {
     Draft draft = new Draft(maxMessageBytes);
     try {
-      Json.object("the message", bytes, from, length, Json.skipNull(draft::member));
+      Json.object("the message", bytes, from, length, Json.skipNull(draft::memberOfLine));
       return draft.message("the message");
     } catch (BlipException e) {
       throw BlipException.of(e.code(), what + ": " + e.getMessage());
@@ -158,26 +168,6 @@ final class MessageJson {
     return new Addressed(draft.topic, draft.message("the message"));
   }
 
-  /** Returns whether a line is an object with a payload and only the members of a message. */
-  static boolean hasMembersOfMessage(byte[] bytes, int from, int length) {
-    List<String> names = new ArrayList<>();
-    try {
-      Json.object(
-          "the line",
-          bytes,
-          from,
-          length,
-          Json.skipNull((name, json) -> {
-            names.add(name);
-            json.skipChildren();
-            return MEMBERS.contains(name);
-          }));
-      return names.contains("payload");
-    } catch (BlipException e) {
-      return false;
-    }
-  }
-
   /** Writes a QoS 1 message without a delay in the form that is read. */
   static void writeNew(JsonWriter json, Message message) {
     message.readPayload(json.beginObject()::payload);
@@ -205,6 +195,12 @@ final class MessageJson {
     private long ttlMillis;
     private long delayMillis;
 
+    /** Whether the line has an offset or a due time, as every line of an export does. */
+    private boolean exported;
+
+    private @Nullable String due;
+    private @Nullable String skipped;
+
     /**
      * Whether an error affects only this message. Otherwise a long key or header is left to the
      * topic, which may still store the other messages of the batch.
@@ -218,12 +214,29 @@ final class MessageJson {
     boolean memberOrTopic(String name, JsonParser json) {
       checkLength(name, json);
       if (!name.equals("topic")) {
-        return member(name, json);
+        return memberOfLine(name, json);
       }
       topic = Json.string(name, json);
       if (topic.codePoints().anyMatch(each -> Character.getType(each) == Character.SURROGATE)) {
         throw new BlipException.InvalidRequest(
             "topic has an unpaired surrogate; use valid Unicode");
+      }
+      return true;
+    }
+
+    /** Reads a member of a batch's line, which may come from an export. */
+    boolean memberOfLine(String name, JsonParser json) {
+      if (name.equals("due")) {
+        exported = true;
+        due = string(name, json);
+      } else if (name.equals("offset")) {
+        exported = true;
+        var ignored = Json.number(name, json, -1, Long.MAX_VALUE);
+      } else if (OF_EXPORT.contains(name)) {
+        skipped = name;
+        json.skipChildren();
+      } else {
+        return member(name, json);
       }
       return true;
     }
@@ -312,10 +325,14 @@ final class MessageJson {
       if (text == null) {
         throw new BlipException.InvalidRequest(what + " has no payload");
       }
+      if (skipped != null && !exported) {
+        throw new BlipException.InvalidRequest(what + " has an unknown member \"" + skipped + "\"");
+      }
       return Message.builder(bytes(what, text))
           .key(key)
-          .headers(headers)
-          .qos(qos)
+          .headers(due == null ? headers : headers.with(Message.DELIVER_AT, due))
+          // An export shows the QoS of the delivery, which is 0 for a read without a group.
+          .qos(exported ? QoS.AT_LEAST_ONCE : qos)
           .ttlMillis(ttlMillis)
           .delayMillis(delayMillis)
           .build();
