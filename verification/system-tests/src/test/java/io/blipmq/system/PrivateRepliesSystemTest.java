@@ -132,7 +132,7 @@ final class PrivateRepliesSystemTest {
         .contains("prices of globex")
         .doesNotContain("acme", "curl");
     for (String path :
-        List.of("topics/replies/messages?before=latest", "events?topic=replies&topic=quotes")) {
+        List.of("topics/replies/messages?after=0", "events?topics=replies,replies")) {
       assertThat(site.api("acme-key", "GET", path, "").statusCode()).as(path).isEqualTo(403);
     }
     assertThat(
