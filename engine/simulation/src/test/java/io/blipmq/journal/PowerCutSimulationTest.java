@@ -50,7 +50,15 @@ final class PowerCutSimulationTest {
     try {
       SimulationThread.history(() -> {
         var simulation = new Simulation(PLAN, seed);
-        simulation.clients().add(new ConfirmedChangesWorkload(simulation, new Random(seed)));
+        var random = new Random(seed);
+        Runnable answered =
+            () -> {
+              // No later sync can then hide an answer that came too early.
+              if (simulation.life() < LIVES - 1 && random.nextBoolean()) {
+                simulation.disk().endAfter(0);
+              }
+            };
+        simulation.clients().add(new ConfirmedChangesWorkload(simulation, random, answered));
         simulation.run(-1);
       });
     } catch (RuntimeException | AssertionError e) {

@@ -2,6 +2,7 @@ package io.blipmq.journal;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.core.Broker;
+import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.port.LogRecord.TopicOrigin;
 import io.blipmq.core.registry.recovery.EngineNeeds;
@@ -76,6 +77,8 @@ public final class SimulationLeftovers {
       Table table = broker.table(name);
       List.copyOf(table.entries().keySet()).forEach(key -> table.remove(key, Table.NOBODY));
     }
+    // The version of the stored streams.
+    broker.table(BrokerAccess.DECLARED_STREAMS).remove("#", Table.NOBODY);
     MemoryBudget budget = broker.budget();
     long shortage = budget.ceilingBytes();
     budget.take(shortage);

@@ -32,6 +32,7 @@ public final class ConfirmedChangesWorkload implements SimulationWorkload {
 
   private final SimulationWorld world;
   private final Random random;
+  private final Runnable answered;
 
   // Whether each thing must exist or must be gone; one with an unanswered change has no entry.
   private final Map<String, Boolean> keys = new TreeMap<>();
@@ -41,7 +42,9 @@ public final class ConfirmedChangesWorkload implements SimulationWorkload {
 
   private record Job(int cursor, long offset, String text) {}
 
-  public ConfirmedChangesWorkload(SimulationWorld world, Random random) {
+  /** Creates clients that run {@code answered} after each answer, which may end the broker. */
+  public ConfirmedChangesWorkload(SimulationWorld world, Random random, Runnable answered) {
+    this.answered = answered;
     this.world = world;
     this.random = random;
   }
@@ -124,6 +127,7 @@ public final class ConfirmedChangesWorkload implements SimulationWorkload {
     model.remove(name);
     request.run();
     model.put(name, exists);
+    answered.run();
   }
 
   private void hesitate() {
