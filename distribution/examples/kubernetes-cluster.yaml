@@ -1,6 +1,7 @@
 # Three nodes, one of which may be lost. For a single one, take kubernetes.yaml.
 #
-# kubectl create secret generic blipmq --from-literal=api-key="$(openssl rand -hex 24)"
+# kubectl create secret generic blipmq --from-literal=api-key="$(openssl rand -hex 24)" \
+#   --from-literal=metrics-key="$(openssl rand -hex 24)"
 # kubectl apply -f kubernetes-cluster.yaml
 apiVersion: v1
 kind: Service
@@ -104,6 +105,14 @@ spec:
                 secretKeyRef:
                   name: blipmq
                   key: api-key
+            # Prometheus sees the names of topics and groups only with a key that may watch.
+            - name: METRICS_KEY
+              valueFrom:
+                secretKeyRef:
+                  name: blipmq
+                  key: metrics-key
+            - name: BLIPMQ_AUTH_KEYS
+              value: name=prometheus;key=$(METRICS_KEY);watch
             - name: BLIPMQ_CLUSTER_NODE
               valueFrom:
                 fieldRef:
@@ -177,3 +186,7 @@ spec:
       app.kubernetes.io/name: blipmq
   podMetricsEndpoints:
     - port: metrics
+      authorization:
+        credentials:
+          name: blipmq
+          key: metrics-key

@@ -1,4 +1,5 @@
-# kubectl create secret generic blipmq --from-literal=api-key="$(openssl rand -hex 24)"
+# kubectl create secret generic blipmq --from-literal=api-key="$(openssl rand -hex 24)" \
+#   --from-literal=metrics-key="$(openssl rand -hex 24)"
 # kubectl apply -f kubernetes.yaml
 apiVersion: v1
 kind: Service
@@ -47,6 +48,14 @@ spec:
                 secretKeyRef:
                   name: blipmq
                   key: api-key
+            # Prometheus sees the names of topics and groups only with a key that may watch.
+            - name: METRICS_KEY
+              valueFrom:
+                secretKeyRef:
+                  name: blipmq
+                  key: metrics-key
+            - name: BLIPMQ_AUTH_KEYS
+              value: name=prometheus;key=$(METRICS_KEY);watch
           ports:
             - name: blipmq
               containerPort: 7878
@@ -104,3 +113,7 @@ spec:
       app.kubernetes.io/name: blipmq
   podMetricsEndpoints:
     - port: metrics
+      authorization:
+        credentials:
+          name: blipmq
+          key: metrics-key

@@ -105,6 +105,14 @@ groups:
           summary: "Most attempts of {{ $labels.subscription }} of {{ $labels.pattern }} fail"
           description: "Find the error in a job's status or in the consumers' log."
 
+      - alert: BlipMQScrapeLacksKey
+        expr: blipmq_series_hidden > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} hides its topics, groups and connectors, so their alerts cannot fire"
+          description: "Give the scrape job a key from: blipmq keys add prometheus --watch"
+
       - alert: BlipMQDeadLetters
         expr: blipmq_subscription_dead_letters > 0
         for: 5m

@@ -80,6 +80,7 @@ public final class BlipServer implements AutoCloseable {
       status.ifPresent(opened::add);
       check(config.gateway());
       PasswordUsers users = new PasswordUsers(config.users());
+      pages.userFiles(new UserFilesCheck(users)::reason);
       Serving serving;
       if (config.cluster().isPresent()) {
         serving = ClusterMember.start(config, pages, port(status), users, recovered, before);
@@ -154,7 +155,7 @@ public final class BlipServer implements AutoCloseable {
     return serving.port();
   }
 
-  /** Reloads certificates, the password file and the ACL file. An invalid file changes nothing. */
+  /** Reloads certificates, the password file and the ACL file. An invalid file grants nothing. */
   public void reload() {
     Logger log = Logger.of(BlipServer.class);
     serving.reloadCertificates();

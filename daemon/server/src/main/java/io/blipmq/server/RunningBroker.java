@@ -16,6 +16,7 @@ import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.http.Routes.Route;
 import io.blipmq.journal.Journal;
 import io.blipmq.server.config.ServerConfig;
+import io.blipmq.server.metrics.NameGuard;
 import io.blipmq.server.metrics.StatusPages;
 import io.blipmq.server.operations.Cluster;
 import io.blipmq.server.operations.DaemonRequests;
@@ -126,6 +127,9 @@ final class RunningBroker implements BlipServer.Serving {
       keys.whenRevoked(key -> gateway.reviewLogins(LoginReview.ending(key.name())));
       process.users().whenChanged(gateway::reviewLogins);
       requests.listening(gateway.addresses());
+      if (keys.required() && isPublic(config.metrics())) {
+        process.pages().guardNames(new NameGuard(keys, gateway.stats()));
+      }
       process.pages().running(broker, journal, gateway, connectors::stats, connectors::whyNotReady);
       broker.explainer().segments(new SegmentExplainer(broker, journal));
       checks(process, keys, gateway).forEach(broker.explainer()::add);
@@ -139,6 +143,13 @@ final class RunningBroker implements BlipServer.Serving {
       opened.keep();
       return new RunningBroker(config, keys, broker, gateway, connectors);
     }
+  }
+
+  private static boolean isPublic(ServerConfig.Metrics metrics) {
+    return metrics
+        .gateway()
+        .filter(own -> !own.address().getAddress().isLoopbackAddress())
+        .isPresent();
   }
 
   private static Broker open(ServerConfig config, Optional<MessageLog> log)
@@ -179,6 +190,7 @@ final class RunningBroker implements BlipServer.Serving {
             .filter(at -> process.statusPort().isEmpty());
     List<Check> checks = new ArrayList<>();
     checks.add(new ListenerCheck(gateway.addresses(), keys::required, missing));
+    checks.add(new UserFilesCheck(process.users()));
     config.journal().ifPresent(journal -> checks.add(new DiskCheck(journal.folder())));
     return checks;
   }

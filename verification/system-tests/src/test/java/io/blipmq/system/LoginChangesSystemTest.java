@@ -2,11 +2,13 @@ package io.blipmq.system;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.hivemq.client.mqtt.MqttGlobalPublishFilter;
 import com.hivemq.client.mqtt.datatypes.MqttQos;
 import com.hivemq.client.mqtt.mqtt5.Mqtt5BlockingClient;
+import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5PubAckException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.SubscribeOptions;
@@ -39,6 +41,7 @@ final class LoginChangesSystemTest {
     try (LoginSite site = new LoginSite(folder, clustered, true);
         BlipMQ backend = site.client(LoginSite.ROOT)) {
       reloads(site, backend);
+      aMistakeGrantsNothing(site);
       fromPasswordToCertificate(site);
     }
   }
@@ -88,6 +91,24 @@ final class LoginChangesSystemTest {
       site.reload(ACL, "stays");
       await().until(() -> !stays.getState().isConnected());
     }
+  }
+
+  private static void aMistakeGrantsNothing(LoginSite site) throws Exception {
+    site.reload(ACL, "kept", "dismissed");
+    Mqtt5BlockingClient kept = withWill(site, "kept");
+    Mqtt5BlockingClient dismissed = withWill(site, "dismissed");
+
+    site.reload(ACL + "user admin\npattern readwrite #\n", "kept", "admin");
+
+    await().until(() -> !dismissed.getState().isConnected());
+    assertThatThrownBy(() -> kept.publishWith().topic("any").qos(MqttQos.AT_LEAST_ONCE).send())
+        .isInstanceOf(Mqtt5PubAckException.class);
+    assertThat(site.health()).contains("degraded", "ACL file is invalid");
+    assertThat(site.api(LoginSite.ROOT, "GET", "explain", "").body())
+        .contains("users-not-reloaded", "acl:4");
+    site.reload(ACL, "kept");
+    assertThat(site.health()).doesNotContain("ACL file");
+    kept.disconnect();
   }
 
   private static void fromPasswordToCertificate(LoginSite site) throws Exception {

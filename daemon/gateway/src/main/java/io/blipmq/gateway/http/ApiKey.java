@@ -61,7 +61,8 @@ public final class ApiKey {
         : key;
   }
 
-  private static Optional<String> bearer(HttpHeaders headers) {
+  /** Returns the key in the Authorization header, if there is one. */
+  public static Optional<String> bearer(HttpHeaders headers) {
     String[] parts = headers.get(HttpHeaderNames.AUTHORIZATION, "").trim().split(" +", 2);
     return parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")
         ? Optional.of(Percent.headerText("Authorization", parts[1].trim()))

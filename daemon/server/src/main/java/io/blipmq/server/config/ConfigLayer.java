@@ -149,6 +149,9 @@ final class ConfigLayer {
       takeText(key, origin, text);
       return;
     }
+    if (refusesPlaceholder(key, origin, raw)) {
+      return;
+    }
     key.type()
         .ofFile()
         .apply(raw)
@@ -168,6 +171,9 @@ final class ConfigLayer {
   }
 
   private <T> void takeText(ConfigKey<T> key, String origin, String text) {
+    if (refusesPlaceholder(key, origin, new RawValue.Text(text))) {
+      return;
+    }
     try {
       key.type()
           .ofText()
@@ -178,6 +184,12 @@ final class ConfigLayer {
       e.problems()
           .forEach(each -> problems.add("%s: %s: %s".formatted(origin, key.path(), each.what())));
     }
+  }
+
+  private boolean refusesPlaceholder(ConfigKey<?> key, String origin, RawValue value) {
+    Optional<String> problem = Placeholders.problem(key, value);
+    problem.ifPresent(what -> problems.add("%s: %s: %s".formatted(origin, key.path(), what)));
+    return problem.isPresent();
   }
 
   private void refuse(ConfigKey<?> key, String origin, RawValue got) {

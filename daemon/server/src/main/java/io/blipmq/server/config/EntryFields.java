@@ -110,6 +110,10 @@ final class EntryFields {
   }
 
   private <T> Optional<T> read(Function<EntryFields, T> read) {
+    if (members.containsValue(new RawValue.Repeated())) {
+      problem("it has a field twice; begin each entry of the list with a dash");
+      return Optional.empty();
+    }
     try {
       T result = read.apply(this);
       members.keySet().stream().filter(member -> !asked.contains(member)).forEach(this::unknown);

@@ -132,7 +132,8 @@ final class RawEntries {
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       boolean list = parser.nextToken() == JsonToken.START_ARRAY;
-      members.put(name, list ? singles(path, parser) : value(path, parser));
+      RawValue value = list ? singles(path, parser) : value(path, parser);
+      members.merge(name, value, (one, other) -> new RawValue.Repeated());
     }
     return new RawValue.Table(line, members);
   }

@@ -78,6 +78,14 @@ sealed interface RawValue {
     }
   }
 
+  /** The values of a field that one table has twice, which YAML's parser lets pass. */
+  record Repeated() implements RawValue {
+    @Override
+    public String describe() {
+      return "two values";
+    }
+  }
+
   /** A value that no key accepts: a fraction, a nested table, or an empty value. */
   record Other(String describe) implements RawValue {}
 }

@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -50,10 +50,11 @@ final class TextFile {
   }
 
   /**
-   * Passes on each line that is neither empty nor a comment, without the space around it. What the
-   * reader throws as {@link BlipException.InvalidRequest} becomes a problem of that line.
+   * Passes on each line that is neither empty nor a comment, without the space around it, and with
+   * its number. What the reader throws as {@link BlipException.InvalidRequest} becomes a problem of
+   * that line.
    */
-  static void forEachLine(Path file, List<String> problems, Consumer<String> reader) {
+  static void forEachLine(Path file, List<String> problems, ObjIntConsumer<String> reader) {
     List<String> lines;
     try {
       lines = read(file, MAX_LIST_BYTES, "a file in mosquitto's format").lines().toList();
@@ -67,7 +68,7 @@ final class TextFile {
       String line = lines.get(i).replace("\uFEFF", "").strip();
       try {
         if (!line.isEmpty() && !line.startsWith("#")) {
-          reader.accept(line);
+          reader.accept(line, i + 1);
         }
       } catch (BlipException.InvalidRequest e) {
         problems.add(file + ":" + (i + 1) + ": " + Printable.of(String.valueOf(e.getMessage())));

@@ -7,18 +7,22 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The users of the configuration and of mosquitto's files. Immutable.
  *
  * @param anonymous what clients without a login may do; empty without an ACL file
  * @param certificates what certificates permit; empty if no listener takes them as logins
+ * @param doubts the lines of the ACL file that may not do what their author expects
  */
 public record UserList(
     Sources sources,
     Map<String, User> users,
     Optional<User.Rules> anonymous,
-    Optional<CertificateUsers> certificates) {
+    Optional<CertificateUsers> certificates,
+    List<String> doubts) {
   /** The rules without an ACL file, as in mosquitto: every topic, and the broker's statistics. */
   private static final User.Rules UNRESTRICTED =
       new User.Rules(
@@ -31,8 +35,29 @@ public record UserList(
   /** Roughly how many iterations of a password hash one processor computes in a minute. */
   private static final long ITERATIONS_PER_MINUTE = 31_500_000;
 
+  public List<String> warnings() {
+    return Stream.concat(doubts.stream(), slowLogins().stream()).toList();
+  }
+
+  /**
+   * Returns this list without the passwords that the password file no longer has, if that file is
+   * valid. A mistake in the ACL file then keeps no removed user in.
+   */
+  public UserList withoutEndedPasswords() {
+    List<String> problems = new ArrayList<>();
+    Map<String, PasswordHash> now = sources.passwords(problems);
+    Map<String, User> left = new HashMap<>(users);
+    if (problems.isEmpty()) {
+      left.keySet().retainAll(now.keySet());
+      left.replaceAll(
+          (name, user) -> new User(name, now.getOrDefault(name, user.hash()), user.rules()));
+      sources.entries().forEach(user -> left.put(user.name(), user));
+    }
+    return new UserList(sources, Map.copyOf(left), anonymous, certificates, doubts);
+  }
+
   /** Returns a warning if it takes minutes to check the password of every user once. */
-  public Optional<String> warning() {
+  private Optional<String> slowLogins() {
     long iterations = users.values().stream().mapToLong(user -> user.hash().iterations()).sum();
     long minutes = iterations / ITERATIONS_PER_MINUTE;
     return minutes < 2
@@ -83,13 +108,18 @@ public record UserList(
     }
 
     UserList read(List<String> problems) {
-      Optional<AclFile> acl =
-          aclFile.map(
-              file -> AclFile.read(file, passwordFile.isPresent(), certificateLogins, problems));
+      Map<String, PasswordHash> hashes = passwords(problems);
       Map<String, User> users = new HashMap<>();
       entries.forEach(user -> users.put(user.name(), user));
-      passwordFile.ifPresent(
-          file -> TextFile.forEachLine(file, problems, line -> add(line, acl, users)));
+      var logins =
+          new AclFile.Logins(
+              passwordFile.map(any -> hashes.keySet()),
+              Set.copyOf(users.keySet()),
+              certificateLogins);
+      Optional<AclFile> acl = aclFile.map(file -> AclFile.read(file, logins, problems));
+      hashes.forEach((name, hash) ->
+          users.put(
+              name, new User(name, hash, acl.map(file -> file.of(name)).orElse(UNRESTRICTED))));
       Optional<CertificateUsers> certificates =
           certificateLogins
               ? acl.map(AclFile::ofCertificates)
@@ -97,10 +127,22 @@ public record UserList(
                       Optional.of(
                           new CertificateUsers(Map.of(), certificateRules.orElse(UNRESTRICTED))))
               : Optional.empty();
-      return new UserList(this, Map.copyOf(users), acl.map(AclFile::ofAnonymous), certificates);
+      return new UserList(
+          this,
+          Map.copyOf(users),
+          acl.map(AclFile::ofAnonymous),
+          certificates,
+          acl.map(AclFile::warnings).orElse(List.of()));
     }
 
-    private static void add(String line, Optional<AclFile> acl, Map<String, User> users) {
+    private Map<String, PasswordHash> passwords(List<String> problems) {
+      Map<String, PasswordHash> hashes = new HashMap<>();
+      passwordFile.ifPresent(
+          file -> TextFile.forEachLine(file, problems, (line, number) -> add(line, hashes)));
+      return hashes;
+    }
+
+    private void add(String line, Map<String, PasswordHash> hashes) {
       int colon = line.indexOf(':');
       if (colon < 0) {
         throw new BlipException.InvalidRequest(
@@ -109,8 +151,8 @@ public record UserList(
       String name = line.substring(0, colon).strip();
       PasswordHash.checkUserName(name);
       PasswordHash hash = PasswordHash.parse(line.substring(colon + 1).strip());
-      User.Rules rules = acl.map(file -> file.of(name)).orElse(UNRESTRICTED);
-      if (users.putIfAbsent(name, new User(name, hash, rules)) != null) {
+      if (entries.stream().anyMatch(user -> user.name().equals(name))
+          || hashes.putIfAbsent(name, hash) != null) {
         throw new BlipException.InvalidRequest("the user " + name + " is defined twice; keep one");
       }
     }

@@ -2,6 +2,7 @@ package io.blipmq.server.metrics;
 
 import io.blipmq.journal.SyncLatency;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -21,9 +22,26 @@ final class Exposition {
 
   private static final Pattern PREFIXED = Pattern.compile("(blipmq|jvm|process)_.*");
 
+  /** The labels that tell nothing of the clients and their messages. Any other one is a name. */
+  private static final Set<String> PUBLIC_LABELS =
+      Set.of(
+          "action", "file", "gc", "holder", "kind", "le", "node", "part", "reason", "role", "step",
+          "version", "what");
+
   private final StringBuilder text = new StringBuilder(8_192);
+  private final boolean names;
+  private long hidden;
   private String family = "";
   private int familyStart;
+
+  Exposition() {
+    this(true);
+  }
+
+  /** Creates a text that leaves out the samples with names, unless {@code names}. */
+  Exposition(boolean names) {
+    this.names = names;
+  }
 
   /** The type of a metric family. */
   enum Type {
@@ -82,7 +100,9 @@ final class Exposition {
    * @param labels alternating names and values
    */
   Exposition sample(String name, long value, String... labels) {
-    begin(name, labels).append(value).append('\n');
+    if (shows(labels)) {
+      begin(name, labels).append(value).append('\n');
+    }
     return this;
   }
 
@@ -92,8 +112,25 @@ final class Exposition {
    * @param labels alternating names and values
    */
   Exposition sample(String name, double value, String... labels) {
-    begin(name, labels).append(value).append('\n');
+    if (shows(labels)) {
+      begin(name, labels).append(value).append('\n');
+    }
     return this;
+  }
+
+  private boolean shows(String... labels) {
+    for (int i = 0; !names && i < labels.length; i += 2) {
+      if (!PUBLIC_LABELS.contains(labels[i])) {
+        hidden++;
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns how many samples were left out so far for their names. */
+  long hidden() {
+    return hidden;
   }
 
   /** Returns the complete text. */

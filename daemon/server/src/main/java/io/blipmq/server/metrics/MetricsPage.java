@@ -26,13 +26,22 @@ import java.util.function.ToLongFunction;
  *
  * @param maxSubscriptions how many subscriptions get their own series
  * @param maxTopics how many topics get their own series
+ * @param names whether to show the series that name topics, groups, clients or connectors
  */
-record MetricsPage(int maxSubscriptions, int maxTopics) {
+record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
   /** The two histograms of a group are 30 series. */
   private static final int MAX_TIMED_GROUPS = 50;
 
   private static final double NANOS = 1e9;
   private static final int MAX_ABSENT_SESSIONS = 10;
+
+  MetricsPage(int maxSubscriptions, int maxTopics) {
+    this(maxSubscriptions, maxTopics, true);
+  }
+
+  MetricsPage withNames(boolean shown) {
+    return new MetricsPage(maxSubscriptions, maxTopics, shown);
+  }
 
   /** A subscription's figures on one topic. */
   private record Row(String topic, SubscriptionStats stats) {}
@@ -52,7 +61,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
    * @param cluster empty for a single node
    */
   String text(Figures figures, Optional<ClusterView> cluster, ProcessFigures process) {
-    Exposition out = new Exposition();
+    Exposition out = new Exposition(names);
     // Rank by a counter that only grows, so that the selection of topics is fairly stable.
     Ranking<TopicSummary> topics = new Ranking<>(maxTopics, one -> one.stats().published());
     Rows rows =
@@ -81,6 +90,10 @@ record MetricsPage(int maxSubscriptions, int maxTopics) {
     deadLetters(out, figures.deadLetters());
     attempts(out, figures.attempts());
     new ConnectorMetrics(out, figures.connectors()).write();
+    out.gauge(
+        "blipmq_series_hidden",
+        "Series with names that were left out, because the scrape had no key that may watch.",
+        out.hidden());
     cluster.ifPresent(view -> ClusterMetrics.write(out, view));
     ProcessMetrics.write(out, process);
     return out.text();

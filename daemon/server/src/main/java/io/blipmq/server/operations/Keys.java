@@ -4,6 +4,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.BackgroundWork;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.MessageLog;
@@ -43,7 +44,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Keys implements Authenticator {
   private static final Logger LOG = Logger.of(Keys.class);
-  private static final String TABLE = "api-keys";
   private static final String PREFIX = "blipmq_";
   private static final int RANDOM_BYTES = 32;
 
@@ -67,7 +67,7 @@ public final class Keys implements Authenticator {
   /** Loads the added keys from the broker. Call it before clients can connect. */
   public void open(Broker broker) {
     budget = broker.budget().state();
-    Table kept = broker.table(TABLE);
+    Table kept = broker.table(BrokerTables.API_KEYS);
     kept.entries()
         .forEach((name, value) -> {
           if (configured.named(name).isPresent()) {

@@ -12,6 +12,7 @@ import io.blipmq.server.config.User;
 import io.blipmq.server.config.UserList;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -39,6 +40,7 @@ public final class PasswordUsers implements Users {
 
   private final Executor hashing;
   private volatile UserList list;
+  private volatile List<String> problems = List.of();
   private volatile Consumer<LoginReview> changed = review -> {};
 
   // Guarded by this. A user has a queue while a task for that user is waiting or running.
@@ -198,21 +200,36 @@ public final class PasswordUsers implements Users {
   /**
    * Reads the password and ACL files again.
    *
-   * @throws ConfigException if one of them is wrong; then nothing changes
+   * @throws ConfigException if one of them is wrong; then nobody gains anything, and only the
+   *     removed and changed passwords of a valid password file end
    */
   public void reload() throws ConfigException {
     UserList before = list;
-    UserList after = before.sources().read();
+    try {
+      replace(before.sources().read());
+    } catch (ConfigException e) {
+      problems = e.problems();
+      replace(before.withoutEndedPasswords());
+      throw e;
+    }
+    problems = List.of();
+    list.warnings().stream()
+        .filter(text -> !before.warnings().contains(text))
+        .forEach(text ->
+            Logger.of(PasswordUsers.class).warn("event=config_warning reason=\"{}\"", text));
+  }
+
+  private void replace(UserList after) {
+    UserList before = list;
     synchronized (this) {
       list = after;
       verified.keySet().removeIf(user -> !user.equals(after.users().get(user.name())));
     }
     changed.accept((held, clientId) -> permissionsNow(before, held, clientId));
-    if (before.warning().isEmpty()) {
-      after
-          .warning()
-          .ifPresent(text ->
-              Logger.of(PasswordUsers.class).warn("event=config_warning reason=\"{}\"", text));
-    }
+  }
+
+  /** Returns what was wrong with the files at the last reload; empty if it succeeded. */
+  public List<String> problems() {
+    return problems;
   }
 }

@@ -124,6 +124,12 @@ final class UserListTest {
     "'', topic read a/#/b, acl:11: pattern a/#/b",
     "'', topic deny\u00a0a/b, acl:11: the line contains a no-break space",
     "'', topic, acl:11: expected a topic",
+    "'', topic deny, acl:11: expected a topic",
+    "'', pattern readwrite #, acl:11: a pattern line grants to every client",
+    "'', user anna # the owner, acl:11: the comment would be part of the user",
+    "'', user anna #owner, acl:11: the comment would be part of the user",
+    "'', topic deny home/%u/safe, acl:11: a topic line does not fill in",
+    "'', topic deny \"home/safe\", acl:11: the quotes would be part of the topic",
     "'', group admins, acl:11: expected a line that begins with",
     "'', topic read $share/g/a, acl:11: permissions do not apply to shared subscription names",
   })
@@ -132,6 +138,16 @@ final class UserListTest {
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining(message)
         .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
+  void namesTheLinesThatMayNotDoWhatTheirAuthorExpects() throws Exception {
+    assertThat(load(PASSWORDS, ACL + "user Anna\ntopic deny home/#", "UTF-8").warnings())
+        .satisfiesExactly(
+            first -> assertThat(first).contains("acl:9: a pattern line grants to every client"),
+            second -> assertThat(second).contains("acl:12: this line denies nothing"));
+    assertThat(load(PASSWORDS, "pattern read news\nuser anna\ntopic deny news", "UTF-8").warnings())
+        .isEmpty();
   }
 
   @Test

@@ -75,15 +75,16 @@ final class PasswordUsersTest {
     write("broken");
     assertThatThrownBy(users::reload).isInstanceOf(ConfigException.class);
     assertThat(users.count()).isEqualTo(2);
+    assertThat(users.problems()).hasSize(1);
 
     write(Passwords.OLD_USER, Passwords.OLD_USER.replace("old user", "anna"));
     users.reload();
     var after = users.check("anna", "pässwort", "");
     tasks.remove().run();
 
-    assertThat(reviews).hasSize(1);
-    assertThat(reviews.getFirst().permissions(before.join().orElseThrow(), "")).isEmpty();
-    assertThat(reviews.getFirst().permissions(other, "")).isPresent();
+    assertThat(users.problems()).isEmpty();
+    assertThat(reviews.getLast().permissions(before.join().orElseThrow(), "")).isEmpty();
+    assertThat(reviews.getLast().permissions(other, "")).isPresent();
     assertThat(after).isCompletedWithValue(Optional.empty());
   }
 
