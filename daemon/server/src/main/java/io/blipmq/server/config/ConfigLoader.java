@@ -82,7 +82,7 @@ final class ConfigLoader {
             get(METRICS_MAX_TOPICS));
     ApiKeys keys = keys();
     UserList users = userSources().read(problems);
-    users.warning().ifPresent(warnings::add);
+    warnings.addAll(users.warnings());
     Path folder =
         get(WAL_ENABLED)
             ? PackagedJournal.find(get(WAL_DIRECTORY), warnings::add)

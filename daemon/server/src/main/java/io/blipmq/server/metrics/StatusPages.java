@@ -39,6 +39,8 @@ public final class StatusPages implements AutoCloseable {
   private volatile @Nullable Journal following;
   private volatile @Nullable Supplier<ClusterView> cluster;
   private volatile @Nullable ConsoleAddress console;
+  private volatile @Nullable NameGuard nameGuard;
+  private volatile Supplier<Optional<String>> userFiles = Optional::empty;
   private volatile boolean stopping;
   private volatile List<Heartbeat> nodeLoops = List.of();
   private volatile Supplier<List<CertificateExpiry>> nodeCertificates = List::of;
@@ -101,9 +103,7 @@ public final class StatusPages implements AutoCloseable {
     this.metrics = new MetricsPage(maxSubscriptions, maxTopics);
   }
 
-  /**
-   * Returns the routes. They need no key: they reveal names and statistics, but never a message.
-   */
+  /** Returns the routes. They need no key, except to see names; see {@link #guardNames}. */
   public Routes routes() {
     return new Routes(
         List.of(
@@ -117,8 +117,22 @@ public final class StatusPages implements AutoCloseable {
 
   /** The figures need locks that a stalled thread may hold, and the probes must still answer. */
   private void scrape(Exchange exchange) {
+    // A follower has no series with names, and does not know the keys added at run time.
+    boolean leads = running != null;
+    NameGuard guard = nameGuard;
+    boolean names = leads && (guard == null || guard.showsNames(exchange));
     exchange.keepUntilAnswered();
-    exchange.answerSlowly(this::metrics);
+    exchange.answerSlowly(() -> metrics(names));
+  }
+
+  /** Shows the series with names only to some keys. Call it before {@link #running}. */
+  public void guardNames(NameGuard guard) {
+    nameGuard = guard;
+  }
+
+  /** Reports this reason why the password or ACL file is not in force. */
+  public void userFiles(Supplier<Optional<String>> reason) {
+    userFiles = reason;
   }
 
   /** Starts counting the threads that fail, until {@link #close}. */
@@ -246,6 +260,10 @@ public final class StatusPages implements AutoCloseable {
 
   /** Returns the page {@code /metrics}. */
   public Response metrics() {
+    return metrics(true);
+  }
+
+  private Response metrics(boolean names) {
     Running now = running;
     Optional<ClusterView> view = view();
     var process =
@@ -256,7 +274,7 @@ public final class StatusPages implements AutoCloseable {
             failedThreads.count(),
             Supervisor.taskFailures());
     if (now != null) {
-      return figures(metrics.text(now.figures(), view, process));
+      return figures(metrics.withNames(names).text(now.figures(), view, process));
     } else if (view.isPresent()) {
       Optional<JournalFigures> journal = Optional.ofNullable(following).map(JournalFigures::of);
       return figures(MetricsPage.text(journal, view.get(), process));
@@ -284,6 +302,7 @@ public final class StatusPages implements AutoCloseable {
     Running now = running;
     Map<String, String> problems = new TreeMap<>(now == null ? Map.of() : now.problems());
     failedThreads.reason().ifPresent(reason -> problems.put("threads", reason));
+    userFiles.get().ifPresent(reason -> problems.put("users", reason));
     return health(
         state(), journalHealth(), damages(journal()), problems, view(), watchdog.stalls());
   }
