@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import io.blipmq.api.BlipException;
 import static io.blipmq.cli.RelayedBroker.LONG;
 import static io.blipmq.cli.RelayedBroker.await;
 import static io.blipmq.cli.RelayedBroker.follow;
@@ -135,7 +136,7 @@ final class MirrorIT {
   }
 
   @Test
-  void sendsItsOutTopicsAndWarnsOfPublishersOnMirroredOnes() throws Exception {
+  void sendsItsOutTopicsAndRefusesPublishesToMirroredOnes() throws Exception {
     try (RelayedBroker near = new RelayedBroker();
         BlipMQ client = BlipMQ.connect(near.address());
         Bridge bridge = ready(near.broker, source.bridge(List.of("up"), List.of("b")))) {
@@ -143,8 +144,9 @@ final class MirrorIT {
       assertThat(bridge.flush(LONG)).isTrue();
       assertThat(retained(source.broker)).containsEntry("up", "click");
       assertThat(bridge.warnings()).isEmpty();
-      client.publish("b", "stays local");
-      assertThat(bridge.warnings().get("local-publish")).contains("mirrored topic b ");
+      assertThatThrownBy(() -> client.publish("b", "would stay local"))
+          .isInstanceOf(BlipException.NotPermitted.class)
+          .hasMessageContaining("publish to its source");
       assertThatThrownBy(() -> Bridge.mirror(client, options))
           .hasMessageContaining("in its broker's process");
       assertThatThrownBy(() -> Bridge.mirror(edge, source.bridge(List.of("b"), List.of("b"))))

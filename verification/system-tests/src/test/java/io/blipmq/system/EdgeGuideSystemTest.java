@@ -150,9 +150,6 @@ final class EdgeGuideSystemTest {
     newSession("device", NEWS).hangUp();
     edge.stop();
     publish(3, 0, _ -> NEWS);
-    String beforeStart = fromGuide("```sh\n([^`]*)blipmq start --config edge.toml");
-    Process shell = new ProcessBuilder("sh", "-ec", beforeStart).directory(folder.toFile()).start();
-    assertThat(shell.waitFor()).isZero();
     startEdge();
 
     try (MqttWire device = newSession("device", NEWS)) {

@@ -309,7 +309,7 @@ final class MirrorSystemTest {
   }
 
   @Test
-  void healthAndFindingsShowDropsAndLocalPublishers() throws Exception {
+  void healthAndFindingsShowDropsAndLocalPublishesAreRefused() throws Exception {
     String entry = "name=b;in=a/#;mirror=true;url=blip://" + source.address();
     try (var daemon =
             LinkedBroker.inMemory(
@@ -334,11 +334,9 @@ final class MirrorSystemTest {
       assertThat(daemon.status("GET", "/readyz")).isEqualTo(200);
       assertThat(daemon.call("GET", "/api/v1/explain").body())
           .contains("bridge-message-dropped", "wal.enabled")
-          .doesNotContain("bridge-local-publish", "mqtt.max_queued_messages");
+          .doesNotContain("mqtt.max_queued_messages");
 
-      client.topic("a/1").publish("stays local");
-      assertThat(daemon.call("GET", "/api/v1/explain").body())
-          .contains("bridge-local-publish", "mirrored topic a/1");
+      assertThat(daemon.status("POST", "/api/v1/topics/a%2F1/messages")).isEqualTo(403);
     }
   }
 

@@ -8,7 +8,6 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
-import io.blipmq.api.TopicName;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;
@@ -64,7 +63,7 @@ final class Mirror {
   }
 
   void start(CompletableFuture<?> closed) {
-    var ignored = closed.thenRun(writer.watchPublishers(this::publishedLocally));
+    var ignored = closed.thenRun(writer.reserve(patterns));
     // A subscriber that resumes while the source is away must not wait for this notice.
     writer.reportLoss(patterns);
     loop.start(this::follow, () -> false);
@@ -114,18 +113,6 @@ final class Mirror {
         // Without an answer, the lag grows.
       }
       Waits.atMost(PROBE_INTERVAL, ended);
-    }
-  }
-
-  private void publishedLocally(String topic) {
-    if (patterns.stream().anyMatch(pattern -> TopicName.matches(pattern, topic))) {
-      warnings.raise(
-          "local-publish",
-          "A client publishes to the mirrored topic "
-              + topic
-              + " on this broker, so the source and its other mirrors miss those messages. Publish"
-              + " to the source, and give no key of this broker that permission.",
-          Duration.ofHours(1));
     }
   }
 

@@ -57,7 +57,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
@@ -93,7 +92,7 @@ public final class Administration
       ReentrantLock deadLetterLock,
       Semaphore browsers,
       Map<String, Backups.Open> backups,
-      List<Consumer<String>> publisherWatchers) {}
+      MirroredTopics mirrored) {}
 
   private final Registry registry;
   private final Shared shared;
@@ -110,7 +109,7 @@ public final class Administration
             new ReentrantLock(),
             new Semaphore(MAX_BROWSERS, true),
             new ConcurrentHashMap<>(),
-            new CopyOnWriteArrayList<>()),
+            new MirroredTopics()),
         LocalCaller.BROKER,
         change -> {});
   }
@@ -329,15 +328,14 @@ public final class Administration
   }
 
   @Override
-  public Runnable watchPublishers(Consumer<String> watcher) {
+  public Runnable mirror(List<String> patterns) {
     caller.checkManage();
-    shared.publisherWatchers().add(watcher);
-    return () -> shared.publisherWatchers().remove(watcher);
+    return shared.mirrored().add(patterns);
   }
 
-  /** Tells those that {@linkplain #watchPublishers watch} of a client's topic. Does not wait. */
-  public void notePublisher(String topic) {
-    shared.publisherWatchers().forEach(watcher -> watcher.accept(topic));
+  /** Returns the topics that this broker copies from others. */
+  public MirroredTopics mirrored() {
+    return shared.mirrored();
   }
 
   @Override
