@@ -1,6 +1,5 @@
 package io.blipmq.cli;
 
-import io.blipmq.api.BlipException;
 import static io.blipmq.cli.RelayedBroker.LONG;
 import static io.blipmq.cli.RelayedBroker.await;
 import static io.blipmq.cli.RelayedBroker.follow;
@@ -9,6 +8,7 @@ import static io.blipmq.cli.RelayedBroker.retained;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;

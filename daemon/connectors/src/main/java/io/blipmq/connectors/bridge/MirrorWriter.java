@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -100,9 +99,9 @@ final class MirrorWriter {
     host.reportLoss(patterns.toArray(String[]::new));
   }
 
-  /** See {@link BridgeHost#watchPublishers}. Any thread. */
-  Runnable watchPublishers(Consumer<String> watcher) {
-    return host.watchPublishers(watcher);
+  /** See {@link BridgeHost#mirror}. Any thread. */
+  Runnable reserve(List<String> patterns) {
+    return host.mirror(patterns);
   }
 
   /** Returns a new set of the matching topics that have a value, or are owed one. */

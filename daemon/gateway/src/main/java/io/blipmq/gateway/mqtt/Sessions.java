@@ -104,8 +104,30 @@ final class Sessions {
       store.put(session, since);
       expireLater(slot, session, broker.clock().ageMillis(since));
     }
-    // Suspend last, because only now is it known which groups have other members.
-    all.forEach(found -> suspend(found.session()));
+    // This comes last, because only now is it known which groups have other members.
+    for (SessionStore.Found found : all) {
+      if (readsMirror(found.session())) {
+        endAfterMirrorStart(found.session());
+      } else {
+        suspend(found.session());
+      }
+    }
+  }
+
+  private boolean readsMirror(Session session) {
+    return session.subscriptions.all().stream()
+        .anyMatch(granted -> broker.admin().mirrored().overlap(granted.pattern()));
+  }
+
+  /** A mirror starts at the latest message, and only a lost session tells a client of that gap. */
+  private void endAfterMirrorStart(Session session) {
+    if (session.expiry != null) {
+      broker.cancel(session.expiry);
+    }
+    String detail = "its session has ended, because it reads a mirror that has restarted";
+    stats.incidents().dropped(Cause.CLOSED, session.clientId, detail);
+    end(session);
+    slots.remove(session.clientId);
   }
 
   /**

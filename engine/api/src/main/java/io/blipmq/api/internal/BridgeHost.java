@@ -1,6 +1,6 @@
 package io.blipmq.api.internal;
 
-import java.util.function.Consumer;
+import java.util.List;
 
 /**
  * Implemented by the administration of a broker in this process, for its bridges. Thread-safe.
@@ -30,8 +30,10 @@ public interface BridgeHost<M> {
   long ttlStartMillis(M value);
 
   /**
-   * Shows a watcher each topic that a connected client begins to publish to. The watcher must not
-   * block. Returns an action that ends the watch.
+   * Marks the topics of these patterns as copies of another broker's. Connected clients cannot
+   * publish to them, and the MQTT sessions that read them end when the listeners open.
+   *
+   * @return an action that removes the mark
    */
-  Runnable watchPublishers(Consumer<String> watcher);
+  Runnable mirror(List<String> patterns);
 }

@@ -59,7 +59,7 @@ public final class BrokerAccess {
   /** Returns a topic to publish to; creates it if it is missing and the broker allows that. */
   public BrokerTopic topicToPublish(String topic) {
     caller.checkPublish(topic);
-    admin.notePublisher(topic);
+    admin.mirrored().checkPublish(topic);
     return registry.topic(topic);
   }
 
