@@ -74,10 +74,15 @@ final class PublishFrame {
       PublishEncoder.append(bytes, message);
       whole = true;
       count++;
-      if (RequestLifetime.appliesTo(message, kind.terms())) {
+      boolean offered =
+          kind.isOffer()
+              && message.ttlMillis() > 0
+              && message.delayMillis() == 0
+              && lane.limits().countsFromReceipt();
+      if (offered || RequestLifetime.appliesTo(message, kind.terms())) {
         requests.add(
             new RequestLifetime(
-                size() - message.size(), message.createdMillis(), message.ttlMillis()));
+                size() - message.size(), message.createdMillis(), message.ttlMillis(), offered));
       }
     } finally {
       if (!whole) {

@@ -149,7 +149,15 @@ final class PeerConnection implements AutoCloseable {
     assertThat(expect(ClientFrame.Hello.class).version()).isEqualTo(2);
     answer(
         new ServerFrame.Welcome(
-            2, false, true, MAX_MESSAGE, FrameDescriptor.MAX_LENGTH, "scripted", tagged, false));
+            2,
+            false,
+            true,
+            MAX_MESSAGE,
+            FrameDescriptor.MAX_LENGTH,
+            "scripted",
+            tagged,
+            false,
+            false));
     if (tagged) {
       assertThat(expect(ClientFrame.Call.class).operation()).isEqualTo("connection.claim");
       answer(new ServerFrame.Result(true, List.of()));

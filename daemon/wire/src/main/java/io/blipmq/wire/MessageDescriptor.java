@@ -11,7 +11,7 @@ package io.blipmq.wire;
  *  +---------------+---------------+---------------+---------------+---------------+
  *  [ KEY      u16 length, UTF-8 key                                                ]
  *  [ HEADERS  u16 count, count times: u16 length, UTF-8 name, u32 length, UTF-8 value ]
- *  [ TTL      u64 milliseconds from creation                                       ]
+ *  [ TTL      u64 milliseconds from receipt                                        ]
  *  [ DELAY    u64 milliseconds from publishing                                     ]
  *  [ CREATED  u64 milliseconds since 1970                                          ]
  *  |  payload                                                                     ...

@@ -37,6 +37,7 @@ public sealed interface ServerFrame
    * @param server the server's name and version
    * @param tagged whether the server understands CALL, PROGRESS and tags
    * @param resolvesNonces whether the server finds a job whose id depends on a nonce
+   * @param countsFromReceipt whether the server counts every TTL from the receipt, also on disk
    */
   record Welcome(
       int version,
@@ -46,7 +47,8 @@ public sealed interface ServerFrame
       int maxFrameBytes,
       String server,
       boolean tagged,
-      boolean resolvesNonces)
+      boolean resolvesNonces,
+      boolean countsFromReceipt)
       implements ServerFrame {
     /** Creates the answer of a server that does not understand tags. */
     public Welcome(
@@ -56,7 +58,16 @@ public sealed interface ServerFrame
         int maxMessageBytes,
         int maxFrameBytes,
         String server) {
-      this(version, authRequired, journal, maxMessageBytes, maxFrameBytes, server, false, false);
+      this(
+          version,
+          authRequired,
+          journal,
+          maxMessageBytes,
+          maxFrameBytes,
+          server,
+          false,
+          false,
+          false);
     }
   }
 

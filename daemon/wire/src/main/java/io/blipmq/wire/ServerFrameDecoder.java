@@ -20,6 +20,7 @@ public final class ServerFrameDecoder {
   private static final int JOURNAL = 2;
   private static final int TAGGED = 4;
   private static final int NONCES = 8;
+  private static final int RECEIPTS = 16;
 
   private ServerFrameDecoder() {}
 
@@ -115,7 +116,8 @@ public final class ServerFrameDecoder {
         maxFrame,
         Fields.readText(in),
         (flags & TAGGED) != 0,
-        (flags & NONCES) != 0);
+        (flags & NONCES) != 0,
+        (flags & RECEIPTS) != 0);
   }
 
   private static ServerFrame result(ByteBuf in) {

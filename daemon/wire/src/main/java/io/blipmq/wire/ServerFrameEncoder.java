@@ -12,6 +12,7 @@ public final class ServerFrameEncoder {
   private static final int JOURNAL = 2;
   private static final int TAGGED = 4;
   private static final int NONCES = 8;
+  private static final int RECEIPTS = 16;
 
   private ServerFrameEncoder() {}
 
@@ -73,7 +74,8 @@ public final class ServerFrameEncoder {
                 (f.authRequired() ? 1 : 0)
                     | (f.journal() ? JOURNAL : 0)
                     | (f.tagged() ? TAGGED : 0)
-                    | (f.resolvesNonces() ? NONCES : 0))
+                    | (f.resolvesNonces() ? NONCES : 0)
+                    | (f.countsFromReceipt() ? RECEIPTS : 0))
             .writeInt(f.maxMessageBytes())
             .writeInt(f.maxFrameBytes());
         Fields.writeNotice(out, f.server());

@@ -11,11 +11,12 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
+// style: one value and its builder
 /**
  * A message to publish: a payload with an optional key, headers, QoS, time to live and delay.
  *
- * <p>Messages are immutable and thread-safe. An embedded broker keeps the object itself, so a
- * message is stored once no matter how many subscriptions receive it.
+ * <p>Messages are immutable and thread-safe, and one message can be published many times. An
+ * embedded broker stores a message once, no matter how many subscriptions receive it.
  *
  * <p>Payload arrays are not copied. Do not modify an array after passing it to a message.
  */
@@ -31,7 +32,7 @@ public final class Message {
   /** The header that {@link Builder#keepResult} sets to {@code true}. */
   public static final String KEEP_RESULT = "blip-keep-result";
 
-  /** The header that {@link Builder#ttlFromReceipt} sets to {@code true}. */
+  /** A header without effect: every TTL counts from the receipt. */
   public static final String TTL_FROM_RECEIPT = "blip-ttl-from-receipt";
 
   /** Marks the deduplication ids that the Python and Node packages generate for one publish. */
@@ -50,13 +51,42 @@ public final class Message {
   private final Headers headers;
   private final QoS qos;
   private final long ttlMillis;
-  private final long delayMillis;
+
+  /** When the broker received the message; 0 if that is its creation time. */
+  private final long receivedMillis;
+
+  /** Null for a message that is visible on receipt, which keeps the usual message small. */
+  private final @Nullable Wait wait;
 
   /** The creation time; 0 until the message is published or the time is first read. */
   private long createdMillis;
 
   /** Computed lazily; 0 until then. A race is harmless, because the result is always the same. */
   private int memoryBytes;
+
+  /**
+   * A message's delay.
+   *
+   * @param visibleMillis when it became visible; 0 if that was on receipt
+   * @param delivered whether a consumer has got it, so that the delay has passed
+   */
+  private record Wait(long delayMillis, long visibleMillis, boolean delivered) {}
+
+  /** Copies a message that is received again. */
+  private Message(Message sent, long nowMillis) {
+    array = sent.array;
+    start = sent.start;
+    length = sent.length;
+    reference = sent.reference;
+    key = sent.key;
+    headers = sent.headers;
+    qos = sent.qos;
+    ttlMillis = sent.ttlMillis;
+    createdMillis = sent.createdMillis();
+    receivedMillis = nowMillis == createdMillis ? 0 : nowMillis;
+    wait = sent.delayMillis() == 0 ? null : new Wait(sent.delayMillis(), 0, false);
+    memoryBytes = sent.memoryBytes;
+  }
 
   private Message(Builder builder) {
     array = builder.array;
@@ -67,8 +97,14 @@ public final class Message {
     headers = builder.headers;
     qos = builder.qos;
     ttlMillis = builder.ttlMillis;
-    delayMillis = builder.delayMillis;
     createdMillis = builder.createdMillis;
+    receivedMillis = builder.receivedMillis == createdMillis ? 0 : builder.receivedMillis;
+    long received = receivedMillis == 0 ? createdMillis : receivedMillis;
+    long visible = builder.visibleMillis == received ? 0 : builder.visibleMillis;
+    wait =
+        builder.delayMillis == 0 && visible == 0
+            ? null
+            : new Wait(builder.delayMillis, visible, builder.delivered);
   }
 
   /** Returns a QoS 1 message with the given payload. */
@@ -187,12 +223,32 @@ public final class Message {
 
   /** Returns the delay between publishing and visibility in milliseconds, or 0 for none. */
   public long delayMillis() {
-    return delayMillis;
+    return wait == null ? 0 : wait.delayMillis;
   }
 
   /** Returns whether this message has a delay or a delivery time. */
   public boolean isDelayed() {
-    return delayMillis > 0 || headers.getOrNull(DELIVER_AT) != null;
+    return delayMillis() > 0 || headers.getOrNull(DELIVER_AT) != null;
+  }
+
+  /** Returns this message as a consumer gets it: its delay has passed. */
+  Message delivered() {
+    if (wait == null || wait.delayMillis == 0 || wait.delivered) {
+      return this;
+    }
+    Builder copy = toBuilder();
+    copy.delivered = true;
+    return copy.build();
+  }
+
+  /**
+   * Returns this message without what belonged only to an earlier publish: a generated
+   * deduplication id, and a delay that has passed. Broker implementations call this; applications
+   * do not need to.
+   */
+  public Message forPublishing() {
+    Message own = headers.size() == 0 ? this : withoutGeneratedId();
+    return wait != null && wait.delivered ? own.toBuilder().delayMillis(0).build() : own;
   }
 
   /** Returns this message without a deduplication id that was generated for an earlier publish. */
@@ -205,7 +261,7 @@ public final class Message {
   /**
    * Returns the creation time in milliseconds since the epoch. Unless it was set with the builder,
    * this is the time at which the message was published or its creation time was first read,
-   * whichever came first.
+   * whichever came first. It is only data: no TTL or retention depends on it.
    */
   public long createdMillis() {
     published();
@@ -242,6 +298,40 @@ public final class Message {
     }
   }
 
+  /**
+   * Returns when the broker in this process received the message, which is when its TTL began. For
+   * any other message, returns the creation time.
+   */
+  public long receivedMillis() {
+    return receivedMillis == 0 ? createdMillis() : receivedMillis;
+  }
+
+  /**
+   * Returns when the message became visible in the broker in this process, which is when its age
+   * began. Unless it was delayed or its publisher was held back, this is {@link #receivedMillis}.
+   */
+  public long visibleMillis() {
+    return wait == null || wait.visibleMillis == 0 ? receivedMillis() : wait.visibleMillis;
+  }
+
+  /** Returns whether the time of receipt or of visibility differs from the creation time. */
+  public boolean hasBrokerTimes() {
+    return receivedMillis != 0 || (wait != null && wait.visibleMillis != 0);
+  }
+
+  /**
+   * Returns this message as a broker stores it on receipt: itself if it has no other time, and
+   * otherwise a copy that shares the payload. Applications do not need to call this.
+   */
+  public Message receivedAt(long nowMillis) {
+    if (createdMillis == 0) {
+      createdMillis = nowMillis;
+    }
+    return receivedMillis() == nowMillis && visibleMillis() == nowMillis
+        ? this
+        : new Message(this, nowMillis);
+  }
+
   /** Returns the number of bytes that this message counts towards the broker's memory limit. */
   public int memoryBytes() {
     int bytes = memoryBytes;
@@ -261,8 +351,11 @@ public final class Message {
     builder.headers = headers;
     builder.qos = qos;
     builder.ttlMillis = ttlMillis;
-    builder.delayMillis = delayMillis;
+    builder.delayMillis = delayMillis();
     builder.createdMillis = createdMillis();
+    builder.receivedMillis = receivedMillis;
+    builder.visibleMillis = wait == null ? 0 : wait.visibleMillis;
+    builder.delivered = wait != null && wait.delivered;
     return builder;
   }
 
@@ -297,6 +390,9 @@ public final class Message {
     private long ttlMillis;
     private long delayMillis;
     private long createdMillis;
+    private long receivedMillis;
+    private long visibleMillis;
+    private boolean delivered;
 
     private Builder(byte[] array, int start, int length) {
       this.array = array;
@@ -331,7 +427,9 @@ public final class Message {
       return this;
     }
 
-    /** Sets the time to live, counted from publishing. Zero selects the topic's default. */
+    /**
+     * Sets the time to live, counted from the broker's receipt. Zero selects the topic's default.
+     */
     public Builder ttl(Duration ttl) {
       return ttlMillis(ttl.toMillis());
     }
@@ -350,6 +448,7 @@ public final class Message {
     /** Sets the delay in milliseconds. With 0, the message is visible immediately. */
     public Builder delayMillis(long millis) {
       delayMillis = notNegative("delay", millis);
+      delivered = false;
       return this;
     }
 
@@ -391,12 +490,9 @@ public final class Message {
       return header(KEEP_RESULT, "true");
     }
 
-    /**
-     * Counts a retained value's TTL from each receipt, so that one message can serve as a
-     * heartbeat. By default, and after the broker restarts, it counts from the creation time.
-     */
+    /** Has no effect: every TTL counts from the receipt. */
     public Builder ttlFromReceipt() {
-      return header(TTL_FROM_RECEIPT, "true");
+      return this;
     }
 
     /**
@@ -405,6 +501,16 @@ public final class Message {
      */
     public Builder createdMillis(long millis) {
       createdMillis = notNegative("creation time", millis);
+      return brokerTimes(0, 0);
+    }
+
+    /**
+     * Sets {@link Message#receivedMillis} and {@link Message#visibleMillis}, after the creation
+     * time; 0 selects the default. This is for broker implementations: each publish replaces both.
+     */
+    public Builder brokerTimes(long receivedMillis, long visibleMillis) {
+      this.receivedMillis = receivedMillis;
+      this.visibleMillis = visibleMillis;
       return this;
     }
 

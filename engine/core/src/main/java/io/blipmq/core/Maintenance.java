@@ -81,11 +81,15 @@ final class Maintenance extends Timeout {
       attempt(registry.dedup()::expire);
       // Expired messages keep their topics, so they must go before new topics are refused.
       boolean hurried = registry.services().budget().state().takeScarcity();
+      if (hurried) {
+        registry.services().clock().resumeSweeps();
+      }
       attemptWriting(() -> sweepRetained(hurried));
       attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), hurried, topic -> attempt(() -> maintain(topic, pressure)));
       attempt(scans::round);
+      attemptWriting(jumps::storeSweep);
       HistoryPacker packing = packer;
       if (packing != null) {
         packing.endRound();
@@ -109,6 +113,7 @@ final class Maintenance extends Timeout {
 
   private void sweepRetained(boolean hurried) {
     if (registry.services().nanos() - startedNanos >= SWEEP_DELAY_NANOS
+        && registry.services().clock().maySweep()
         && !registry.isShuttingDown()) {
       registry.tables().retained().sweep(hurried);
     }

@@ -91,7 +91,7 @@ final class WakeUpTest {
     Optional<Delivery> received =
         subscription.receiveMatching(delivery -> true, Duration.ofDays(1));
 
-    assertThat(received).map(Delivery::message).contains(fresh);
+    assertThat(received).map(Delivery::text).contains("fresh");
   }
 
   /** A manual clock must not change who is woken, or the simulations would test other code. */

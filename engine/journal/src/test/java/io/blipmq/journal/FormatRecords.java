@@ -193,6 +193,27 @@ final class FormatRecords {
     records.add(new LogRecord.Settle(1, 1, 0, 1, List.of()).with(canceled.build(0, 1)));
   }
 
+  /** Each version of each record whose messages have the broker's times. */
+  static List<LogRecord> withBrokerTimes() {
+    long at = 1_700_000_000_000L;
+    Message late = Message.builder("late").createdMillis(5).brokerTimes(at, 0).build();
+    Message waiting = late.toBuilder().delayMillis(60_000).ttlMillis(90_000).build();
+    Message due = waiting.toBuilder().brokerTimes(at, at + 60_000).build();
+    Message held = Message.builder("held").createdMillis(at).brokerTimes(at, at + 500).build();
+    return List.of(
+        new LogRecord.Publish(1, 0, 19, 0, 0, List.of(plain("on time"), late), 0, 0),
+        new LogRecord.Publish(1, 0, 21, 0, 0, List.of(late), at, 0),
+        new LogRecord.Publish(1, 0, 22, 0, 0, List.of(held), 0, (1L << 60) + 2),
+        new LogRecord.Publish(1, 0, 23, 0, 0, List.of(late), at, (1L << 60) + 3),
+        new LogRecord.Delay(1, 0, 90, at + 60_000, 0, 0, waiting),
+        new LogRecord.Delay(1, 0, 91, at + 60_000, 0, 0, waiting, 91),
+        new LogRecord.Release(1, 0, 24, 91, due, (1L << 60) + 4),
+        new LogRecord.TablePut("mqtt/retained", "late", late),
+        new LogRecord.PartitionState(
+            1, 0, 25, 0, 900, List.of(0L, 0L, at), 5, List.of(), List.of(), 7_000),
+        new LogRecord.TablePut("clock", "swept", Message.builder("").createdMillis(at).build()));
+  }
+
   static List<LogRecord> withReusedNumbers() {
     return List.of(
         new LogRecord.TopicCreated(

@@ -234,6 +234,7 @@ final class OldFormatTest {
     }
   }
 
+  // style: one case for each record whose own text would change with its class
   private static String text(LogRecord record) {
     return switch (record) {
       case LogRecord.Publish publish ->
@@ -290,6 +291,7 @@ final class OldFormatTest {
               .replace(", settings=TopicSettings{}", "")
               .replace(", seeks=0", "")
               .replace(", lap=0", "")
+              .replace(", leadMillis=0", "")
               .replace(", arrivals=[]", "")
               .replace(", earliestMillis=0, creationTimes=[]", "");
     };
@@ -298,12 +300,15 @@ final class OldFormatTest {
   private static String text(Message message) {
     var headers = new StringBuilder();
     message.headers().forEach(h -> headers.append(h.name()).append('=').append(h.value()));
-    return "(%s, key %s, headers %s, created %d, ttl %d, delay %d, %s)"
+    return "(%s, key %s, headers %s, created %d%s, ttl %d, delay %d, %s)"
         .formatted(
             message.qos(),
             message.key().orElse("none"),
             headers,
             message.createdMillis(),
+            message.hasBrokerTimes()
+                ? ", received " + message.receivedMillis() + ", visible " + message.visibleMillis()
+                : "",
             message.ttlMillis(),
             message.delayMillis(),
             hex(message));
@@ -328,6 +333,7 @@ final class OldFormatTest {
     spoil(folder);
     append(folder, FormatRecords.fromTheCheckpointOn());
     append(folder, FormatRecords.withReusedNumbers());
+    append(folder, FormatRecords.withBrokerTimes());
     finish(folder);
   }
 

@@ -95,7 +95,7 @@ public final class SimulationPublisher {
         Message.builder(number + " " + "x".repeat(filler))
             .key(key)
             .qos(terms.qos())
-            .createdMillis(simulation.time().wallMillis());
+            .createdMillis(PublisherClocks.createdMillis(simulation, number));
     if (simulation.time().jumping() && number % 3 == 0) {
       builder.ttlMillis(LONG_TTL_MILLIS);
     }

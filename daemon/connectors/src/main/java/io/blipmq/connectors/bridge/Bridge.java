@@ -408,8 +408,9 @@ public final class Bridge implements AutoCloseable {
     reader.start(
         consumer,
         delivery -> {
-          Message message = state.withTrueAge(delivery.message());
-          long ttlMillis = state.lifeMillis(delivery, message);
+          long ttlMillis = state.ttlMillis(delivery.topic(), delivery.message());
+          Message message =
+              ttlMillis == 0 ? delivery.message() : state.withTrueAge(delivery.message());
           Incoming next = incoming(consumer, delivery, message, ttlMillis);
           to.forward(repair.track(sentValues.revise(local, List.of(next)).getFirst()));
           to.awaitRoom();

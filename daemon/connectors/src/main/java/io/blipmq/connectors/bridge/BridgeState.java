@@ -2,7 +2,6 @@ package io.blipmq.connectors.bridge;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.BridgeHost;
 import io.blipmq.api.internal.BrokerTables;
@@ -25,9 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class BridgeState {
   /** A smaller difference is only the time between two readings of the clock, not a jump. */
   private static final long JUMP_MILLIS = 1_000;
-
-  /** A younger message is not worth a look-up of its arrival. */
-  private static final long FRESH_MILLIS = 100;
 
   private final @Nullable BrokerTables<Message> tables;
   private final @Nullable MessageAges ages;
@@ -64,22 +60,9 @@ final class BridgeState {
     return Optional.ofNullable(host);
   }
 
-  /**
-   * Returns the time from a local message's creation to its expiry; 0 for never. The TTL may be the
-   * topic's default, and the broker counts it from the arrival, whatever the publisher's clock
-   * says.
-   */
-  long lifeMillis(Delivery delivery, Message message) {
-    if (host == null) {
-      return message.ttlMillis();
-    }
-    long ttl = host.ttlMillis(delivery.topic(), message);
-    long age = ttl == 0 ? 0 : System.currentTimeMillis() - message.createdMillis();
-    if (age < FRESH_MILLIS) {
-      return ttl;
-    }
-    long left = host.ttlLeftMillis(delivery.topic(), delivery.partition(), delivery.offset());
-    return left == 0 ? ttl : Math.max(ttl, age + left);
+  /** Returns a local message's own TTL, or else its topic's; 0 for none. */
+  long ttlMillis(String topic, Message message) {
+    return host == null ? message.ttlMillis() : host.ttlMillis(topic, message);
   }
 
   /** Returns a note; empty if there is none. */
@@ -122,18 +105,15 @@ final class BridgeState {
     }
   }
 
-  /**
-   * Returns a local message with a creation time that yields its true age by the system clock. The
-   * other broker would otherwise expire a message from before the clock was corrected.
-   */
+  /** Returns a local message whose time of receipt yields its true age by the system clock. */
   Message withTrueAge(Message message) {
-    if (ages == null || message.ttlMillis() == 0) {
+    if (ages == null) {
       return message;
     }
-    long created = corrected(message.createdMillis());
-    return Math.abs(created - message.createdMillis()) < JUMP_MILLIS
+    long received = corrected(message.receivedMillis());
+    return Math.abs(received - message.receivedMillis()) < JUMP_MILLIS
         ? message
-        : message.toBuilder().createdMillis(created).build();
+        : message.toBuilder().brokerTimes(received, 0).build();
   }
 
   /**
@@ -141,10 +121,8 @@ final class BridgeState {
    * ended.
    */
   boolean hasExpired(Message value) {
-    long created = value.createdMillis();
-    long start = host == null ? created : host.ttlStartMillis(value);
-    long age = System.currentTimeMillis() - (start == created ? created : corrected(start));
-    return value.ttlMillis() > 0 && age >= value.ttlMillis();
+    return value.ttlMillis() > 0
+        && System.currentTimeMillis() - value.receivedMillis() >= value.ttlMillis();
   }
 
   /** Returns an earlier reading of the system clock as the clock would give it after its jumps. */

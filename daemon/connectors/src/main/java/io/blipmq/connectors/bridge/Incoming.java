@@ -34,6 +34,11 @@ record Incoming(
    */
   private static final long MAX_TRAVEL_MILLIS = 2_000;
 
+  /** A wait of less than a second and a tenth of the TTL leaves a message unchanged. */
+  private static final long MAX_IGNORED_MILLIS = 1_000;
+
+  private static final int IGNORED_PARTS = 10;
+
   /** The id of a message from a group. */
   record Place(String topic, int partition, long offset) {}
 
@@ -42,16 +47,31 @@ record Incoming(
   }
 
   /**
-   * Returns the deadline of a message that its source has just delivered. It has not expired there,
-   * so a creation time that is far too early is ignored.
+   * Returns the deadline of a message that its source has just delivered. For a source in another
+   * process, the creation time stands in for the receipt. The message has not expired there, so a
+   * time that is far too early is ignored.
    */
   static long deadlineNanos(Message message, long ttlMillis) {
     long left = ttlMillis == 0 ? NEVER_MILLIS : Math.min(ttlMillis, NEVER_MILLIS);
-    long age = ttlMillis == 0 ? 0 : System.currentTimeMillis() - message.createdMillis();
+    long age = ttlMillis == 0 ? 0 : System.currentTimeMillis() - message.receivedMillis();
     if (age > 0 && age < left + MAX_TRAVEL_MILLIS) {
       left = Math.max(left - age, Math.min(left, MIN_LEFT_MILLIS));
     }
     return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(left);
+  }
+
+  /** Returns a message whose own TTL, if it has one, ends at a deadline. */
+  static Message endingAt(Message message, long deadlineNanos) {
+    long ttl = Math.min(message.ttlMillis(), NEVER_MILLIS);
+    long left = ttl == 0 ? 0 : Math.max(1, (deadlineNanos - System.nanoTime()) / 1_000_000);
+    return ttl - left <= Math.min(ttl / IGNORED_PARTS, MAX_IGNORED_MILLIS)
+        ? message
+        : message.toBuilder().ttlMillis(left).build();
+  }
+
+  /** Returns the message with the time that is left as its TTL. */
+  Message withTimeLeft() {
+    return endingAt(message, deadlineNanos);
   }
 
   /** Returns a copy for the next stage of the bridge. */

@@ -147,7 +147,8 @@ final class MirrorWriter {
         delivery.message().toBuilder()
             .headers(delivery.headers().without(Message.DEDUP_ID))
             .build();
-    return Forwarder.marked(message, bridge)
+    long deadlineNanos = Incoming.deadlineNanos(message, message.ttlMillis());
+    return Forwarder.marked(Incoming.endingAt(message, deadlineNanos), bridge)
         .qos(delivery.isRetained() ? QoS.AT_LEAST_ONCE : message.qos())
         .build();
   }
@@ -159,7 +160,7 @@ final class MirrorWriter {
   private static boolean isSame(Message value, @Nullable Message own) {
     return own != null
         && value.createdMillis() == own.createdMillis()
-        && value.ttlMillis() == own.ttlMillis()
+        && (value.ttlMillis() == 0) == (own.ttlMillis() == 0)
         && value.key().equals(own.key())
         && value.buffer().equals(own.buffer())
         && value.headers().with(BrokerTables.WAS_RETAINED, "1").equals(own.headers());

@@ -67,9 +67,9 @@ final class MqttMessages {
   private static MqttProperties properties(Message message) {
     MqttProperties properties = new MqttProperties();
     if (message.ttlMillis() > 0) {
-      long left = message.createdMillis() + message.ttlMillis() - System.currentTimeMillis();
       properties.withInt(
-          MqttProperties.MESSAGE_EXPIRY, Math.clamp((left + 999) / 1_000, 1, 0xFFFF_FFFFL));
+          MqttProperties.MESSAGE_EXPIRY,
+          Math.clamp(Math.ceilDiv(message.ttlMillis(), 1_000), 1, 0xFFFF_FFFFL));
     }
     String key = message.keyOrNull();
     if (key != null) {

@@ -247,7 +247,7 @@ final class MqttPublisher implements Sink {
     boolean retain = mayRetain && next.isRetained() && !session.superseded.contains(next.id());
     byte[] packet;
     try {
-      packet = MqttMessages.publish(next.topic(), next.message(), id, retain, v5);
+      packet = MqttMessages.publish(next.topic(), next.withTimeLeft(), id, retain, v5);
     } catch (BlipException e) {
       return () -> next.refused().accept(String.valueOf(e.getMessage()));
     }

@@ -156,7 +156,7 @@ final class RetainedRepair {
         && value.size() > 0
         && digests.get(topic) == RetainedDigests.of(value)) {
       long ageMillis =
-          Math.max(0, System.currentTimeMillis() - state.withTrueAge(value).createdMillis());
+          Math.max(0, System.currentTimeMillis() - state.withTrueAge(value).receivedMillis());
       digests.expiresIn(topic, value.ttlMillis() - ageMillis);
     }
   }
@@ -330,7 +330,7 @@ final class RetainedRepair {
   }
 
   private boolean hasExpired(@Nullable Message value) {
-    return value != null && state.hasExpired(state.withTrueAge(value));
+    return value != null && value.ttlMillis() > 0 && state.hasExpired(state.withTrueAge(value));
   }
 
   /** Returns whether the remote broker has the local value, or none in place of an expired one. */

@@ -13,6 +13,7 @@ import io.blipmq.api.TopicOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,21 +88,34 @@ final class DropsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"plain, 5, 0, 0", "plain, 0, 1, 1", "plain, 5, 1, 6", "ttl, 0, 0, 2", "ttl, 5, 0, 7"})
+  @CsvSource({"plain, 5, 0, 0", "plain, 0, 1, 1", "plain, 5, 1, 1", "ttl, 0, 0, 2", "ttl, 5, 0, 2"})
   void aLocalMessageLivesForItsTtlFromItsArrival(String topic, long age, long ttl, long life)
       throws Exception {
     local.topics().create("ttl", TopicOptions.defaults().withDefaultTtl(Duration.ofHours(2)));
     Consumer group = local.subscribe(topic, GROUP);
     local.publish(topic, aged(age * HOUR, ttl * HOUR));
     Delivery one = group.receive();
-    assertThat(parts.state.lifeMillis(one, one.message()))
-        .isBetween(life * HOUR - 60_000, life * HOUR + 60_000);
+    assertThat(parts.state.ttlMillis(topic, one.message())).isEqualTo(life * HOUR);
+    long deadline = Incoming.deadlineNanos(one.message(), 8 * HOUR);
+    assertThat((deadline - System.nanoTime()) / 1_000_000).isGreaterThan(8 * HOUR - 60_000);
   }
 
   @Test
-  void aValueExpiresFromItsCreationUnlessItAsksForItsReceipt() throws Exception {
+  void aMessageCrossesWithTheTimeThatIsLeftAndItsCreationTime() throws Exception {
+    Message waited = aged(HOUR, 3 * HOUR);
+    Consumer group = local.subscribe("t", GROUP);
+    new BlipSink(local, parts.warnings, new CompletableFuture<>())
+        .send(new Incoming("t", waited, 1, () -> {}, _ -> {}));
+
+    Message crossed = group.receive().message();
+    assertThat(crossed.ttlMillis()).isBetween(2 * HOUR - 60_000, 2 * HOUR);
+    assertThat(crossed.createdMillis()).isEqualTo(waited.createdMillis());
+  }
+
+  @Test
+  void aValueExpiresFromItsReceipt() throws Exception {
     assertThat(parts.state.hasExpired(aged(HOUR, HOUR))).isTrue();
-    local.publish("t", aged(2 * HOUR, HOUR).toBuilder().retained().ttlFromReceipt().build());
+    local.publish("t", aged(2 * HOUR, HOUR).toBuilder().retained().build());
     assertThat(List.of(aged(HOUR, 0), aged(HOUR, 2 * HOUR), parts.state.retained().get("t")))
         .noneMatch(parts.state::hasExpired);
   }

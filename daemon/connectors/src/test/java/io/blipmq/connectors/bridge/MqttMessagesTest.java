@@ -81,11 +81,9 @@ final class MqttMessagesTest {
   }
 
   @Test
-  void theExpiryIsTheRestOfTheTtlRoundedUp() throws IOException {
+  void theExpiryIsTheTtlRoundedUp() throws IOException {
     long now = System.currentTimeMillis();
-    long seconds = expiry(now - 100_000, 400_900);
-    long passed = System.currentTimeMillis() - now;
-    assertThat(seconds).isBetween(Math.ceilDiv(300_900 - passed, 1_000), 301L);
+    assertThat(expiry(now - 100_000, 300_900)).isEqualTo(301);
     assertThat(expiry(now - 100_000, 1)).isOne();
     assertThat(expiry(now, 0)).isEqualTo(-1);
     assertThat(received("02 0000012C").ttlMillis()).isEqualTo(300_000);

@@ -131,6 +131,7 @@ final class FrameConnection extends StreamConnection {
         FrameDescriptor.MAX_LENGTH,
         services.serverName(),
         true,
+        true,
         true);
   }
 

@@ -175,8 +175,7 @@ final class MessageMapping {
   /** Sets a message's MQTT 5 properties on the encoder [MQTT-3.3.2-6]. */
   static void properties(Message message, Broker broker, MqttPublishEncoder encoder) {
     if (message.ttlMillis() > 0) {
-      long start = broker.protocolState().ttlStartMillis(message);
-      long left = message.ttlMillis() - broker.clock().ageMillis(start);
+      long left = message.ttlMillis() - broker.clock().ageMillis(message.receivedMillis());
       long seconds = message.ttlMillis() <= LESS_THAN_A_SECOND ? 0 : (left + 999) / 1_000;
       encoder.expirySeconds(Math.clamp(seconds, 0, 0xFFFF_FFFFL));
     }

@@ -23,12 +23,6 @@ public interface BridgeHost<M> {
   /** Returns the message's own TTL, or else the topic's; 0 for none. */
   long ttlMillis(String topic, M message);
 
-  /** Returns the rest of a message's TTL; 0 if it has none left, or is not in memory. */
-  long ttlLeftMillis(String topic, int partition, long offset);
-
-  /** Returns when a retained value's TTL began; for any other message, its creation time. */
-  long ttlStartMillis(M value);
-
   /**
    * Marks the topics of these patterns as copies of another broker's. Connected clients cannot
    * publish to them, and the MQTT sessions that read them end when the listeners open.

@@ -7,4 +7,7 @@ public interface BrokerFeatures {
    * connection, as a request does.
    */
   boolean resolvesNonces();
+
+  /** Returns whether the broker counts every TTL from the receipt. Waits in the same way. */
+  boolean countsFromReceipt();
 }

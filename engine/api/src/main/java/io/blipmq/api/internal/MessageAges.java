@@ -6,8 +6,8 @@ package io.blipmq.api.internal;
  */
 public interface MessageAges {
   /**
-   * Returns the time that has passed since a creation time, not counting jumps of the system clock.
+   * Returns the time that has passed since a stored time, not counting jumps of the system clock.
    * Never negative.
    */
-  long ageMillis(long createdMillis);
+  long ageMillis(long sinceMillis);
 }

@@ -221,7 +221,7 @@ final class JobListing {
   }
 
   private Duration age(Message message) {
-    return Duration.ofMillis(registry.services().clock().ageMillis(message.createdMillis()));
+    return Duration.ofMillis(registry.services().clock().ageMillis(message.receivedMillis()));
   }
 
   /** Takes an equal share from each partition that has retries. */

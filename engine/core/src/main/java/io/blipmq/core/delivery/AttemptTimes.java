@@ -69,7 +69,7 @@ public final class AttemptTimes {
     runs.add(runSeconds, weight);
     if (first) {
       long sinceDueMillis =
-          services.clock().ageMillis(message.createdMillis()) - message.delayMillis();
+          services.clock().ageMillis(message.receivedMillis()) - message.delayMillis();
       waits.add(Math.max(0, sinceDueMillis / 1e3 - runSeconds), weight);
     }
   }

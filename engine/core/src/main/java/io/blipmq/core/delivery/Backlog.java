@@ -237,7 +237,7 @@ public final class Backlog extends BacklogPosition {
   /** Skips expired messages, so that they do not pile up while no consumer polls. */
   void passOverExpired() {
     long visible = partition.visible();
-    long now = subscription.services().nanos();
+    long now = subscription.services().clock().sweepNanos();
     while (standsBefore(visible)) {
       Message message = walker.message();
       long deadline = walker.deadlineNanos();

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * leave and the backlog's age is known although no consumer polls. Guarded by the subscription's
  * lock, which the methods of {@link PacedReads.Task} take.
  *
- * <p>It notes the message's creation time and deadline whenever the message is at hand. It reads
- * from the log only if the cursor has moved since, or the deadline has passed. The notes only say
- * when to read: {@link Backlog} judges each message on the page, as it does for a consumer.
+ * <p>It notes the message's age and deadline whenever the message is at hand. It reads from the log
+ * only if the cursor has moved since, or the deadline has passed. The notes only say when to read:
+ * {@link Backlog} judges each message on the page, as it does for a consumer.
  *
  * <p>It never moves the cursor past damage. Those messages may still be repaired, or be read from
  * another node, before a consumer needs them.
@@ -43,7 +43,7 @@ final class BacklogHead implements PacedReads.Task {
   /** The offset that the notes describe. */
   private long offset = UNKNOWN;
 
-  private long createdMillis;
+  private long visibleMillis;
 
   /** When to read the message again; 0 for never. */
   private long dueNanos;
@@ -61,20 +61,20 @@ final class BacklogHead implements PacedReads.Task {
   }
 
   /**
-   * Returns when the message was created; 0 if unknown. After the cursor has moved, this is the
+   * Returns when the message became visible; 0 if unknown. After the cursor has moved, this is the
    * time of an earlier message until the next read.
    */
-  long createdMillis() {
-    return createdMillis;
+  long visibleMillis() {
+    return visibleMillis;
   }
 
   /** Notes the first unread message, which is in this chunk. */
   void note(Chunk chunk, long at) {
-    createdMillis = chunk.createdMillis(at);
+    visibleMillis = chunk.visibleMillis(at);
     long deadline = chunk.deadline(at);
-    // In the log, a message from a publisher whose clock is ahead does not age yet.
+    // In the log, a message that was stored before the clock was set back does not age yet.
     long aheadMillis =
-        deadline == 0 ? 0 : Math.clamp(createdMillis - services().millis(), 0, MAX_AHEAD_MILLIS);
+        deadline == 0 ? 0 : Math.clamp(visibleMillis - services().millis(), 0, MAX_AHEAD_MILLIS);
     readAgain(at, deadline + aheadMillis * 1_000_000);
   }
 
@@ -97,7 +97,7 @@ final class BacklogHead implements PacedReads.Task {
   private boolean needsRead() {
     boolean outdated =
         offset != cursor.position
-            || (dueNanos != 0 && services().nanos() >= dueNanos)
+            || (dueNanos != 0 && services().clock().sweepNanos() >= dueNanos)
             || !topicTtl.equals(cursor.brokerTopic().options().defaultTtl());
     // The log keeps nothing for the group that tracks dead letters.
     return outdated
@@ -155,7 +155,7 @@ final class BacklogHead implements PacedReads.Task {
     }
     if (position >= page.nextOffset()) {
       // A retention may overtake every read.
-      createdMillis = page.size() == 0 ? createdMillis : page.message(0).createdMillis();
+      visibleMillis = page.size() == 0 ? visibleMillis : page.message(0).visibleMillis();
       return;
     }
     Partition partition = cursor.partition;

@@ -55,6 +55,11 @@ public abstract class BacklogPosition {
     this.roomMade = partition::roomMade;
   }
 
+  /** Returns the reader of the log; null while the cursor reads from memory. */
+  @Nullable BacklogReader reader() {
+    return backlog;
+  }
+
   /** Writes what a sleeping cursor must remember; returns the reader of the log, if any. */
   @Nullable BacklogReader pack(SparseNumbers packed) {
     commit();
@@ -238,15 +243,15 @@ public abstract class BacklogPosition {
   }
 
   /**
-   * Returns when the first unread message was created, in milliseconds since 1970; 0 if unknown.
+   * Returns when the first unread message became visible, in milliseconds since 1970; 0 if unknown.
    */
-  long firstCreatedMillis() {
+  long firstVisibleMillis() {
     long visible = partition.visible();
     Message message = standsBefore(visible) ? walker.message() : null;
     if (message == null) {
-      return backlog == null || walker.offset >= visible ? 0 : backlog.head.createdMillis();
+      return backlog == null || walker.offset >= visible ? 0 : backlog.head.visibleMillis();
     }
-    return message.createdMillis();
+    return message.visibleMillis();
   }
 
   /** Has the first unread message read from the log if that is due, and no page is expected. */

@@ -1,6 +1,7 @@
 package io.blipmq.core.delivery;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.runtime.Timeout;
@@ -12,6 +13,7 @@ import io.blipmq.core.topic.ReadPosition;
 import io.blipmq.core.topic.SharedPages;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -169,6 +171,16 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
 
   boolean reads(String topic) {
     return partition.topic().name().equals(topic);
+  }
+
+  /** Derives the deadlines of the selected messages on its pages again. */
+  void renewDeadlines(Predicate<Message> which) {
+    if (current != null) {
+      partition.topic().renewDeadlines(current.chunks, which);
+    }
+    if (ahead != null) {
+      partition.topic().renewDeadlines(ahead.chunks, which);
+    }
   }
 
   boolean holdsPages() {

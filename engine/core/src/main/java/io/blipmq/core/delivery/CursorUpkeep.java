@@ -1,9 +1,11 @@
 package io.blipmq.core.delivery;
 
+import io.blipmq.api.Message;
 import io.blipmq.core.delivery.outcome.Outcomes;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Partition;
+import java.util.function.Predicate;
 
 /**
  * Does a cursor's work when its partition maintains it: applies the policies, releases memory, and
@@ -35,6 +37,20 @@ record CursorUpkeep(Cursor cursor, Subscription subscription, Partition partitio
     } else if (!maintainAsleep(pressure)) {
       cursor.visit(ignored -> applyPolicies(pressure));
     }
+  }
+
+  /** Derives the deadlines of the selected messages again, on its pages and in its entries. */
+  void renewDeadlines(Predicate<Message> which) {
+    if (cursor.hasEnded() || subscription.journal().isRecovering() || cursor.isAsleepAtEnd()) {
+      return;
+    }
+    cursor.visit(awake -> {
+      BacklogReader reader = awake.backlog().reader();
+      if (reader != null) {
+        reader.renewDeadlines(which);
+      }
+      awake.taken().renewDeadlines(which);
+    });
   }
 
   private void applyPolicies(MemoryPressure pressure) {

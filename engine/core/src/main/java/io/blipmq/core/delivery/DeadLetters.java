@@ -122,7 +122,7 @@ public final class DeadLetters {
 
   /**
    * Returns the message to resend for a dead letter, addressed only to the group that gave up on
-   * it. It counts as created now, so that neither a TTL nor a retention age removes it at once.
+   * it. It counts as created now, which tells it from the copies of earlier resends.
    *
    * @param ordinary whether it loses the header from which copies infer a retained value
    */

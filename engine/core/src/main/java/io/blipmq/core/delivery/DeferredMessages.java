@@ -81,13 +81,13 @@ final class DeferredMessages extends Timeout {
     return positions.contains(offset) ? rows.get(offset) : null;
   }
 
-  /** Returns when the first position that was ever delivered was created; 0 if there is none. */
-  long oldestCreatedMillis() {
+  /** Returns when the first position that was ever delivered became visible; 0 if there is none. */
+  long oldestVisibleMillis() {
     Attempts row = rows.ceiling(positions.ceiling(0));
     while (row != null && row.offset < cursor.position() && !positions.contains(row.offset)) {
       row = rows.ceiling(positions.ceiling(row.offset));
     }
-    return row == null ? 0 : row.createdMillis();
+    return row == null ? 0 : row.visibleMillis();
   }
 
   // ---- becoming a position
@@ -135,7 +135,7 @@ final class DeferredMessages extends Timeout {
     assert !cursor.isSettled(unacked.offset) : "the journal may delete offset " + unacked.offset;
     if (unacked.delivered) {
       Attempts row = unacked.attempts();
-      row.deferred(unacked.attempt, unacked.released, unacked.message.createdMillis());
+      row.deferred(unacked.attempt, unacked.released, unacked.message.visibleMillis());
       if (unacked.consumer != null) {
         row.lastConsumer(unacked.consumer.deferred(cursor, unacked.offset));
       }
@@ -245,6 +245,18 @@ final class DeferredMessages extends Timeout {
     rows.store(row, 0);
     advance(row.dueNanos());
     return true;
+  }
+
+  /** Lets the positions that would expire wait for their retry; their TTL is checked then. */
+  void forgetDeadlines() {
+    for (Attempts row = retries.expired(Long.MAX_VALUE);
+        row != null;
+        row = retries.expired(Long.MAX_VALUE)) {
+      long waitNanos = row.waitMillis(subscription.services().clock()) * 1_000_000;
+      retries.remove(row);
+      retries.add(
+          row, Math.max(row.dueNanos(), subscription.services().nanos() + waitNanos), false);
+    }
   }
 
   /** Drops the retries that have expired, and ends the backoffs that last until this time. */

@@ -84,10 +84,7 @@ final class DropRules {
     return why == Outcome.CANCELED || why == Outcome.PURGED;
   }
 
-  /**
-   * Returns when a message's TTL ends; 0 for never. In memory it counts from the message's arrival,
-   * because the creation time comes from the publisher's clock.
-   */
+  /** Returns when a message's TTL ends; 0 for never. In memory, no clock change affects it. */
   static long deadlineNanos(Cursor cursor, long offset, Message message) {
     ReadPosition place = cursor.partition().resume(offset);
     Chunk chunk = place.chunk();

@@ -173,7 +173,7 @@ final class GapDetector {
     return replay != null
         && number <= replay.since()
         && ttl > 0
-        && replay.startedMillis() - message.createdMillis() >= ttl;
+        && replay.startedMillis() - message.receivedMillis() >= ttl;
   }
 
   /** Judges the offsets that were gone when a cursor was placed. */

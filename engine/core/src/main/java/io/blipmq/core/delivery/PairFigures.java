@@ -36,11 +36,11 @@ record PairFigures(Position position, CursorCounters counters, long inFlight) {
     Collection<TailWindow.Unsettled> inFlight = member.memberships.window.of(pair.id());
     long next = pair.position();
     long committed = next;
-    long oldest = member.firstCreatedMillis(source);
+    long oldest = member.firstVisibleMillis(source);
     for (TailWindow.Unsettled one : inFlight) {
-      long created = one.message.createdMillis();
+      long since = one.message.visibleMillis();
       committed = Math.min(committed, one.offset);
-      oldest = oldest == 0 ? created : Math.min(oldest, created);
+      oldest = oldest == 0 ? since : Math.min(oldest, since);
     }
     long age = oldest == 0 ? 0 : subscription.services().clock().ageMillis(oldest, nowMillis);
     var counters = new CursorCounters(subscription, subscription.stalls, source.partition());

@@ -128,10 +128,10 @@ final class TailMember extends TailPosition {
     return Step.DELIVERED;
   }
 
-  /** Returns when its first unread message in a partition was created; 0 if that is unknown. */
-  long firstCreatedMillis(TailPartition source) {
+  /** Returns when its first unread message in a partition became visible; 0 if that is unknown. */
+  long firstVisibleMillis(TailPartition source) {
     TailEntry entry = firstUnread(source);
-    return entry != null && entry.isReadable() ? entry.message(offsetIn(entry)).createdMillis() : 0;
+    return entry != null && entry.isReadable() ? entry.message(offsetIn(entry)).visibleMillis() : 0;
   }
 
   private boolean mayHaveEnded(TailPartition source, long offset, long deadlineNanos) {

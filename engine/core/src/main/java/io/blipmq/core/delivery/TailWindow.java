@@ -230,8 +230,12 @@ final class TailWindow {
     Blocking.reached(TailPath.WINDOW_TO_CURSOR);
     AckDeadlines deadlines = pair.consumer.inFlight;
     for (Unsettled delivery : pair.queue) {
-      var entry =
-          new UnackedMessage(cursor, delivery.offset, delivery.message, delivery.deadlineNanos);
+      // The topic's TTL may have been raised since the delivery.
+      long deadline =
+          delivery.deadlineNanos == 0 || delivery.message.ttlMillis() > 0
+              ? delivery.deadlineNanos
+              : DropRules.deadlineNanos(cursor, delivery.offset, delivery.message);
+      var entry = new UnackedMessage(cursor, delivery.offset, delivery.message, deadline);
       if (delivery == beforeAtMostOnce && !delivery.started) {
         pair.consumer.connection.precededAtMostOnce(entry, delivery.sinceNanos);
       }

@@ -24,7 +24,7 @@ final class UnackedMessage extends Timeout {
   final Message message;
 
   /** When the TTL ends, on the monotonic clock; 0 if there is none. */
-  final long deadlineNanos;
+  long deadlineNanos;
 
   /** Written only by {@link UnackedMessages#move}. */
   EntryState state;

@@ -12,10 +12,12 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
+// style: the only place that moves an entry between its states
 /**
  * The messages that a cursor has read and not settled. Guarded by the subscription's lock.
  *
@@ -429,6 +431,19 @@ final class UnackedMessages {
 
   // ---- all entries
 
+  /** Derives the deadlines of the selected messages again. */
+  void renewDeadlines(Predicate<Message> which) {
+    for (UnackedMessage entry : all().filter(one -> which.test(one.message)).toList()) {
+      entry.deadlineNanos = cursor.brokerTopic().recoveredDeadlineNanos(entry.message);
+      if (entry.state == EntryState.BACKOFF) {
+        subscription.services().timers().schedule(entry, entry.waitEndNanos());
+      }
+    }
+    if (deferred != null) {
+      deferred.forgetDeadlines();
+    }
+  }
+
   /** Forgets all entries, and releases their memory. */
   void clear() {
     List<UnackedMessage> entries = delivered();
@@ -488,12 +503,12 @@ final class UnackedMessages {
         + inRuns;
   }
 
-  /** Returns the oldest message's creation time, in milliseconds since 1970; 0 if none. */
-  long oldestCreatedMillis() {
-    long position = deferred == null ? 0 : deferred.oldestCreatedMillis();
+  /** Returns when the oldest message became visible, in milliseconds since 1970; 0 if none. */
+  long oldestVisibleMillis() {
+    long position = deferred == null ? 0 : deferred.oldestVisibleMillis();
     return LongStream.concat(
-            all().mapToLong(one -> one.message.createdMillis()), LongStream.of(position))
-        .filter(created -> created != 0)
+            all().mapToLong(one -> one.message.visibleMillis()), LongStream.of(position))
+        .filter(millis -> millis != 0)
         .min()
         .orElse(0);
   }

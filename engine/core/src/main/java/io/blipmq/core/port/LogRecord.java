@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
+// style: the sealed family of all records
 /**
  * One record of a {@link MessageLog}. The engine numbers topics and subscriptions from 1, and never
  * reuses a number. Immutable; lists are not copied, so the creator must not change them.
@@ -377,11 +378,12 @@ public sealed interface LogRecord {
    * @param firstKept the first offset that its retention keeps
    * @param bytes the memory size of all messages so far
    * @param landmarks a sparse index of the retained messages, as rising triples: an offset, the
-   *     bytes before it, and its creation time in milliseconds since 1970
+   *     bytes before it, and when it became visible, in milliseconds since 1970
    * @param earliestMillis the earliest creation time of any message so far; 0 if unknown
    * @param creationTimes the spans of {@code CreationTimes}; empty if unknown
    * @param arrivals rising pairs of an offset and the arrival number of the last message before it,
    *     up to {@code nextOffset}; empty if unknown
+   * @param leadMillis the most by which a creation time was later than its message became visible
    */
   record PartitionState(
       int topic,
@@ -392,8 +394,34 @@ public sealed interface LogRecord {
       List<Long> landmarks,
       long earliestMillis,
       List<Long> creationTimes,
-      List<Long> arrivals)
+      List<Long> arrivals,
+      long leadMillis)
       implements LogRecord {
+    /** Creates a record of a partition whose publishers' clocks were never ahead. */
+    // style: the components of the record
+    public PartitionState(
+        int topic,
+        int partition,
+        long nextOffset,
+        long firstKept,
+        long bytes,
+        List<Long> landmarks,
+        long earliestMillis,
+        List<Long> creationTimes,
+        List<Long> arrivals) {
+      this(
+          topic,
+          partition,
+          nextOffset,
+          firstKept,
+          bytes,
+          landmarks,
+          earliestMillis,
+          creationTimes,
+          arrivals,
+          0);
+    }
+
     /** Creates a record without arrival numbers. */
     // style: the components of the record
     public PartitionState(

@@ -1,5 +1,6 @@
 package io.blipmq.core.registry;
 
+import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.core.topic.DormantTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.StateBudget;
@@ -92,7 +93,8 @@ final class DormantTopics {
       return false;
     }
     long ageMillis = config.historyAge().toMillis();
-    if (ageMillis > 0 && registry.services().clock().ageMillis(next.newestMillis()) > ageMillis) {
+    EngineClock clock = registry.services().clock();
+    if (ageMillis > 0 && clock.maySweep() && clock.ageMillis(next.newestMillis()) > ageMillis) {
       dropHistory(next, next.next());
     }
     return isCurrent(next) && dormant.add(next);

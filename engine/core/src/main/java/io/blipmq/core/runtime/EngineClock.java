@@ -3,10 +3,12 @@ package io.blipmq.core.runtime;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.spi.Logger;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
@@ -22,6 +24,10 @@ import java.util.function.LongSupplier;
  *
  * <p>A clock that goes back shows some times twice. Of the possible readings of a time, the latest
  * one that is not in the future counts, so an age is never too high.
+ *
+ * <p>A long downtime looks the same as a clock that is ahead at the start and is about to be
+ * corrected. So after one, <em>sweeps</em> pause for some minutes: the downtime deletes nothing,
+ * except for the expired messages that a reader gets to.
  */
 public final class EngineClock {
   private static final Logger LOG = Logger.of(EngineClock.class);
@@ -36,6 +42,11 @@ public final class EngineClock {
   private static final long READING_MILLIS = 100;
 
   private static final int MAX_PERIODS = 64;
+
+  /** Sweeps pause after a longer downtime than this. A wrong time zone is at least as much. */
+  private static final long LONG_DOWNTIME_MILLIS = Duration.ofHours(1).toMillis();
+
+  private static final Duration SWEEP_PAUSE = Duration.ofMinutes(5);
 
   /** An inclusive range of times that the wall clock showed while {@code shiftMillis} behind. */
   private record Period(long fromMillis, long toMillis, long shiftMillis) {
@@ -62,6 +73,14 @@ public final class EngineClock {
   private volatile List<Period> periods = List.of();
 
   private volatile boolean replaying;
+
+  /** When the pause of the sweeps ends, on the monotonic clock. */
+  private volatile long sweepsFromNanos = Long.MIN_VALUE;
+
+  /** What the wall clock would show at the end of that pause if there had been no downtime. */
+  private volatile long pauseEndMillis;
+
+  private final AtomicBoolean swept = new AtomicBoolean();
 
   // Guarded by this.
   @GuardedBy("this")
@@ -98,6 +117,14 @@ public final class EngineClock {
       return wall.millis();
     }
     return now;
+  }
+
+  /**
+   * Like {@link #millis}, but does not look for a jump, which saves reading the other clock. Use it
+   * only for a time to store: a jump that is noticed later covers that time too.
+   */
+  public long uncheckedMillis() {
+    return wall.millis();
   }
 
   /** Returns the time that has passed since a stored time, without jumps; never negative. */
@@ -210,6 +237,61 @@ public final class EngineClock {
   /** Whether replay may still reveal stored jumps; until then, nothing may be deleted by age. */
   public boolean isReplaying() {
     return replaying;
+  }
+
+  /** Pauses the sweeps if the newest stored time, which is 0 if there is none, is long ago. */
+  public void startedAfter(long newestMillis) {
+    if (watching && newestMillis != 0 && ageMillis(newestMillis) > LONG_DOWNTIME_MILLIS) {
+      pauseEndMillis = newestMillis + SWEEP_PAUSE.toMillis();
+      sweepsFromNanos = nanos() + SWEEP_PAUSE.toNanos();
+      LOG.info(
+          "event=expiry_paused seconds={} last_known_time={} nothing is deleted by age meanwhile,"
+              + " in case the system clock is wrong",
+          SWEEP_PAUSE.toSeconds(),
+          Instant.ofEpochMilli(newestMillis));
+    }
+  }
+
+  /** Whether sweeps are paused after a long downtime. */
+  public boolean areSweepsPaused() {
+    long from = sweepsFromNanos;
+    return from != Long.MIN_VALUE && nanos() < from;
+  }
+
+  /** Returns the age of a stored time as if the downtime had not happened; only in a pause. */
+  public long ageWithoutDowntime(long sinceMillis) {
+    long leftMillis =
+        Math.clamp((sweepsFromNanos - nanos()) / 1_000_000, 0, SWEEP_PAUSE.toMillis());
+    return Math.max(SWEEP_PAUSE.toMillis(), pauseEndMillis - sinceMillis) - leftMillis;
+  }
+
+  /** Notes a deletion by age that leaves no record, so that a later pause must not undo it. */
+  public void swept() {
+    if (watching && !swept.get() && !areSweepsPaused()) {
+      swept.set(true);
+    }
+  }
+
+  /** Returns whether {@link #swept} was called since the last call. */
+  public boolean takeSwept() {
+    return swept.getAndSet(false);
+  }
+
+  /** Ends the pause of the sweeps, because space is short. */
+  public void resumeSweeps() {
+    if (sweepsFromNanos != Long.MIN_VALUE) {
+      sweepsFromNanos = Long.MIN_VALUE;
+    }
+  }
+
+  /** Whether data that no reader has asked for may be deleted by its age or TTL now. */
+  public boolean maySweep() {
+    return !replaying && !areSweepsPaused();
+  }
+
+  /** Returns the monotonic time by which sweeps judge deadlines; none has passed in a pause. */
+  public long sweepNanos() {
+    return areSweepsPaused() ? Long.MIN_VALUE : nanos();
   }
 
   /** Returns the monotonic time. */

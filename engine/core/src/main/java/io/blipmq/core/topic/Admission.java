@@ -57,7 +57,6 @@ final class Admission {
   static @Nullable PublishListener admit(
       TopicRules rules, Publication publication, PublishListener listener) {
     List<Message> messages = publication.messages();
-    Message.published(messages);
     for (int i = 0; i < messages.size(); i++) {
       if (messages.get(i).referenceOrNull() != null
           && rules.services().journaled()

@@ -60,7 +60,7 @@ public final class Chunk {
   /** Whether any of its messages has been copied, into a page or a run. */
   boolean packed;
 
-  /** The latest creation time of its messages, or a later one; 0 until the chunk has ended. */
+  /** When its newest message became visible, or a later time; 0 until the chunk has ended. */
   long endedMillis;
 
   /** Whether a reader may hold this chunk without announcing it. */
@@ -170,6 +170,16 @@ public final class Chunk {
       return message.createdMillis();
     }
     return stored instanceof CopiedMessages copies ? copies.createdMillis(slot) : 0;
+  }
+
+  /** Returns when a message became visible; 0 for an empty slot. */
+  public long visibleMillis(long offset) {
+    int slot = (int) (offset - base);
+    Object stored = stored(slot);
+    if (stored instanceof Message message) {
+      return message.visibleMillis();
+    }
+    return stored instanceof CopiedMessages copies ? copies.receivedMillis(slot) : 0;
   }
 
   /** Returns {@link Message#memoryBytes} of a message; 0 for an empty slot. */
@@ -293,31 +303,31 @@ public final class Chunk {
     }
   }
 
-  /** Returns when the first message before an offset was created; 0 if there is none. */
+  /** Returns when the first message before an offset became visible; 0 if there is none. */
   long firstMillis(long before) {
     for (long at = base; at < Math.min(end, before); at++) {
       if (has(at)) {
-        return createdMillis(at);
+        return visibleMillis(at);
       }
     }
     return 0;
   }
 
-  /** Returns when the last message was created; 0 if there is none. */
+  /** Returns when the last message became visible; 0 if there is none. */
   long lastMillis() {
     for (long at = end - 1; at >= base; at--) {
       if (has(at)) {
-        return createdMillis(at);
+        return visibleMillis(at);
       }
     }
     return 0;
   }
 
-  /** Returns the latest creation time of its messages, or a later one; 0 if there are none. */
+  /** Returns when its newest message became visible, or a later time; 0 if it has none. */
   long newestMillis() {
     long newest = endedMillis;
     for (long at = base; endedMillis == 0 && at < end; at++) {
-      newest = Math.max(newest, createdMillis(at));
+      newest = Math.max(newest, visibleMillis(at));
     }
     return newest;
   }

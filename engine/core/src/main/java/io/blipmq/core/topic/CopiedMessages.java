@@ -11,6 +11,9 @@ sealed interface CopiedMessages permits PackedMessages, PagedMessages {
 
   long createdMillis(int slot);
 
+  /** Returns when a slot's message was received, which is also when it became visible. */
+  long receivedMillis(int slot);
+
   /** Returns {@link Message#memoryBytes} of a slot's message. */
   int memoryBytes(int slot);
 

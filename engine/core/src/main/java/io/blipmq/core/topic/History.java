@@ -52,7 +52,7 @@ final class History {
   /** The end offset of the last chunk that has left memory and whose messages are in the log. */
   private long logEnd;
 
-  /** When the newest message before {@code logEnd} was created, or a later time. */
+  /** When the newest message before {@code logEnd} became visible, or a later time. */
   private long logEndMillis;
 
   /** Whether {@code logEndMillis} is the time of the start, because the checkpoint had none. */
@@ -83,10 +83,10 @@ final class History {
     return head;
   }
 
-  /** Returns when the oldest kept message, or one shortly before it, was created; 0 for none. */
-  long firstCreatedMillis(long visible) {
+  /** Returns when the oldest kept message, or one shortly before it, became visible; 0 for none. */
+  long firstVisibleMillis(long visible) {
     if (!sparseIndex.isEmpty()) {
-      return sparseIndex.createdMillis(0);
+      return sparseIndex.visibleMillis(0);
     }
     return withMessages(head).firstMillis(visible);
   }
@@ -167,7 +167,7 @@ final class History {
     int last = index.size() - 1;
     long entryMillis = chunk.firstMillis(chunk.end);
     if (last >= 0) {
-      entryMillis = newer(guessed ? index.createdMillis(last) : beforeMillis, entryMillis, now);
+      entryMillis = newer(guessed ? index.visibleMillis(last) : beforeMillis, entryMillis, now);
     }
     long endMillis = newer(newer(entryMillis, chunk.newestMillis(), now), chunk.lastMillis(), now);
     if (last < 0 || index.offset(last) < chunk.base) {
@@ -177,9 +177,9 @@ final class History {
   }
 
   /**
-   * Returns the newer of two creation times, which are in the order of their messages. A time in
-   * the future counts as now if a plausible one follows it. Otherwise one message from a fast clock
-   * would keep all later ones.
+   * Returns the newer of two times, which are in the order of their messages. A time in the future
+   * counts as now if a plausible one follows it. Otherwise one message that was stored under a fast
+   * clock would keep all later ones.
    */
   private long newer(long first, long second, long now) {
     if (isAhead(first, now)) {
@@ -211,7 +211,11 @@ final class History {
       trimBytes(visible, bytesAppended, topic);
     }
     if (!retention.age().isZero()) {
+      long before = firstKept;
       trimAge(visible, topic.olderThan(retention.age().toMillis()));
+      if (logged && firstKept > before) {
+        clock.swept();
+      }
     }
   }
 
@@ -307,7 +311,7 @@ final class History {
    */
   long oldBefore(LongPredicate old, long visible) {
     int last = 0;
-    while (last + 1 < sparseIndex.size() && old.test(sparseIndex.createdMillis(last + 1))) {
+    while (last + 1 < sparseIndex.size() && old.test(sparseIndex.visibleMillis(last + 1))) {
       last++;
     }
     Chunk chunk = withMessages(head);
@@ -424,6 +428,7 @@ final class History {
             && older.base < chunk.base
             && !older.isUnlinked()) {
           chunk = older;
+          break;
         }
       }
       if (chunk.base > offset) {
@@ -474,15 +479,18 @@ final class History {
   /**
    * Returns the first kept offset created at or after a time, or the end if there is none. Within
    * the log, it may return an earlier offset.
+   *
+   * @param leadMillis the most by which a creation time is later than the time in the index
    */
-  long offsetAt(long createdMillis, long visible) {
+  long offsetAt(long createdMillis, long leadMillis, long visible) {
     if (firstKept < head.base && !sparseIndex.isEmpty()) {
+      long sinceMillis = Math.max(0, createdMillis) - leadMillis;
       int last = sparseIndex.size() - 1;
-      while (last > 0 && sparseIndex.createdMillis(last) >= createdMillis) {
+      while (last > 0 && sparseIndex.visibleMillis(last) >= sinceMillis) {
         last--;
       }
       long firstMillis = head.firstMillis(Math.min(head.base + 1, visible));
-      if (last < sparseIndex.size() - 1 || firstMillis == 0 || firstMillis >= createdMillis) {
+      if (last < sparseIndex.size() - 1 || firstMillis == 0 || firstMillis >= sinceMillis) {
         return Math.max(firstKept, sparseIndex.offset(last));
       }
     }
@@ -543,7 +551,7 @@ final class History {
       moveTo(firstKept);
     }
     while (firstKept < head.base && sparseIndex.size() > 1) {
-      if (!old.test(sparseIndex.createdMillis(1))) {
+      if (!old.test(sparseIndex.visibleMillis(1))) {
         return;
       }
       moveTo(sparseIndex.offset(1));
@@ -577,25 +585,25 @@ final class History {
         more ? sparseIndex.offset(1) : head.base,
         sparseIndex.bytesBefore(0),
         more ? sparseIndex.bytesBefore(1) : head.bytesBefore,
-        sparseIndex.createdMillis(0),
-        more ? sparseIndex.createdMillis(1) : logEndMillis,
+        sparseIndex.visibleMillis(0),
+        more ? sparseIndex.visibleMillis(1) : logEndMillis,
         firstMessageBytes);
   }
 
   /** Notes what a scan has found at the first message that stays, if it is in the first stretch. */
-  void beginsWith(long offset, long bytesBefore, long createdMillis, int messageBytes) {
+  void beginsWith(long offset, long bytesBefore, long visibleMillis, int messageBytes) {
     Stretch first = firstStretch();
     if (first != null && first.from() <= offset && offset < first.to()) {
       // Without a configured retention, the history moves once the log has recorded that.
       long at = exact ? Math.max(firstKept, sparseIndex.offset(0)) : sparseIndex.offset(0);
       long bytes = Math.max(first.fromBytes(), Math.min(bytesBefore, first.toBytes() - 1));
-      sparseIndex.set(0, at, exact ? bytes : first.fromBytes(), createdMillis);
+      sparseIndex.set(0, at, exact ? bytes : first.fromBytes(), visibleMillis);
       firstMessageBytes = messageBytes;
     }
   }
 
   private static boolean olderThan(Chunk chunk, long offset, LongPredicate old) {
-    return offset >= chunk.end || !chunk.has(offset) || old.test(chunk.createdMillis(offset));
+    return offset >= chunk.end || !chunk.has(offset) || old.test(chunk.visibleMillis(offset));
   }
 
   private static long bytesOf(Chunk chunk, long offset) {

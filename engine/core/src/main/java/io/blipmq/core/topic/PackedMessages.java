@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
  * complete.
  *
  * <pre>
- *   for each message: end of its payload (2 bytes), time after the earliest (0 to 8) │ the payloads
+ *   for each message: end of its payload (2 bytes), creation (0 to 8), lag (0 to 8) │ the payloads
  * </pre>
+ *
+ * <p>The <i>lag</i> is the time from a message's creation to its receipt. Both are stored as the
+ * distance from the run's smallest value.
  *
  * <p>A <i>uniform</i> run has one key and one set of headers. In a <i>mixed</i> run, each payload
  * begins with its message's {@link PackedMetadata}, and each entry ends with the memory that the
@@ -50,8 +53,10 @@ final class PackedMessages implements CopiedMessages {
   private final short firstSlot;
   private final short count;
   private final byte timeBytes;
+  private final byte lagBytes;
 
   private final long earliestMillis;
+  private final long minLagMillis;
   private final byte[] bytes;
 
   /** Null unless the payloads are deflated. */
@@ -83,13 +88,19 @@ final class PackedMessages implements CopiedMessages {
     overheadBytes = first.memoryBytes() - first.size();
     long earliest = Long.MAX_VALUE;
     long latest = 0;
+    long minLag = Long.MAX_VALUE;
+    long maxLag = Long.MIN_VALUE;
     int maxBytes = 0;
     for (int slot = from; slot < to; slot++) {
       maxBytes += maxBytes(at(slots, slot), mixed);
       earliest = Math.min(earliest, at(slots, slot).createdMillis());
       latest = Math.max(latest, at(slots, slot).createdMillis());
+      minLag = Math.min(minLag, lagMillis(at(slots, slot)));
+      maxLag = Math.max(maxLag, lagMillis(at(slots, slot)));
     }
     earliestMillis = earliest;
+    minLagMillis = minLag;
+    lagBytes = (byte) PackedNumbers.width(maxLag - minLag);
     timeBytes = (byte) PackedNumbers.width(latest - earliest);
     int start = entry(count);
     byte[] all = new byte[start + maxBytes];
@@ -104,6 +115,7 @@ final class PackedMessages implements CopiedMessages {
       message.readPayload(append);
       PackedNumbers.write(all, entry(i), END_BYTES, out.position() - start);
       PackedNumbers.write(all, entry(i) + END_BYTES, timeBytes, message.createdMillis() - earliest);
+      PackedNumbers.write(all, lagAt(i), lagBytes, lagMillis(message) - minLag);
     }
     bytes = out.hasRemaining() ? Arrays.copyOf(all, out.position()) : all;
   }
@@ -114,12 +126,18 @@ final class PackedMessages implements CopiedMessages {
     firstSlot = plain.firstSlot;
     count = plain.count;
     timeBytes = plain.timeBytes;
+    lagBytes = plain.lagBytes;
     earliestMillis = plain.earliestMillis;
+    minLagMillis = plain.minLagMillis;
     key = plain.key;
     headers = plain.headers;
     qos = plain.qos;
     ttlMillis = plain.ttlMillis;
     overheadBytes = plain.overheadBytes;
+  }
+
+  static long lagMillis(Message message) {
+    return message.receivedMillis() - message.createdMillis();
   }
 
   private static Message at(@Nullable Object[] slots, int slot) {
@@ -176,6 +194,7 @@ final class PackedMessages implements CopiedMessages {
   static boolean isPackable(Message message) {
     return message.size() <= MAX_PAYLOAD_BYTES
         && message.delayMillis() == 0
+        && message.visibleMillis() == message.receivedMillis()
         && message.referenceOrNull() == null;
   }
 
@@ -240,7 +259,8 @@ final class PackedMessages implements CopiedMessages {
         headers == null
             ? PackedMetadata.read(ByteBuffer.wrap(source, from, to - from))
             : Message.builder(Arrays.copyOfRange(source, from, to)).key(key).headers(headers);
-    return message.qos(qos).ttlMillis(ttlMillis).createdMillis(createdMillis(slot)).build();
+    message.qos(qos).ttlMillis(ttlMillis).createdMillis(createdMillis(slot));
+    return message.brokerTimes(receivedMillis(slot), 0).build();
   }
 
   private byte[] inflated(byte[] shared) {
@@ -256,6 +276,16 @@ final class PackedMessages implements CopiedMessages {
   @Override
   public long createdMillis(int slot) {
     return earliestMillis + PackedNumbers.read(bytes, entry(index(slot)) + END_BYTES, timeBytes);
+  }
+
+  @Override
+  public long receivedMillis(int slot) {
+    long lag = minLagMillis + PackedNumbers.read(bytes, lagAt(index(slot)), lagBytes);
+    return createdMillis(slot) + lag;
+  }
+
+  private int lagAt(int index) {
+    return entry(index) + END_BYTES + timeBytes;
   }
 
   @Override
@@ -277,7 +307,7 @@ final class PackedMessages implements CopiedMessages {
 
   /** Returns where a message's entry begins; for {@code count}, where the payloads begin. */
   private int entry(int index) {
-    return index * (END_BYTES + timeBytes + (headers == null ? MEMORY_BYTES : 0));
+    return index * (END_BYTES + timeBytes + lagBytes + (headers == null ? MEMORY_BYTES : 0));
   }
 
   /** Returns where a payload begins among the plain payloads; for {@code count}, their length. */

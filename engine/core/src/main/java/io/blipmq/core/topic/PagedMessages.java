@@ -36,6 +36,9 @@ final class PagedMessages extends HistoryPages implements CopiedMessages {
 
   private final long firstMillis;
 
+  /** The time from each message's creation to its receipt; null while all are 0. */
+  private int @Nullable [] lagsMillis;
+
   /** The messages before this slot have been moved out. */
   private int moved;
 
@@ -62,14 +65,22 @@ final class PagedMessages extends HistoryPages implements CopiedMessages {
   /** Copies a message that it {@link #accepts} into a slot; false if that does not fit. */
   boolean append(int slot, Message message, long arrival) {
     long time = message.createdMillis() - firstMillis;
+    long lag = PackedMessages.lagMillis(message);
     int memory = message.memoryBytes();
     int start = end();
     boolean plain = memory == OVERHEAD_BYTES + message.size() && message.ttlMillis() == 0;
     if (refused
         || time << TIME_SHIFT >> TIME_SHIFT != time
+        || (int) lag != lag
         || start == MAX_BYTES
         || !(plain ? appendPayload(message) : appendDetailed(message))) {
       return false;
+    }
+    if (lagsMillis == null && lag != 0) {
+      lagsMillis = new int[entries.length / 2];
+    }
+    if (lagsMillis != null) {
+      lagsMillis[slot] = (int) lag;
     }
     long qos = message.qos() == QoS.AT_LEAST_ONCE ? AT_LEAST_ONCE : 0;
     entries[2 * slot] =
@@ -123,7 +134,11 @@ final class PagedMessages extends HistoryPages implements CopiedMessages {
     Message.Builder message = (entries[2 * slot] & DETAILED) == 0 ? plain(slot) : detailed(slot);
     return message == null
         ? null
-        : message.qos(qos(slot)).createdMillis(createdMillis(slot)).build();
+        : message
+            .qos(qos(slot))
+            .createdMillis(createdMillis(slot))
+            .brokerTimes(receivedMillis(slot), 0)
+            .build();
   }
 
   private Message.@Nullable Builder plain(int slot) {
@@ -154,6 +169,12 @@ final class PagedMessages extends HistoryPages implements CopiedMessages {
   @Override
   public long createdMillis(int slot) {
     return firstMillis + (entries[2 * slot] >> TIME_SHIFT);
+  }
+
+  @Override
+  public long receivedMillis(int slot) {
+    int[] lags = lagsMillis;
+    return createdMillis(slot) + (lags == null ? 0 : lags[slot]);
   }
 
   @Override

@@ -1,8 +1,10 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.Message;
 import io.blipmq.core.runtime.Handles;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +52,9 @@ public abstract class PartitionReader {
   protected abstract void purged();
 
   protected abstract void topicDeleted();
+
+  /** Called when the deadlines that it has copied for the selected messages are out of date. */
+  protected void renewDeadlines(Predicate<Message> which) {}
 
   /** Called when the {@link UnloggedTail} has closed, if this reader has deferred a record. */
   protected void recordDeferred() {}

@@ -9,7 +9,6 @@ import io.blipmq.core.port.MessageLog;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.LongBinaryOperator;
 
 /**
  * Writes a partition's state to a checkpoint, and restores it from the log. One thread recovers,
@@ -122,7 +121,8 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
         history.allLandmarks(chain.next(), chain.bytes()),
         chain.earliestMillis(),
         chain.times().stored(),
-        partition.arrivals().landmarks());
+        partition.arrivals().landmarks(),
+        chain.leadMillis());
   }
 
   /**
@@ -194,6 +194,7 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
   void recover(LogRecord.PartitionState state) {
     partition.runLocked(() -> {
       partition.arrivals().recover(state);
+      chain.noteLead(state.leadMillis());
       if (state.bytes() > 0) {
         chain.created(state.earliestMillis());
       }
@@ -231,24 +232,15 @@ public final class PartitionRecovery implements MessageLog.AppendListener {
     });
   }
 
-  /** Derives the TTLs of recovered messages again, now that the clock's jumps are known. */
-  public void restartTtls() {
-    changeTtls((before, derived) -> derived);
-  }
-
   /** Shortens TTLs by the downtime that went unnoticed because the clock was behind at startup. */
   public void shortenTtls() {
-    changeTtls(Math::min);
-  }
-
-  private void changeTtls(LongBinaryOperator choose) {
     partition.runLocked(() -> {
       for (Chunk chunk = memory.first(); chunk != null; chunk = chunk.next()) {
         for (long at = chunk.base; at < Math.min(chunk.end, recoveredEnd); at++) {
           Message message = chunk.message(at);
           if (message != null && chunk.deadline(at) != 0 && topic.expires(message)) {
             long derived = topic.recoveredDeadlineNanos(message);
-            chunk.putDeadline(at, choose.applyAsLong(chunk.deadline(at), derived));
+            chunk.putDeadline(at, Math.min(chunk.deadline(at), derived));
           }
         }
       }

@@ -7,6 +7,7 @@ import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Routing;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.port.LogRecord;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -167,6 +168,27 @@ public record Publication(
   Publication withMessages(List<Message> others) {
     return new Publication(
         others, atLeast, deadlineNanos, producer, sequence, routing, dedupMillis, retains);
+  }
+
+  /** Applies {@link Message#receivedAt} to each message. Copies the list only if it changes. */
+  static List<Message> receivedAt(List<Message> messages, long nowMillis) {
+    if (messages.size() == 1) {
+      return List.of(messages.getFirst().receivedAt(nowMillis));
+    }
+    Message[] copy = null;
+    Message sent = null;
+    Message received = null;
+    for (int i = 0; i < messages.size(); i++) {
+      if (received == null || messages.get(i) != sent) {
+        sent = messages.get(i);
+        received = sent.receivedAt(nowMillis);
+      }
+      if (received != sent) {
+        copy = copy == null ? messages.toArray(new Message[messages.size()]) : copy;
+        copy[i] = received;
+      }
+    }
+    return copy == null ? messages : Arrays.asList(copy);
   }
 
   Publication withDedupMillis(long millis) {

@@ -79,7 +79,11 @@ final class Stamps implements MessageLog.AppendListener {
         minMillis = Math.min(minMillis, message.createdMillis());
         maxMillis = Math.max(maxMillis, message.createdMillis());
       }
-      stamped.add(message.toBuilder().createdMillis(millis).build());
+      stamped.add(
+          message.toBuilder()
+              .createdMillis(millis)
+              .brokerTimes(message.receivedMillis(), message.visibleMillis())
+              .build());
     }
     // A job's id holds either the publisher's time or the stamp.
     partition.recovery().times().add(offset, minMillis, maxMillis);

@@ -90,6 +90,7 @@ final class StretchScan {
     long stepMillis = age / (history.exact() ? STEP_DIVISOR : HISTORY_STEP_DIVISOR);
     boolean tooOld =
         age > 0
+            && partition.services().clock().maySweep()
             && topic.ageMillis(first.fromMillis(), partition.services().millis()) - age
                 > stepMillis;
     boolean tooLarge =
@@ -156,8 +157,8 @@ final class StretchScan {
     for (int i = 0; i < page.size(); i++) {
       Message message = page.message(i);
       long rest = chain.bytes() - cutBytes - message.memoryBytes();
-      if (!old.test(message.createdMillis()) && (maxBytes == 0 || rest < maxBytes)) {
-        return end(message.createdMillis(), message.memoryBytes());
+      if (!old.test(message.visibleMillis()) && (maxBytes == 0 || rest < maxBytes)) {
+        return end(message.visibleMillis(), message.memoryBytes());
       }
       cut = page.offset(i) + 1;
       cutBytes += message.memoryBytes();
@@ -174,6 +175,7 @@ final class StretchScan {
   private boolean end(long firstMillis, int firstBytes) {
     if (exact) {
       history.moveTo(cut);
+      partition.services().clock().swept();
     }
     history.beginsWith(cut, cutBytes, firstMillis, firstBytes);
     return false;

@@ -363,10 +363,11 @@ class BacklogHeadTest extends BacklogFixture {
   }
 
   @Test
-  void aMessageFromAClockThatIsAheadStaysAndIsRarelyRead() {
+  void aMessageFromBeforeTheClockWasSetBackStaysAndIsRarelyRead() {
     absentGroup();
-    var tomorrow = engine.time.wall().plus(Duration.ofDays(1));
-    publish("t", message(0).createdMillis(tomorrow.toEpochMilli()).ttl(Duration.ofSeconds(5)));
+    publish("t", message(0).ttl(Duration.ofSeconds(5)));
+    restart();
+    engine.time.jumpWall(Duration.ofDays(-1));
     restart();
     for (int i = 0; i < 30; i++) {
       pass(Duration.ofSeconds(10));

@@ -175,19 +175,17 @@ class OverflowTest {
     admin.create(
         "a", TopicOptions.defaults().withRetention(new Retention(0, 0, Duration.ofMinutes(1))));
     var behind = engine.reader("n", SubscribeOptions.group("g"));
-    long now = engine.time.wall().toEpochMilli();
     for (int i = 0; i < 300; i++) {
       engine.publish("n", "m" + i);
       engine.publish("b", "m" + i);
-      engine.publish(
-          "a", io.blipmq.api.Message.builder("m" + i).createdMillis(now + i * 1_000L).build());
+      engine.publish("a", "m" + i);
+      engine.time.advance(Duration.ofSeconds(1));
     }
     var earliest = SubscribeOptions.unnamed().from(new StartPosition.Earliest());
     assertThat(engine.reader("n", earliest).texts()).isEqualTo(texts(293, 300));
     assertThat(behind.texts()).isEqualTo(texts(293, 300));
     int each = io.blipmq.api.Message.of("m299").memoryBytes();
     assertThat(engine.reader("b", earliest).texts()).isEqualTo(texts(300 - 1_000 / each, 300));
-    engine.time.advance(Duration.ofMinutes(5));
     assertThat(engine.reader("a", earliest).texts()).isEqualTo(texts(240, 300));
   }
 

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 final class EmbeddedGarbageTest {
   private static final int BATCH = 100;
 
-  /** It is 59: the delivery, its places in lists, and the message's in the topic. */
-  private static final double MAX_BYTES = 70;
+  /** It is 71: the delivery, its places in lists, and the received copy of the batch. */
+  private static final double MAX_BYTES = 80;
 
   private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 

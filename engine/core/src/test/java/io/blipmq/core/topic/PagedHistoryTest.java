@@ -370,8 +370,8 @@ final class PagedHistoryTest {
   @Test
   void messagesInPagesExpire() {
     flood(100);
-    engine.publish("t/0", message("t/0", end).toBuilder().ttlMillis(400).build());
-    engine.publish("t/0", message("t/0", end + 1).toBuilder().ttlMillis(600).build());
+    engine.publish("t/0", Message.builder(text("t/0", end)).qos(qos).ttlMillis(400).build());
+    engine.publish("t/0", Message.builder(text("t/0", end + 1)).qos(qos).ttlMillis(600).build());
     assertThat(isCopy("t/0", end)).isTrue();
     engine.advance(Duration.ofMillis(500));
 

@@ -167,7 +167,8 @@ final class RetentionStepTest extends BacklogFixture {
     for (int old = 1; old <= 20; old++) {
       engine = Engine.on(small(), new MemoryLog());
       create(keeping(0, HOUR));
-      add(old, YEAR.negated(), QoS.AT_LEAST_ONCE);
+      add(old);
+      engine.time.advance(HOUR.multipliedBy(2));
       assertThat(kept()).isZero();
       add(1);
       assertThat(kept()).as("after %d old messages", old).isOne();
@@ -320,13 +321,13 @@ final class RetentionStepTest extends BacklogFixture {
   @Test
   void manyDueTopicsTakeTurns() {
     engine = Engine.journaled();
-    long start = engine.time.wall().toEpochMilli();
     for (int i = 0; i < 200; i++) {
       engine.broker.admin().create("t" + i, keeping(0, HOUR));
-      for (long minutes : new long[] {50, 0}) {
-        Message message = Message.builder("m").createdMillis(start - minutes * 60_000).build();
-        engine.publish("t" + i, message).confirmed();
-      }
+      engine.publish("t" + i, "m").confirmed();
+    }
+    engine.time.advance(Duration.ofMinutes(50));
+    for (int i = 0; i < 200; i++) {
+      engine.publish("t" + i, "m").confirmed();
       engine.topics().require("t" + i).maintain(MemoryPressure.OUT);
     }
     engine.advance(Duration.ofMinutes(20));

@@ -1,5 +1,6 @@
 package io.blipmq.journal.format;
 
+import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord;
 import java.util.List;
 import java.util.stream.Stream;
@@ -37,7 +38,7 @@ public final class FormatLevel {
   public static final int RECEIPTS = 7;
 
   /** The level that this release reads. */
-  public static final int NEWEST = LAPS;
+  public static final int NEWEST = RECEIPTS;
 
   /** Changes nothing, and keeps the place of an omitted record in the order of confirmations. */
   private static final LogRecord NO_OP = new LogRecord.DedupIds(List.of());
@@ -47,6 +48,11 @@ public final class FormatLevel {
   /** Returns the lowest level that can read a record. */
   public static int of(LogRecord record) {
     return switch (record) {
+      case LogRecord.Publish publish when hasBrokerTimes(publish) -> RECEIPTS;
+      case LogRecord.Delay delay when delay.message().hasBrokerTimes() -> RECEIPTS;
+      case LogRecord.Release release when release.message().hasBrokerTimes() -> RECEIPTS;
+      case LogRecord.TablePut put when put.value().hasBrokerTimes() -> RECEIPTS;
+      case LogRecord.PartitionState state when state.leadMillis() != 0 -> RECEIPTS;
       case LogRecord.Publish publish -> publish.arrival() == 0 ? OLDEST : SETTINGS;
       case LogRecord.TopicCreated created when created.lap() > 0 -> LAPS;
       case LogRecord.SubscriptionOpened opened when opened.lap() > 0 -> LAPS;
@@ -80,6 +86,72 @@ public final class FormatLevel {
     if (of(record) <= level) {
       return record;
     }
+    LogRecord plain = withoutBrokerTimes(record);
+    return of(plain) <= level ? plain : withoutNewerParts(plain, level);
+  }
+
+  private static LogRecord withoutBrokerTimes(LogRecord record) {
+    return switch (record) {
+      case LogRecord.Publish publish ->
+          new LogRecord.Publish(
+              publish.topic(),
+              publish.partition(),
+              publish.firstOffset(),
+              publish.producer(),
+              publish.sequence(),
+              publish.messages().stream().map(FormatLevel::withoutBrokerTimes).toList(),
+              publish.dedupMillis(),
+              publish.arrival());
+      case LogRecord.Delay delay ->
+          new LogRecord.Delay(
+              delay.topic(),
+              delay.partition(),
+              delay.delayed(),
+              delay.dueMillis(),
+              delay.producer(),
+              delay.sequence(),
+              withoutBrokerTimes(delay.message()),
+              delay.offset());
+      case LogRecord.Release release ->
+          new LogRecord.Release(
+              release.topic(),
+              release.partition(),
+              release.offset(),
+              release.delayed(),
+              withoutBrokerTimes(release.message()),
+              release.arrival());
+      case LogRecord.TablePut put ->
+          new LogRecord.TablePut(put.table(), put.key(), withoutBrokerTimes(put.value()));
+      case LogRecord.PartitionState state ->
+          new LogRecord.PartitionState(
+              state.topic(),
+              state.partition(),
+              state.nextOffset(),
+              state.firstKept(),
+              state.bytes(),
+              state.landmarks(),
+              state.earliestMillis(),
+              state.creationTimes(),
+              state.arrivals());
+      default -> record;
+    };
+  }
+
+  private static Message withoutBrokerTimes(Message message) {
+    return message.hasBrokerTimes() ? message.toBuilder().brokerTimes(0, 0).build() : message;
+  }
+
+  static boolean hasBrokerTimes(LogRecord.Publish publish) {
+    List<Message> messages = publish.messages();
+    for (int i = 0; i < messages.size(); i++) {
+      if (messages.get(i).hasBrokerTimes()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static LogRecord withoutNewerParts(LogRecord record, int level) {
     return switch (record) {
       case LogRecord.Publish publish ->
           new LogRecord.Publish(

@@ -88,7 +88,7 @@ public final class RecordDescriptor {
   public static final byte NEWEST_TYPE = ATTEMPT_ROWS_AFTER_SEEK;
 
   /** The highest version of any type's body. */
-  public static final byte NEWEST_BODY = 4;
+  public static final byte NEWEST_BODY = 8;
 
   /** The size of a {@link #SYNCED} record, including its header. */
   public static final int SYNC_MARK_BYTES = MIN_BYTES + Long.BYTES;
@@ -107,27 +107,32 @@ public final class RecordDescriptor {
   /** Returns the newest version of a type's body. Earlier versions are read too. */
   public static byte version(byte type) {
     return switch (type) {
-      case PUBLISH -> 4;
-      case PARTITION_STATE, TOPIC_CREATED -> 3;
-      case DELAY, RELEASE, SETTLE, SETTLE_MORE, TOPIC_ALTERED, TOPIC_DELETED -> 2;
+      case PUBLISH -> 8;
+      case PARTITION_STATE -> 4;
+      case TOPIC_CREATED, DELAY, RELEASE -> 3;
+      case SETTLE, SETTLE_MORE, TOPIC_ALTERED, TOPIC_DELETED, DELAY_STORED, TABLE_PUT -> 2;
       default -> 1;
     };
   }
 
   /**
    * Returns the version of a publish: 1, plus 1 with a deduplication time, plus 2 with an arrival
-   * number.
+   * number, plus 4 if its messages may have the broker's times.
    */
-  public static byte publishVersion(boolean timed, boolean numbered) {
-    return (byte) (1 + (timed ? 1 : 0) + (numbered ? 2 : 0));
+  public static byte publishVersion(boolean timed, boolean numbered, boolean received) {
+    return (byte) (1 + (timed ? 1 : 0) + (numbered ? 2 : 0) + (received ? 4 : 0));
   }
 
-  static boolean hasDedupTime(byte publishVersion) {
+  public static boolean hasDedupTime(byte publishVersion) {
     return publishVersion % 2 == 0;
   }
 
   public static boolean hasArrival(byte publishVersion) {
-    return publishVersion > 2;
+    return (publishVersion - 1) % 4 > 1;
+  }
+
+  public static boolean hasBrokerTimes(byte publishVersion) {
+    return publishVersion > 4;
   }
 
   /**

@@ -40,7 +40,7 @@ public final class RecordEncoder {
               2 * Integer.BYTES
                   + 2 * Long.BYTES
                   + StoredMessageEncoder.bytes(release.message())
-                  + (release.arrival() == 0 ? 0 : Long.BYTES);
+                  + (version(release) == 1 ? 0 : Long.BYTES);
           case LogRecord.Settle settle ->
               3 * Integer.BYTES
                   + listBytes(settle.ranges())
@@ -90,7 +90,8 @@ public final class RecordEncoder {
                   + 3 * Long.BYTES
                   + listBytes(state.landmarks())
                   + (version(state) > 1 ? Long.BYTES + listBytes(state.creationTimes()) : 0)
-                  + (version(state) > 2 ? listBytes(state.arrivals()) : 0);
+                  + (version(state) > 2 ? listBytes(state.arrivals()) : 0)
+                  + (version(state) > 3 ? Long.BYTES : 0);
           case LogRecord.History history ->
               2 * Integer.BYTES + Long.BYTES + listBytes(history.read());
           case LogRecord.ProducerState state -> 2 * Long.BYTES + listBytes(state.stored());
@@ -244,7 +245,7 @@ public final class RecordEncoder {
   }
 
   private void encode(LogRecord.TablePut put, ByteBuffer target) {
-    begin(RecordDescriptor.TABLE_PUT, target);
+    begin(RecordDescriptor.TABLE_PUT, put.value(), target);
     TextEncoder.encode(put.table(), target);
     TextEncoder.encode(put.key(), target);
     messages.encode(put.value(), target);
@@ -262,7 +263,7 @@ public final class RecordEncoder {
     boolean numbered = publish.arrival() != 0;
     target
         .put(RecordDescriptor.PUBLISH)
-        .put(RecordDescriptor.publishVersion(timed, numbered))
+        .put(RecordDescriptor.publishVersion(timed, numbered, FormatLevel.hasBrokerTimes(publish)))
         .putInt(publish.topic())
         .putInt(publish.partition())
         .putLong(publish.firstOffset())
@@ -281,7 +282,7 @@ public final class RecordEncoder {
   }
 
   private void encode(LogRecord.Delay delay, ByteBuffer target) {
-    begin(RecordDescriptor.DELAY, target)
+    begin(RecordDescriptor.DELAY, delay.message(), target)
         .putInt(delay.topic())
         .putInt(delay.partition())
         .putLong(delay.delayed())
@@ -292,7 +293,7 @@ public final class RecordEncoder {
   }
 
   private void encodeStored(LogRecord.Delay delay, ByteBuffer target) {
-    begin(RecordDescriptor.DELAY_STORED, target)
+    begin(RecordDescriptor.DELAY_STORED, delay.message(), target)
         .putInt(delay.topic())
         .putInt(LogRecord.Delay.PARTITION)
         .putLong(delay.offset())
@@ -334,15 +335,22 @@ public final class RecordEncoder {
   private void encode(LogRecord.Release release, ByteBuffer target) {
     target
         .put(RecordDescriptor.RELEASE)
-        .put((byte) (release.arrival() == 0 ? 1 : 2))
+        .put(version(release))
         .putInt(release.topic())
         .putInt(release.partition())
         .putLong(release.offset())
         .putLong(release.delayed());
     messages.encode(release.message(), target);
-    if (release.arrival() != 0) {
+    if (version(release) > 1) {
       target.putLong(release.arrival());
     }
+  }
+
+  private static byte version(LogRecord.Release release) {
+    if (release.message().hasBrokerTimes()) {
+      return 3;
+    }
+    return (byte) (release.arrival() == 0 ? 1 : 2);
   }
 
   private static void encode(LogRecord.AttemptRows attempts, ByteBuffer target) {
@@ -375,9 +383,15 @@ public final class RecordEncoder {
     if (version(state) > 2) {
       encode(state.arrivals(), target);
     }
+    if (version(state) > 3) {
+      target.putLong(state.leadMillis());
+    }
   }
 
   private static byte version(LogRecord.PartitionState state) {
+    if (state.leadMillis() != 0) {
+      return 4;
+    }
     if (!state.arrivals().isEmpty()) {
       return 3;
     }
@@ -412,6 +426,12 @@ public final class RecordEncoder {
   /** Whether a record can use the oldest version, which every member of a cluster can read. */
   private static boolean isOldest(LogRecord record) {
     return FormatLevel.of(record) == FormatLevel.OLDEST;
+  }
+
+  /** Begins a record whose newest version differs only in the broker's times of its message. */
+  private static ByteBuffer begin(byte type, Message message, ByteBuffer target) {
+    int older = message.hasBrokerTimes() ? 0 : 1;
+    return target.put(type).put((byte) (RecordDescriptor.version(type) - older));
   }
 
   private static ByteBuffer begin(byte type, ByteBuffer target) {

@@ -14,20 +14,20 @@ public final class StoredMessageDecoder {
   private StoredMessageDecoder() {}
 
   public static Message decode(ByteBuffer source) throws MalformedRecordException {
-    int flags = source.get();
-    if ((flags & ~StoredMessageDescriptor.ALL_FLAGS) != 0) {
-      throw new MalformedRecordException("message flags " + flags);
-    }
+    int flags = Byte.toUnsignedInt(source.get());
     int size = source.getInt();
     long created = number(flags, StoredMessageDescriptor.CREATED, source);
     long ttl = number(flags, StoredMessageDescriptor.TTL, source);
     long delay = number(flags, StoredMessageDescriptor.DELAY, source);
+    long received = number(flags, StoredMessageDescriptor.RECEIVED, source);
+    long visible = number(flags, StoredMessageDescriptor.VISIBLE, source);
     String key = (flags & StoredMessageDescriptor.KEY) == 0 ? null : text(source);
     Headers headers =
         (flags & StoredMessageDescriptor.HEADERS) == 0 ? Headers.empty() : headers(source);
     return Message.builder(bytes(source, size))
         .qos(QoS.of(flags & StoredMessageDescriptor.QOS_ONE))
         .createdMillis(created)
+        .brokerTimes(received, visible)
         .ttlMillis(ttl)
         .delayMillis(delay)
         .key(key)
@@ -39,13 +39,7 @@ public final class StoredMessageDecoder {
   public static void skip(ByteBuffer source) throws MalformedRecordException {
     int flags = source.get();
     int size = source.getInt();
-    int numbers =
-        Integer.bitCount(
-            flags
-                & (StoredMessageDescriptor.CREATED
-                    | StoredMessageDescriptor.TTL
-                    | StoredMessageDescriptor.DELAY));
-    skip(source, numbers * Long.BYTES);
+    skip(source, Integer.bitCount(flags & StoredMessageDescriptor.TIMES) * Long.BYTES);
     if ((flags & StoredMessageDescriptor.KEY) != 0) {
       skip(source, source.getInt());
     }

@@ -6,12 +6,17 @@ package io.blipmq.journal.format;
  *
  * <pre>
  *   0       1                5
- *   +-------+----------------+-----------+-------+---------+-------+-------------+---------+
- *   | flags | payload length | [created] | [ttl] | [delay] | [key] | [headers]   | payload |
- *   +-------+----------------+-----------+-------+---------+-------+-------------+---------+
- *      u8          u32          u64 ms     u64 ms  u64 ms    text   u16 count,
- *                                                                   count × (text, text)
+ *   +-------+----------------+-------------------------+-------+-------------+---------+
+ *   | flags | payload length | [times]                 | [key] | [headers]   | payload |
+ *   +-------+----------------+-------------------------+-------+-------------+---------+
+ *      u8          u32          u64 ms each              text    u16 count,
+ *                                                                count × (text, text)
+ *
+ *   times:  [created] [ttl] [delay] [received] [visible]
  * </pre>
+ *
+ * <p>A missing time of receipt is the creation time, and a missing time of visibility is the time
+ * of receipt. A record with either of them has a version that needs {@link FormatLevel#RECEIPTS}.
  */
 final class StoredMessageDescriptor {
   static final int FIXED_BYTES = 5;
@@ -21,7 +26,9 @@ final class StoredMessageDescriptor {
   static final int TTL = 8;
   static final int DELAY = 16;
   static final int CREATED = 32;
-  static final int ALL_FLAGS = 63;
+  static final int RECEIVED = 64;
+  static final int VISIBLE = 128;
+  static final int TIMES = CREATED | TTL | DELAY | RECEIVED | VISIBLE;
 
   private StoredMessageDescriptor() {}
 }

@@ -20,6 +20,8 @@ final class StoredMessageEncoder implements Message.PayloadReader {
     bytes += message.createdMillis() == 0 ? 0 : Long.BYTES;
     bytes += message.ttlMillis() == 0 ? 0 : Long.BYTES;
     bytes += message.delayMillis() == 0 ? 0 : Long.BYTES;
+    bytes += received(message) == 0 ? 0 : Long.BYTES;
+    bytes += visible(message) == 0 ? 0 : Long.BYTES;
     Headers headers = message.headers();
     if (headers.size() > 0) {
       bytes += Short.BYTES;
@@ -35,6 +37,8 @@ final class StoredMessageEncoder implements Message.PayloadReader {
     putUnlessZero(message.createdMillis(), buffer);
     putUnlessZero(message.ttlMillis(), buffer);
     putUnlessZero(message.delayMillis(), buffer);
+    putUnlessZero(received(message), buffer);
+    putUnlessZero(visible(message), buffer);
     String key = message.keyOrNull();
     if (key != null) {
       TextEncoder.encode(key, buffer);
@@ -62,7 +66,23 @@ final class StoredMessageEncoder implements Message.PayloadReader {
         | (message.headers().size() == 0 ? 0 : StoredMessageDescriptor.HEADERS)
         | (message.ttlMillis() == 0 ? 0 : StoredMessageDescriptor.TTL)
         | (message.delayMillis() == 0 ? 0 : StoredMessageDescriptor.DELAY)
-        | (message.createdMillis() == 0 ? 0 : StoredMessageDescriptor.CREATED);
+        | (message.createdMillis() == 0 ? 0 : StoredMessageDescriptor.CREATED)
+        | (received(message) == 0 ? 0 : StoredMessageDescriptor.RECEIVED)
+        | (visible(message) == 0 ? 0 : StoredMessageDescriptor.VISIBLE);
+  }
+
+  /** Returns the time of receipt, or 0 if the creation time implies it. */
+  private static long received(Message message) {
+    return message.hasBrokerTimes() && message.receivedMillis() != message.createdMillis()
+        ? message.receivedMillis()
+        : 0;
+  }
+
+  /** Returns the time of visibility, or 0 if the time of receipt implies it. */
+  private static long visible(Message message) {
+    return message.hasBrokerTimes() && message.visibleMillis() != message.receivedMillis()
+        ? message.visibleMillis()
+        : 0;
   }
 
   private static void putUnlessZero(long value, ByteBuffer buffer) {

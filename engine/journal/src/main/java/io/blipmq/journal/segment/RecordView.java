@@ -30,6 +30,7 @@ public final class RecordView {
   private int count;
   private int messages;
   private long arrival;
+  private boolean received;
 
   /**
    * Points the view at the record in the buffer; returns false if it has no partition's messages.
@@ -55,6 +56,7 @@ public final class RecordView {
             ? RecordDescriptor.hasArrival(version)
             : type == RecordDescriptor.RELEASE && version > 1;
     arrival = numbered ? arrival(record, version) : 0;
+    received = published && RecordDescriptor.hasBrokerTimes(version);
     return count > 0;
   }
 
@@ -66,7 +68,7 @@ public final class RecordView {
       for (int i = 0; i < count; i++) {
         StoredMessageDecoder.skip(record);
       }
-      if (version == RecordDescriptor.publishVersion(true, true)) {
+      if (isPublish() && RecordDescriptor.hasDedupTime(version)) {
         record.getLong();
       }
       return record.getLong();
@@ -125,7 +127,7 @@ public final class RecordView {
     target
         .position(target.position() + RecordDescriptor.HEADER_BYTES)
         .put(RecordDescriptor.PUBLISH)
-        .put(RecordDescriptor.publishVersion(false, arrival != 0))
+        .put(RecordDescriptor.publishVersion(false, arrival != 0, received))
         .putInt(topic)
         .putInt(partition)
         .putLong(firstOffset)

@@ -105,12 +105,7 @@ public final class AgingWorkload implements SimulationWorkload {
     String name = prefix + topics++;
     var created = new ModelTopic(world, name, anyOptions());
     topic = created;
-    // A TTL counts from the creation only in the journal, and a jump of the clock by that time.
-    backdates =
-        random.nextInt(3) == 0
-            && maxTtlMillis == 0
-            && created.options.defaultTtl().isZero()
-            && !world.time().jumping();
+    backdates = random.nextInt(3) == 0;
     for (String pattern : List.of(name, name + "/#", "")) {
       if ((read && random.nextBoolean()) || (isBounded(created) && readers.isEmpty())) {
         readers.add(new ModelReader(world, created, name + "-" + readers.size(), pattern));

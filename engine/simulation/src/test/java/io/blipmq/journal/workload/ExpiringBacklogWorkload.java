@@ -6,6 +6,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.topic.MemoryEviction;
+import io.blipmq.journal.PublisherClocks;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorkload;
@@ -68,7 +69,7 @@ public final class ExpiringBacklogWorkload implements SimulationWorkload {
     SimulationTrace.say("publish %s for %d ms", name, ttlMillis);
     Message reading =
         Message.builder(name + " ".repeat(random.nextInt(600)))
-            .createdMillis(world.time().wallMillis())
+            .createdMillis(PublisherClocks.createdMillis(world, published))
             .ttlMillis(ttlMillis)
             .build();
     world.publish(world.broker().topic(TOPIC), reading, Durability.MEMORY, _ -> {});

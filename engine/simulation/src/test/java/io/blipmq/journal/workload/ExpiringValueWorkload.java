@@ -2,6 +2,7 @@ package io.blipmq.journal.workload;
 
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
+import io.blipmq.journal.PublisherClocks;
 import io.blipmq.journal.SimulationActions;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorkload;
@@ -52,7 +53,7 @@ public final class ExpiringValueWorkload implements SimulationWorkload {
         Message.builder(value.text)
             .retained()
             .ttlMillis(ttlMillis)
-            .createdMillis(world.time().wallMillis())
+            .createdMillis(PublisherClocks.createdMillis(world, published))
             .build();
     world.publish(world.broker().topic(topic), message, Durability.SYNCED, _ -> {});
     values.put(topic, value);
@@ -87,6 +88,6 @@ public final class ExpiringValueWorkload implements SimulationWorkload {
 
   /** A clock that boots a month behind makes the stored values young again. */
   private boolean mayStay(Message value) {
-    return value.ttlMillis() == 0 || value.createdMillis() > world.time().wallMillis();
+    return value.ttlMillis() == 0 || value.receivedMillis() > world.time().wallMillis();
   }
 }

@@ -6,6 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.topic.MemoryEviction;
 import io.blipmq.core.topic.Partition;
+import io.blipmq.journal.PublisherClocks;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ final class ModelTopic {
   /** The error of an age after jumps of the clock. */
   private static final int JUMP_SLACK_MILLIS = 2_000;
 
-  /** A message, with the true time of its creation and the bytes of those before it. */
+  /** A message, with the true time of its receipt and the bytes of those before it. */
   private record Sent(Message message, long millis, long bytesBefore) {}
 
   final String name;
@@ -52,15 +53,15 @@ final class ModelTopic {
     return first + sent.size();
   }
 
-  /** Publishes a message that was created some time ago, or by a clock that is behind. */
+  /** Publishes a message that was created some time ago, and perhaps by a wrong clock. */
   void publish(int payloadBytes, int ttlMillis, int agoMillis) {
     Message message =
         Message.builder(new byte[payloadBytes])
-            .createdMillis(world.time().wallMillis() - agoMillis)
+            .createdMillis(PublisherClocks.createdMillis(world, end()) - agoMillis)
             .ttlMillis(ttlMillis)
             .build();
     SimulationTrace.say("publish %s@%d, TTL %d, age %d", name, end(), ttlMillis, agoMillis);
-    unanswered = new Sent(message, world.time().millis() - agoMillis, bytesBefore(end()));
+    unanswered = new Sent(message, world.time().millis(), bytesBefore(end()));
     try {
       long offset = world.publish(world.broker().topic(name), message, Durability.SYNCED, _ -> {});
       world.check(offset == end(), "%s skips from offset %d to %d", name, end(), offset);
@@ -124,7 +125,7 @@ final class ModelTopic {
         : get(offset - 1).bytesBefore + get(offset - 1).message.memoryBytes();
   }
 
-  /** Returns the true time at which a message was created. */
+  /** Returns the true time at which a message was received. */
   long millis(long offset) {
     return get(offset).millis;
   }

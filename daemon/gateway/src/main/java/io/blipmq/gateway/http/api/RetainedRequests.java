@@ -55,10 +55,7 @@ final class RetainedRequests {
     MessageJson.writeListed(json, topic, message, message.size(), exchange.access());
     if (message.ttlMillis() > 0) {
       var broker = exchange.services().broker();
-      Instant start =
-          broker
-              .clock()
-              .corrected(Instant.ofEpochMilli(broker.protocolState().ttlStartMillis(message)));
+      Instant start = broker.clock().corrected(Instant.ofEpochMilli(message.receivedMillis()));
       json.name("expires").value(start.plusMillis(message.ttlMillis()).toString());
     }
     json.endObject();

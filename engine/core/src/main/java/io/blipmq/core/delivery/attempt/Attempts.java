@@ -54,7 +54,7 @@ public final class Attempts {
   /** The key that the message blocks while it waits for a retry. */
   @Nullable String key;
 
-  long createdMillis;
+  long visibleMillis;
 
   /** When the backoff ends, on the monotonic clock. */
   long dueNanos;
@@ -109,8 +109,8 @@ public final class Attempts {
     return released;
   }
 
-  public long createdMillis() {
-    return createdMillis;
+  public long visibleMillis() {
+    return visibleMillis;
   }
 
   public long dueNanos() {
@@ -149,10 +149,10 @@ public final class Attempts {
   }
 
   /** Takes over the facts of an entry that becomes a position. */
-  public void deferred(int times, boolean unstarted, long messageCreatedMillis) {
+  public void deferred(int times, boolean unstarted, long messageVisibleMillis) {
     deliveries = times;
     released = unstarted;
-    createdMillis = messageCreatedMillis;
+    visibleMillis = messageVisibleMillis;
   }
 
   public void lastConsumer(int number) {

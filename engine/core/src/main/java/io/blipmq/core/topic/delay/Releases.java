@@ -308,11 +308,11 @@ final class Releases extends Timeout {
     }
 
     private void append() {
-      // After a restart, the TTL counts from the message's creation.
+      // After a restart, only the wall clock knows how long the message has waited.
       long ageMillis =
           one.recovered
               ? Math.min(
-                  services.clock().ageMillis(message.createdMillis()),
+                  services.clock().ageMillis(message.receivedMillis()),
                   LogRecord.Delay.MAX_DELAY_MILLIS)
               : 0;
       long waited =

@@ -80,55 +80,18 @@ final class RetainedExpiryTest {
   }
 
   @Test
-  void aBackdatedValueAgesFromItsCreation() {
-    long measured = engine.services().millis() - 50_000;
-    var reading = Message.builder("v").retained().createdMillis(measured).ttlMillis(60_000);
-    engine.publish("t", reading.build()).confirmed();
-
-    assertThat(retainedAfter(8)).containsExactly("t");
-    assertThat(retainedAfter(4)).isEmpty();
-  }
-
-  @Test
-  void aReusedMessageAgesFromEachReceiptUntilARestart() {
-    long created = engine.services().millis();
-    Message beat =
-        Message.builder("v")
-            .retained()
-            .ttlFromReceipt()
-            .createdMillis(created)
-            .ttlMillis(10_000)
-            .build();
+  void aReusedMessageAgesFromEachReceipt() {
+    Message beat = Message.builder("v").retained().createdMillis(1).ttlMillis(10_000).build();
     for (int i = 0; i < 3; i++) {
       engine.publish("t", beat).confirmed();
       assertThat(retainedAfter(9)).containsExactly("t");
     }
-    assertThat(engine.broker.table(Tables.RETAINED).get("t").createdMillis()).isEqualTo(created);
+    assertThat(engine.broker.table(Tables.RETAINED).get("t").createdMillis()).isOne();
     assertThat(retainedAfter(2)).isEmpty();
-
-    long withoutValue = engine.services().budget().state().usedBytes();
-    engine.publish("t", beat).confirmed();
-    engine.publish("t", beat).confirmed();
-    engine.broker.admin().removeRetained("t");
-    assertThat(engine.services().budget().state().usedBytes()).isEqualTo(withoutValue);
 
     engine.publish("t", beat).confirmed();
     engine = Engine.on(engine.config, log.crash(0), engine.time);
-    assertThat(retainedAfter(8)).isEmpty();
-  }
-
-  @Test
-  void aBridgeDoesNotProlongAValueThatHasTimeLeft() {
-    long now = engine.services().millis();
-    var copy =
-        Message.builder("v")
-            .retained()
-            .ttlFromReceipt()
-            .header("blip-bridges", "b")
-            .ttlMillis(60_000);
-    engine.publish("waited", copy.createdMillis(now - 50_000).build()).confirmed();
-    engine.publish("reused", copy.createdMillis(now - 90_000).build()).confirmed();
-
-    assertThat(retainedAfter(12)).containsExactly("reused");
+    assertThat(retainedAfter(8)).containsExactly("t");
+    assertThat(retainedAfter(3)).isEmpty();
   }
 }
