@@ -37,10 +37,19 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
 
   @Override
   public boolean resolvesNonces() {
+    return limits().resolvesNonces();
+  }
+
+  @Override
+  public boolean countsFromReceipt() {
+    return limits().countsFromReceipt();
+  }
+
+  private ServerLimits limits() {
     if (clientSession.publisher().limits().equals(ServerLimits.UNKNOWN)) {
       clientSession.ask(new ClientFrame.Ping());
     }
-    return clientSession.publisher().limits().resolvesNonces();
+    return clientSession.publisher().limits();
   }
 
   @Override

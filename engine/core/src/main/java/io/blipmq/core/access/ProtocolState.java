@@ -152,11 +152,6 @@ public final class ProtocolState {
     }
   }
 
-  /** Returns when a message's TTL began, which for a retained value can be its receipt. */
-  public long ttlStartMillis(Message message) {
-    return registry.tables().retained().ttlStartMillis(message);
-  }
-
   /** Returns whether a retained value is older than its time to live. */
   public boolean hasExpired(Message value) {
     return registry.tables().retained().hasExpired(value);

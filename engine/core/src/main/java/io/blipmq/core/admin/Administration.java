@@ -43,9 +43,7 @@ import io.blipmq.core.registry.Registry;
 import io.blipmq.core.registry.StreamRetention;
 import io.blipmq.core.search.Lookup;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.MemoryBudget;
-import io.blipmq.core.topic.ReadPosition;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import io.blipmq.core.topic.schedule.Scheduler;
 import java.nio.file.Path;
@@ -312,8 +310,8 @@ public final class Administration
   }
 
   @Override
-  public long ageMillis(long createdMillis) {
-    return registry.services().clock().ageMillis(createdMillis);
+  public long ageMillis(long sinceMillis) {
+    return registry.services().clock().ageMillis(sinceMillis);
   }
 
   @Override
@@ -339,32 +337,12 @@ public final class Administration
   }
 
   @Override
-  public long ttlStartMillis(Message value) {
-    return registry.tables().retained().ttlStartMillis(value);
-  }
-
-  @Override
   public long ttlMillis(String topic, Message message) {
     return registry
         .topics()
         .awake(topic)
         .map(one -> one.ttlMillis(message))
         .orElse(message.ttlMillis());
-  }
-
-  @Override
-  public long ttlLeftMillis(String topic, int partition, long offset) {
-    var partitions = registry.topics().awake(topic).map(BrokerTopic::partitions).orElse(List.of());
-    if (partition >= partitions.size()) {
-      return 0;
-    }
-    ReadPosition place = partitions.get(partition).resume(offset);
-    Chunk chunk = place.chunk();
-    if (chunk == null || place.offset() != offset || offset >= chunk.end()) {
-      return 0;
-    }
-    long deadline = chunk.deadline(offset);
-    return deadline == 0 ? 0 : Math.max(0, deadline - registry.services().nanos()) / 1_000_000;
   }
 
   // ---- groups

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -611,10 +612,10 @@ public final class Cursor extends PartitionReader
     return taken().count() + Math.min(unread, unread());
   }
 
-  /** When the oldest unsettled message was created, in milliseconds since 1970; 0 if none is. */
+  /** When the oldest unsettled message became visible, in milliseconds since 1970; 0 if none is. */
   long oldestUnsettledMillis() {
-    long oldest = taken().oldestCreatedMillis();
-    long first = backlog().firstCreatedMillis();
+    long oldest = taken().oldestVisibleMillis();
+    long first = backlog().firstVisibleMillis();
     return oldest == 0 || (first != 0 && first < oldest) ? first : oldest;
   }
 
@@ -652,6 +653,11 @@ public final class Cursor extends PartitionReader
         new RangeSettlement(this).passOverPurged();
       }
     });
+  }
+
+  @Override
+  protected void renewDeadlines(Predicate<Message> which) {
+    subscription.lock.run(() -> new CursorUpkeep(this).renewDeadlines(which));
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 
 /**
  * Keeps the QoS 0 messages of chunks that leave memory, and adds them to the pages of the log. A
@@ -76,17 +77,32 @@ final class UnloggedBacklog {
   private static Run copy(Chunk chunk, long from, long to) {
     Chunk slots = new Chunk(from, (int) (to - from), 0, chunk.bytesBefore, 0);
     long runBytes = RUN_BYTES;
-    long expiryNanos = Long.MIN_VALUE;
     for (long at = from; at < to; at++) {
       if (chunk.isAtMostOnce(at)) {
-        long deadline = chunk.deadline(at);
-        slots.put(at, chunk.message(at), deadline);
+        slots.put(at, chunk.message(at), chunk.deadline(at));
         slots.putArrival(at, chunk.arrival(at));
-        expiryNanos = Math.max(expiryNanos, deadline == 0 ? Long.MAX_VALUE : deadline);
       }
       runBytes += Math.max(SLOT_BYTES, slots.memoryBytes(at));
     }
-    return new Run(slots, runBytes, expiryNanos);
+    return new Run(slots, runBytes, expiryNanos(slots));
+  }
+
+  private static long expiryNanos(Chunk slots) {
+    long expiryNanos = Long.MIN_VALUE;
+    for (long at = slots.base; at < slots.end; at++) {
+      if (slots.has(at)) {
+        long deadline = slots.deadline(at);
+        expiryNanos = Math.max(expiryNanos, deadline == 0 ? Long.MAX_VALUE : deadline);
+      }
+    }
+    return expiryNanos;
+  }
+
+  /** Lets an action change the deadlines of each run. */
+  void renewDeadlines(Consumer<Chunk> renew) {
+    runs.values().forEach(run -> renew.accept(run.slots));
+    runs.replaceAll((last, run) -> new Run(run.slots, run.bytes, expiryNanos(run.slots)));
+    nextExpiryNanos = Long.MIN_VALUE;
   }
 
   /** Charges the runs whose chunks are among this many bytes that the chain has released. */

@@ -52,9 +52,7 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   private final Table table;
   private final EngineClock clock;
-  private final ReceiptTimes receipts;
   private boolean warnedOfDelay;
-  private boolean warnedOfAge;
 
   /**
    * For each topic with publishes in progress: the last confirmed message, followed by the later
@@ -117,7 +115,6 @@ public final class RetainedStore implements TopicRules.Retainer {
   RetainedStore(Table table, EngineClock clock) {
     this.table = table;
     this.clock = clock;
-    this.receipts = new ReceiptTimes(table, clock);
   }
 
   /** Sets the only listener for the ends of values. */
@@ -128,7 +125,6 @@ public final class RetainedStore implements TopicRules.Retainer {
   private void ended(String topic, List<Message> values, @Nullable Message successor) {
     for (Message value : values) {
       if (value.size() > 0) {
-        receipts.ended(value);
         ends.ended(topic, value, successor);
       }
     }
@@ -143,8 +139,6 @@ public final class RetainedStore implements TopicRules.Retainer {
       table.remove(topic, Table.NOBODY);
     } else {
       table.put(topic, message, Table.NOBODY);
-      receipts.received(message);
-      warnIfExpired(topic, message);
       noteTtl(message);
     }
     if (message.isDelayed() && !warnedOfDelay) {
@@ -355,18 +349,6 @@ public final class RetainedStore implements TopicRules.Retainer {
     return () -> expiryWatchers.remove(watcher);
   }
 
-  private void warnIfExpired(String topic, Message value) {
-    if (!warnedOfAge && hasExpired(value)) {
-      warnedOfAge = true;
-      Warnings.warn(
-          RetainedStore.class,
-          "event=retained_value_expired topic="
-              + Printable.value(topic)
-              + " its TTL counts from its creation, and ended before it arrived; build a new"
-              + " message for each publish, or use Message.Builder.ttlFromReceipt");
-    }
-  }
-
   /** Removes the expired values from the next part of the table. Runs on the timer thread. */
   public void sweep(boolean hurried) {
     if (swept.isEmpty()) {
@@ -423,12 +405,7 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   /** Returns whether a value is older than its time to live. */
   public boolean hasExpired(Message value) {
-    return value.ttlMillis() > 0 && clock.ageMillis(ttlStartMillis(value)) >= value.ttlMillis();
-  }
-
-  /** Returns when a value's TTL began; for any other message, its creation time. */
-  public long ttlStartMillis(Message value) {
-    return receipts.ttlStartMillis(value);
+    return value.ttlMillis() > 0 && clock.ageMillis(value.receivedMillis()) >= value.ttlMillis();
   }
 
   /** Returns whether a change has the payload and key of its topic's latest value. */
