@@ -81,7 +81,7 @@ final class Attachment {
   /** Whether a revocation since the last delivery has left a hole among the prefetched ones. */
   private boolean holeInInbox;
 
-  private boolean attached;
+  private volatile boolean attached;
   private boolean ended;
 
   /** How often in a row a full broker has refused to renew the subscription. */
@@ -109,6 +109,11 @@ final class Attachment {
   /** Completes when the broker has accepted the subscription for the first time, or fails. */
   CompletableFuture<Void> ready() {
     return ready;
+  }
+
+  /** Returns whether the broker has this subscription now. Any thread. */
+  boolean isAttached() {
+    return attached;
   }
 
   CarriedDeliveries carried() {

@@ -1,5 +1,7 @@
 package io.blipmq.client;
 
+import io.blipmq.api.internal.Listeners;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.internal.RefusedWaits;
@@ -52,6 +54,9 @@ final class ClientSession implements ConnectionListener {
   private static final long STABLE_NANOS = 1_000_000_000;
 
   private static final int MAX_FAILURES = 16;
+
+  /** The listeners of all consumers. Any thread. */
+  final Listeners<Delivery> listeners = new Listeners<>();
 
   private final Supervisor supervisor = new Supervisor();
   private final EventLoop loop;

@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.api.internal.BrokerThread;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
@@ -119,11 +120,17 @@ final class RemoteBroker
             loopFailed(new IllegalStateException("the event loop has ended; see Netty's log"));
           }
         };
-    // style: Netty needs this class, and the end of the thread ends the session
-    Thread made = new FastThreadLocalThread(body, "blipmq-client-event-loop");
+    Thread made = new LoopThread(body);
     made.setDaemon(true);
     thread = made;
     return made;
+  }
+
+  // style: Netty needs this class, and the end of the thread ends the session
+  private static final class LoopThread extends FastThreadLocalThread implements BrokerThread {
+    LoopThread(Runnable body) {
+      super(body, "blipmq-client-event-loop");
+    }
   }
 
   @Override
@@ -219,6 +226,7 @@ final class RemoteBroker
 
   @Override
   public void close() {
+    clientSession.listeners.finishBacklogs();
     CompletableFuture<Void> closed = clientSession.close();
     if (loop.inEventLoop()) {
       var ignored = closed.whenComplete((done, failure) -> stopLoop());

@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
@@ -36,6 +37,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   private final Inbox inbox;
   private final UnackedDeliveries unacked;
   private final Attachment attachment;
+  private final Listeners<Delivery> listeners;
 
   /** How many deliveries the listeners handle at a time. */
   private final AtomicLong concurrency = new AtomicLong();
@@ -47,6 +49,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     this.pattern = pattern;
     this.options = options;
     this.clientSession = clientSession;
+    listeners = new Listeners<>(clientSession.listeners);
     unacked = new UnackedDeliveries(options, this::wake, this::superseded);
     inbox = new Inbox(pattern, options, unacked::taken, this::wake, this::started, this::ack);
     resumption =
@@ -137,6 +140,16 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public CompletableFuture<Void> settle(Settlement settlement, String reason) {
+    CompletableFuture<Void> answer = send(settlement, reason);
+    if (settlement instanceof Settlement.Retry retry) {
+      listeners.returned(retry.deliveries(), answer);
+    } else if (settlement instanceof Settlement.Reject reject) {
+      listeners.returned(reject.deliveries(), answer);
+    }
+    return answer;
+  }
+
+  private CompletableFuture<Void> send(Settlement settlement, String reason) {
     inbox.ackCheck().end();
     if (settlement instanceof Settlement.Accept accept) {
       inbox.acknowledged(accept.deliveries());
@@ -206,6 +219,22 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   public void addConcurrency(int deliveries) {
     concurrency.addAndGet(deliveries);
     clientSession.execute(() -> attachment.concurrency += deliveries);
+  }
+
+  @Override
+  public void listening(Listeners.Member<Delivery> listener, boolean running) {
+    listeners.set(listener, running);
+  }
+
+  /** During an outage, the backlog is out of reach. */
+  @Override
+  public boolean closingDestroysBacklog() {
+    return resumption != null && !inbox.forgoesBacklog() && attachment.isAttached();
+  }
+
+  @Override
+  public void forgoBacklog() {
+    inbox.forgoBacklog();
   }
 
   @Override
@@ -301,6 +330,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   @Override
   public void close() {
+    listeners.finishBacklogs();
     var closed = new BlipException.Closed("this consumer of " + pattern + " has been closed");
     inbox.end(closed);
     unacked.end(closed);

@@ -4,24 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.DeliveryListener;
-import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One client's handlers take turns on one thread if their executor runs tasks on its caller. */
+/** A client's event loop neither runs nor awaits a handler whose executor runs it on the caller. */
 final class DirectExecutorIT {
   private static final Duration LONG = Duration.ofSeconds(20);
 
@@ -43,22 +38,6 @@ final class DirectExecutorIT {
     }
   }
 
-  @Test
-  void twoListenersShareAThread() throws Exception {
-    BlockingQueue<Thread> threads = new LinkedBlockingQueue<>();
-    client.subscribe("b").listen(Runnable::run, _ -> threads.add(Thread.currentThread()));
-    client
-        .subscribe("a")
-        .listen(
-            Runnable::run,
-            _ -> {
-              echo("b");
-              threads.add(Thread.currentThread());
-            });
-    client.publish("a", "x");
-    Thread first = threads.take();
-    assertThat(threads.take()).isSameAs(first);
-  }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
@@ -73,41 +52,8 @@ final class DirectExecutorIT {
     }
   }
 
-  @Test
-  void aHandlerClosesAListenerThatWaitsForItsTurn() throws Exception {
-    var ended = new CompletableFuture<Boolean>();
-    Listening other = client.subscribe("b").listen(Runnable::run, _ -> {});
-    client
-        .subscribe("a")
-        .listen(
-            Runnable::run,
-            _ -> {
-              echo("b");
-              other.close();
-              ended.complete(other.ended().isDone());
-            });
-    client.publish("a", "x");
-    assertThat(ended).succeedsWithin(LONG).isEqualTo(true);
-  }
 
-  private static DeliveryListener slowlyAddingTo(BlockingQueue<String> seen) {
-    return delivery -> {
-      LockSupport.parkNanos(30_000_000);
-      seen.add(delivery.text());
-    };
-  }
 
-  @Test
-  void aJournalConfirmsAMessageAfterItsHandlerHasRun(@TempDir Path folder) throws Exception {
-    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
-    try (BlipMQ bus = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
-      bus.subscribe("a", "g").listen(Runnable::run, slowlyAddingTo(seen));
-      for (int i = 1; i <= 3; i++) {
-        bus.publish("a", "x");
-        assertThat(seen).hasSize(i);
-      }
-    }
-  }
 
   @Test
   void aCallbackThatHoldsTheHandlersLockDoesNotWaitForIt() throws Exception {
@@ -129,28 +75,15 @@ final class DirectExecutorIT {
               .thenApply(_ -> {
                 long beganNanos = System.nanoTime();
                 synchronized (lock) {
-                  // AssertJ stands in for the program, because this test is in BlipMQ's package.
+                  
                   assertThatCode(() -> bus.publish("a", "x")).doesNotThrowAnyException();
                 }
                 return Duration.ofNanos(System.nanoTime() - beganNanos);
               });
       client.publish("go", "x");
       assertThat(seen.take()).isEqualTo("x");
-      assertThat(took.get()).as("the relay's time limit").isLessThan(Duration.ofSeconds(5));
+      assertThat(took.get()).isLessThan(Duration.ofSeconds(5));
     }
   }
 
-  @Test
-  void aListenerDoesNotOvertakeTheBacklogOfAnother() throws Exception {
-    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
-    client.subscribe("a").listen(Runnable::run, slowlyAddingTo(seen));
-    client.subscribe("b").listen(Runnable::run, slowlyAddingTo(seen));
-    String[] topics = {"a", "a", "a", "a", "a", "a", "b"};
-    for (String topic : topics) {
-      client.publish(topic, topic);
-    }
-    for (String topic : topics) {
-      assertThat(seen.take()).isEqualTo(topic);
-    }
-  }
 }

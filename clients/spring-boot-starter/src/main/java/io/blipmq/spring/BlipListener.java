@@ -99,10 +99,7 @@ public @interface BlipListener {
    */
   boolean removals() default false;
 
-  /**
-   * Like {@link #retained}, and a call that throws is {@linkplain
-   * io.blipmq.api.SubscribeOptions#withOrderedRetries retried before the topic's next change}.
-   */
+  /** The same as {@link #retained}: a listener without a group always retries in place. */
   boolean orderedRetries() default false;
 
   /**

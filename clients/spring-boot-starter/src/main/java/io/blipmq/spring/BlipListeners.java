@@ -1,5 +1,6 @@
 package io.blipmq.spring;
 
+import java.util.function.Consumer;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.codec.Codec;
 import java.lang.reflect.Method;
@@ -107,7 +108,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
       outdated.forEach(RunningListener::startNoMoreJobs);
       // This may be the thread of an outdated listener.
       threads.execute(() -> {
-        close(outdated);
+        close(outdated, RunningListener::closeAfterCalls);
         start(bean, true);
       });
     }
@@ -219,7 +220,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
 
   @Override
   public void stop() {
-    close(takeRunning());
+    close(takeRunning(), RunningListener::close);
   }
 
   /** Stops in the background, so that Spring's time limit also applies to methods that hang. */
@@ -228,7 +229,7 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
     List<RunningListener> listeners = takeRunning();
     threads.execute(() -> {
       try {
-        close(listeners);
+        close(listeners, RunningListener::closeAfterCalls);
       } finally {
         stopped.run();
       }
@@ -244,10 +245,10 @@ final class BlipListeners implements DestructionAwareBeanPostProcessor, SmartLif
   }
 
   /** Closes in parallel, so that no listener takes new messages while another one finishes. */
-  private void close(List<RunningListener> listeners) {
+  private void close(List<RunningListener> listeners, Consumer<RunningListener> how) {
     CompletableFuture.allOf(
             listeners.stream()
-                .map(each -> CompletableFuture.runAsync(each::close, threads))
+                .map(each -> CompletableFuture.runAsync(() -> how.accept(each), threads))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
   }

@@ -1,5 +1,6 @@
 package io.blipmq.spring;
 
+import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.BadPayloadPolicy;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
@@ -53,6 +54,7 @@ final class ListenerHandler {
   private final Codec<?> codec;
   private final Map<Class<?>, Codec<Object>> replyCodecs = new ConcurrentHashMap<>();
   private volatile boolean stopping;
+  private volatile boolean losesBacklog;
 
   ListenerHandler(
       ListenerMethod method,
@@ -77,10 +79,11 @@ final class ListenerHandler {
 
   /**
    * Leaves the jobs that wait behind a running one to the rest of the group. Running them first
-   * could take longer than a shutdown may, and they would then call destroyed beans.
+   * could take longer than a shutdown may, and they would then call destroyed beans. A backlog
+   * that nothing else keeps is finished all the same.
    */
   void startNoMoreJobs() {
-    stopping = method.subscription().group().isPresent();
+    stopping = method.subscription().group().isPresent() && !losesBacklog;
   }
 
   private boolean isRaw() {
@@ -89,6 +92,7 @@ final class ListenerHandler {
 
   /** Calls the method for each delivery of a consumer. */
   Listening listen(Consumer consumer, Executor executor) {
+    losesBacklog = consumer instanceof WorkTracker<?> tracker && tracker.closingDestroysBacklog();
     ListenOptions options = method.options().withFailures(this::failed);
     if (isRaw()) {
       return consumer.listen(

@@ -1,5 +1,7 @@
 package io.blipmq.spring;
 
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.core.annotation.AnnotatedElementUtils;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.CancelSignal;
@@ -84,10 +86,21 @@ final class ListenerMethod {
       gapMethod = gapMethod(placeholders.apply(settings.onGap()));
       retainedTimeout = duration(placeholders.apply(settings.awaitRetained()));
       checkRetained();
+      checkAsync();
     } catch (BlipException | IllegalArgumentException e) {
       throw new IllegalStateException("@BlipListener " + name() + ": " + e.getMessage(), e);
     }
     resolvedSettings = List.copyOf(resolved);
+  }
+
+  private void checkAsync() {
+    if (method.getReturnType() == void.class
+        && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+            || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class))) {
+      throw new IllegalArgumentException(
+          "an @Async method that returns void would have its message acknowledged before it has"
+              + " run; remove @Async and set concurrency, or return a CompletableFuture");
+    }
   }
 
   private void checkRetained() {
@@ -182,9 +195,9 @@ final class ListenerMethod {
         && !group.isEmpty()) {
       throw new IllegalArgumentException("retained is for listeners without a group; remove one");
     }
-    options = settings.retained() ? options.withRetained() : options;
+    options = settings.retained() || settings.orderedRetries() ? options.withRetained() : options;
     options = settings.removals() ? options.withRemovals() : options;
-    options = settings.orderedRetries() ? options.withOrderedRetries() : options;
+    
     options = settings.publicationOrder() ? options.withPublicationOrder() : options;
     if (settings.maxRetries() >= 0) {
       options = options.withMaxRetries(settings.maxRetries());

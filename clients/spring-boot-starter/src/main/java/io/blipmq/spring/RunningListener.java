@@ -189,9 +189,18 @@ final class RunningListener implements AutoCloseable {
     handler.startNoMoreJobs();
   }
 
-  /** Waits for the messages that are being handled. */
+  /** Waits for the messages that are being handled, while the method makes progress. */
   @Override
   public void close() {
+    close(false);
+  }
+
+  /** Waits for the running calls however long they take. Not for a listener's own thread. */
+  void closeAfterCalls() {
+    close(true);
+  }
+
+  private void close(boolean awaitsCalls) {
     Subscribed last;
     synchronized (this) {
       closed = true;
@@ -202,6 +211,9 @@ final class RunningListener implements AutoCloseable {
     }
     if (last != null) {
       last.listening().close();
+      if (awaitsCalls) {
+        last.listening().ended().exceptionally(logged -> null).join();
+      }
       last.consumer().close();
     }
   }

@@ -69,7 +69,7 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
     @Override
     void schedule() {
       tasks.submit(this::resume, this::refused);
-      tasks.awaitRelay();
+      
     }
 
     /** Unsettled deliveries return when the consumer closes. */
@@ -89,10 +89,7 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
 
     @Override
     boolean yieldThread() {
-      if (tasks.delaysRelay()) {
-        schedule();
-        return true;
-      }
+      
       if (Thread.currentThread().isVirtual() || !tasks.isOnExecutor()) {
         LibraryThreads.yieldCarrier();
         return false;

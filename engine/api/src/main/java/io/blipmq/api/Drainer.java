@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import java.util.function.LongSupplier;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
@@ -15,18 +16,21 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link Listening#drain} for one listener. Thread-safe.
+ * Waits for the backlog of one listener, in a drain or a close. Thread-safe.
  *
  * <p>A subscription commits a QoS 0 message when it delivers it. So a drain notes the ends of the
  * partitions, and then waits until the messages before them have left each of these places in turn:
  * the subscription, the consumer's buffer, the receive in progress, and the listener's calls.
  *
- * <p>Calls to a stalled broker have no timeout, so another thread makes them. That thread is never
+ * <p>A call to a stalled broker can outlast the drain, so another thread makes it. That thread is never
  * interrupted, because an embedded broker may run callbacks on it.
  */
 final class Drainer {
   private static final long MIN_PAUSE_NANOS = 1_000_000;
   private static final long MAX_PAUSE_NANOS = 50_000_000;
+
+  /** Leaves time to ask the broker, even if other listeners have used up the patience. */
+  private static final long MIN_FINISH_NANOS = 1_000_000_000;
 
   /** Asking for many positions is expensive, so each one lengthens the pause. */
   private static final long PAUSE_NANOS_PER_POSITION = 10_000;
@@ -46,15 +50,30 @@ final class Drainer {
 
   boolean drain(Duration timeout, BooleanSupplier listenerEnded) throws InterruptedException {
     long beganNanos = System.nanoTime();
-    long timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
-    var backlog = new Backlog();
+    long timeoutNanos = Math.max(0, TimeUnit.NANOSECONDS.convert(timeout));
+    return await(
+        new Backlog(null),
+        () -> listenerEnded.getAsBoolean() ? 0 : timeoutNanos - (System.nanoTime() - beganNanos));
+  }
+
+  /** Like {@link #drain}, for as long as the handler makes progress with the backlog. */
+  boolean finish(Patience patience, BooleanSupplier listenerEnded) throws InterruptedException {
+    long beganNanos = System.nanoTime();
+    BooleanSupplier over =
+        () -> patience.isOver() && System.nanoTime() - beganNanos >= MIN_FINISH_NANOS;
+    return await(
+        new Backlog(patience),
+        () -> listenerEnded.getAsBoolean() || over.getAsBoolean() ? 0 : MAX_PAUSE_NANOS);
+  }
+
+  private boolean await(Backlog backlog, LongSupplier leftNanos) throws InterruptedException {
     LibraryThreads.dispatch(backlog.finished);
     try {
-      for (long leftNanos = timeoutNanos; leftNanos > 0 && !listenerEnded.getAsBoolean(); ) {
+      for (long nanos; (nanos = leftNanos.getAsLong()) > 0; ) {
         try {
-          return backlog.finished.get(Math.min(leftNanos, MAX_PAUSE_NANOS), TimeUnit.NANOSECONDS);
+          return backlog.finished.get(Math.min(nanos, MAX_PAUSE_NANOS), TimeUnit.NANOSECONDS);
         } catch (TimeoutException notYet) {
-          leftNanos = timeoutNanos - (System.nanoTime() - beganNanos);
+          // The loop asks how much time is left.
         }
       }
       return false;
@@ -65,11 +84,16 @@ final class Drainer {
     }
   }
 
-  /** The messages that one drain waits for. Only the thread that runs its task uses the rest. */
+  /** The messages that one drain waits for. Only the thread that runs its task changes them. */
   private final class Backlog {
     final FutureTask<Boolean> finished = new FutureTask<>(this::awaitFinish);
     private final Map<Partition, Long> ends = new HashMap<>();
+    private final @Nullable Patience patience;
     private boolean noted;
+
+    Backlog(@Nullable Patience patience) {
+      this.patience = patience;
+    }
 
     private boolean awaitFinish() throws InterruptedException {
       return await(this::hasLeftConsumer)
@@ -99,6 +123,9 @@ final class Drainer {
       if (!noted) {
         positions.forEach(at -> ends.put(new Partition(at.topic(), at.partition()), at.end()));
         noted = true;
+        if (patience != null) {
+          patience.await(this::contains);
+        }
       }
       // A topic that has been created again, or has lost messages, can end before the noted end.
       return positions.stream()

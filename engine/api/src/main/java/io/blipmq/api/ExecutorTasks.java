@@ -1,18 +1,12 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.LibraryThreads;
-import io.blipmq.api.internal.Printable;
-import io.blipmq.api.internal.Relay;
-import io.blipmq.api.internal.Warnings;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
@@ -39,13 +33,9 @@ final class ExecutorTasks {
   private final Map<Long, Task> unfinished = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
   private final AtomicBoolean watching = new AtomicBoolean();
-  private final AtomicBoolean warned = new AtomicBoolean();
+  
 
-  /** The executor's own thread that finished a task last. */
-  private volatile @Nullable Thread lastThread;
 
-  /** The {@link LibraryThreads#relay} that was last given a task. */
-  private volatile @Nullable Relay relay;
 
   /** Whether the next task goes behind the other work of a fork-join pool. */
   private volatile boolean yielding;
@@ -89,37 +79,10 @@ final class ExecutorTasks {
     return accepted.get();
   }
 
-  /** Lets a broker's thread wait for the tasks that it has passed on, but not for a pool's. */
-  void awaitRelay() {
-    Relay last = relay;
-    if (last != null && !(executor instanceof ThreadPoolExecutor)) {
-      last.awaitHandlers();
-    }
-  }
 
-  boolean isWorking() {
-    return unfinished.values().stream()
-        .anyMatch(task -> ThreadActivity.isWorking(task.owner.get()));
-  }
 
-  /** Submits work from the current thread's relay, behind the work that waits there. */
-  private void submitFromRelay(Runnable work, java.util.function.Consumer<Throwable> refused) {
-    Relay next = LibraryThreads.relay();
-    relay = next;
-    Task task = enqueue(new Task(work, refused));
-    task.relayed = true;
-    next.execute(() -> task.offer(true));
-  }
 
-  /** Returns whether other work waits for the current thread, which is the relay of these tasks. */
-  boolean delaysRelay() {
-    return isOnRelay() && !LibraryThreads.relay().getQueue().isEmpty();
-  }
 
-  /** Returns whether the current thread is the relay of these tasks. */
-  boolean isOnRelay() {
-    return LibraryThreads.isOn(relay);
-  }
 
   private Task enqueue(Task task) {
     unfinished.put(task.number, task);
@@ -227,18 +190,12 @@ final class ExecutorTasks {
         && !(known.getRejectedExecutionHandler() instanceof ThreadPoolExecutor.CallerRunsPolicy);
   }
 
-  /** Passes the queued tasks to the executor once more; returns false if it has terminated. */
-  private boolean offerAgain() {
+  private void offerAgain() {
     for (Task task : queued()) {
-      Throwable failure = task.relayed || task.submitter != null ? null : task.execute();
-      if (failure != null) {
-        // Behind a wrapper, only the text tells a terminated pool from a full one.
-        return !(failure + " " + failure.getCause())
-            .toLowerCase(Locale.ROOT)
-            .contains("terminated");
+      if (task.submitter == null) {
+        var ignored = task.execute();
       }
     }
-    return true;
   }
 
   private void refuseQueued() {
@@ -246,80 +203,11 @@ final class ExecutorTasks {
     queued().forEach(task -> task.refuse(reason));
   }
 
-  /** Runs the tasks if they wait for the current thread; returns whether they all still wait. */
-  boolean runOrFindStuck() {
-    List<Task> queued = queued();
-    if (queued.isEmpty() || queued.size() < unfinished.size()) {
-      return false;
-    }
-    if (mayRunHere() || isOnRelay()) {
-      queued.forEach(Task::run);
-    } else if (isPool(ExecutorService::isTerminated)) {
-      refuseQueued();
-    }
-    return !queued().isEmpty();
-  }
 
-  /** A wrapper may add context or exclusion, so its pool's other workers go first. */
-  private boolean mayRunHere() {
-    Thread self = Thread.currentThread();
-    return self.equals(lastThread)
-        && (isStandardPool() || !ThreadActivity.hasOtherBusyWorker(self));
-  }
 
-  /** Offers stuck tasks again; returns false if the current thread must not wait for them. */
-  boolean revive() {
-    Thread last = lastThread;
-    boolean hasOtherThread =
-        last == null
-            ? relay != null
-            : (last.isVirtual() || last.isAlive()) && !ThreadActivity.isClosing(last);
-    if (!hasOtherThread && !warned.getAndSet(true)) {
-      Warnings.warn(
-          Listening.class,
-          "event=listener_close_waits thread="
-              + Printable.value(Thread.currentThread().getName())
-              + " reason=\"the executor has not started a queued call; on the executor's own"
-              + " thread, close may hang or return before that call, so use unsubscribe there\"");
-    }
-    if (!hasOtherThread && hasNoWorkerLeft(last)) {
-      return false;
-    }
-    boolean accepted = isPool(pool -> !hasRoom(pool)) || offerAgain();
-    return accepted || hasOtherThread || isPool(pool -> !pool.isTerminated());
-  }
 
-  /**
-   * Only a fork-join pool tells which threads are its own. Any other executor that starts nothing
-   * must be waiting for this thread or an exiting one, if that is of the right kind, and no other
-   * worker is busy.
-   */
-  private boolean hasNoWorkerLeft(@Nullable Thread last) {
-    if (executor instanceof ForkJoinPool) {
-      return executor.equals(ForkJoinTask.getPool()) && !ThreadActivity.hasOtherForkJoinWorker();
-    }
-    Stream<Thread> held = ThreadActivity.currentAndExiting();
-    boolean rightKind =
-        executor instanceof ExecutorService
-            ? isStandardPool()
-                && !hasVirtualWorkers()
-                && held.anyMatch(ThreadActivity::isPoolWorker)
-            : (last == null || ThreadActivity.isUiThread(last))
-                && held.anyMatch(ThreadActivity::isUiThread);
-    return rightKind && !ThreadActivity.hasOtherBusyWorker(last);
-  }
 
-  private boolean isStandardPool() {
-    return executor instanceof ThreadPoolExecutor
-        || executor.getClass().getEnclosingClass() == Executors.class;
-  }
 
-  /** Virtual threads cannot be listed. */
-  private boolean hasVirtualWorkers() {
-    return executor instanceof ThreadPoolExecutor pool
-        // style: only names the class of that factory
-        && Thread.ofVirtual().factory().getClass().isInstance(pool.getThreadFactory());
-  }
 
   private final class Task implements Runnable {
     private final long number = numbers.incrementAndGet();
@@ -333,8 +221,6 @@ final class ExecutorTasks {
     /** The thread that is within {@code execute}. Others may see a stale value. */
     private @Nullable Thread submitter;
 
-    /** Whether this task has already waited for its turn on a relay. */
-    private boolean relayed;
 
     Task(Runnable work, java.util.function.Consumer<Throwable> refused) {
       this.work = work;
@@ -381,9 +267,11 @@ final class ExecutorTasks {
     public void run() {
       Thread thread = Thread.currentThread();
       boolean borrowed = borrowsThread();
-      if (borrowed && (LibraryThreads.isBrokerThread() || (!relayed && delaysRelay()))) {
+      if (borrowed && LibraryThreads.isBrokerThread()) {
+        // The executor runs tasks on its caller, so another thread has to be the caller.
         if (withdraw(this)) {
-          submitFromRelay(work, refused);
+          Task moved = enqueue(new Task(work, refused));
+          LibraryThreads.dispatch(() -> moved.offer(true));
         }
         return;
       }
@@ -397,7 +285,7 @@ final class ExecutorTasks {
       } finally {
         unfinished.remove(number);
         if (!borrowed) {
-          lastThread = thread;
+          
           finishing();
         }
         if (interrupted) {

@@ -1,5 +1,8 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.BrokerTables;
+import java.util.HashSet;
+import java.util.Set;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.WorkTracker;
@@ -26,6 +29,10 @@ final class FirstValues {
   @GuardedBy("this")
   private final Map<String, Value> unhandled = new HashMap<>();
 
+  /** The topics whose value the listener has given up on, so that any later one counts. */
+  @GuardedBy("this")
+  private final Set<String> failed = new HashSet<>();
+
   @GuardedBy("this")
   private boolean taken;
 
@@ -49,18 +56,31 @@ final class FirstValues {
     return values;
   }
 
-  synchronized void admitted(Delivery value) {
-    if (!taken) {
-      unhandled.put(value.topic(), new Value(value));
+  private static boolean isValue(Delivery delivery) {
+    return delivery.isRetained() || delivery.headers().getOrNull(BrokerTables.WAS_RETAINED) != null;
+  }
+
+  /** Notes a delivery that the handler is about to get. */
+  synchronized void admitted(Delivery delivery) {
+    if (!taken && isValue(delivery)) {
+      unhandled.put(delivery.topic(), new Value(delivery));
+      failed.remove(delivery.topic());
     }
   }
 
-  /** Notes a successful call; {@code newest} says whether it had its topic's newest value. */
-  synchronized void applied(Delivery delivery, boolean newest) {
-    Value awaited = unhandled.get(delivery.topic());
-    if (awaited != null && (newest || awaited.equals(new Value(delivery)))) {
-      unhandled.remove(delivery.topic());
+  /** Notes the end of a call. The calls for one topic run in order. */
+  synchronized void called(Delivery delivery, boolean succeeded) {
+    String topic = delivery.topic();
+    if (!isValue(delivery)
+        || !(new Value(delivery).equals(unhandled.get(topic)) || failed.contains(topic))) {
+      return;
+    }
+    if (succeeded) {
+      unhandled.remove(topic);
+      failed.remove(topic);
       completeIfHandled();
+    } else {
+      failed.add(topic);
     }
   }
 

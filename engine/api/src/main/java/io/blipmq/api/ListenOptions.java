@@ -9,7 +9,7 @@ import java.util.function.BiConsumer;
  * @param concurrency the maximum number of concurrent calls to the listener, at least 1
  * @param order which deliveries must be handled sequentially
  * @param onFailure receives each exception that the listener throws; called on the listener's
- *     thread, after the delivery has been negatively acknowledged
+ *     thread
  */
 public record ListenOptions(
     int concurrency, Order order, BiConsumer<? super Delivery, ? super Throwable> onFailure) {
@@ -21,13 +21,13 @@ public record ListenOptions(
     /** No ordering: deliveries are started in order, but may overtake one another. */
     NONE,
     /**
-     * Deliveries with the same key are handled in order. In a group, this holds even after a
+     * Deliveries with the same key are handled in order. This holds even after a
      * failure: later messages wait until the failed one succeeds or becomes a dead letter.
      */
     KEY,
     /**
-     * Deliveries from the same partition are handled in order. A failed message is retried after
-     * the messages that follow it.
+     * Deliveries from the same partition are handled in order. In a group, a failed message is
+     * retried after the messages that follow it.
      */
     PARTITION
   }

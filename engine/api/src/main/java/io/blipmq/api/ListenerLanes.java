@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The deliveries that a listener has taken. Each running one has a lane, in which later deliveries
- * with its key or partition wait. Thread-safe; calls nothing under its lock.
+ * with its key or partition wait, and so do its own later attempts. Thread-safe; calls nothing under its lock.
  */
 final class ListenerLanes {
   static final int MAX_WAITING = 64;
@@ -27,7 +27,7 @@ final class ListenerLanes {
   @GuardedBy("this")
   private final Map<Name, Lane> busy = new HashMap<>();
 
-  /** The running delivery of each lane, including the lanes without a name. */
+  /** The running delivery of each lane. */
   @GuardedBy("this")
   private final Set<Delivery> heads = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
@@ -38,7 +38,8 @@ final class ListenerLanes {
 
   private volatile int waiting;
 
-  private record Name(String topic, int partition, @Nullable String key) {}
+  /** A delivery without an order has a lane of its own, which its offset names. */
+  private record Name(String topic, int partition, @Nullable String key, long offset) {}
 
   private static final class Lane {
     final ArrayDeque<Delivery> behind = new ArrayDeque<>(1);
@@ -61,19 +62,21 @@ final class ListenerLanes {
   }
 
   boolean isOrdered(Delivery delivery) {
-    return name(delivery) != null;
+    return byTopic
+        || switch (options.order()) {
+          case NONE -> false;
+          case PARTITION -> true;
+          case KEY -> delivery.message().keyOrNull() != null;
+        };
   }
 
-  private @Nullable Name name(Delivery delivery) {
+  private Name name(Delivery delivery) {
     if (byTopic) {
-      return new Name(delivery.topic(), 0, null);
+      return new Name(delivery.topic(), 0, null, -1);
     }
-    String key = delivery.message().keyOrNull();
-    return switch (options.order()) {
-      case NONE -> null;
-      case PARTITION -> new Name(delivery.topic(), delivery.partition(), null);
-      case KEY -> key == null ? null : new Name(delivery.topic(), delivery.partition(), key);
-    };
+    String key = options.order() == ListenOptions.Order.KEY ? delivery.message().keyOrNull() : null;
+    long offset = isOrdered(delivery) ? -1 : delivery.offset();
+    return new Name(delivery.topic(), delivery.partition(), key, offset);
   }
 
   boolean hasRoom() {
@@ -92,17 +95,15 @@ final class ListenerLanes {
     Name name = name(delivery);
     Lane lane = busy.get(name);
     if (lane == null) {
-      if (name != null) {
-        busy.computeIfAbsent(name, absent -> new Lane()).begin(delivery);
-      }
+      busy.computeIfAbsent(name, absent -> new Lane()).begin(delivery);
       heads.add(delivery);
       running++;
       return true;
     }
     // A redelivery voids the queued attempts of this message and of the later ones.
     while (grouped
-        && options.order() == ListenOptions.Order.KEY
-        && !lane.behind.isEmpty()
+        && options.order() != ListenOptions.Order.PARTITION
+ && !lane.behind.isEmpty()
         && lane.behind.getLast().offset() >= delivery.offset()) {
       lane.behind.removeLast();
       waiting--;

@@ -1,5 +1,8 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Listeners;
+import java.util.function.BooleanSupplier;
+import java.util.concurrent.CopyOnWriteArrayList;
 import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.Printable;
@@ -27,18 +30,15 @@ import org.jspecify.annotations.Nullable;
  * runs until it is closed or its consumer ends. Instances are thread-safe.
  *
  * <p>The listener takes only as many deliveries as it can handle concurrently, plus up to 64 that
- * wait behind an earlier delivery with the same key or partition. If the executor throws, the
- * affected deliveries return to the subscription and the listener stops. A rejection within a
- * second of the end of a call is retried first, because that call may still occupy its thread.
- * Tasks that {@code shutdownNow} drops count as rejected about a second after the executor has
- * terminated. Tasks that a full {@code ThreadPoolExecutor} discards are submitted again once its
- * queue is empty.
+ * wait behind an earlier delivery with the same key or partition. A retry never runs beside an
+ * earlier attempt of its message in the same listener.
  *
- * <p>An executor that runs a task on its caller may run the listener on a publisher's thread, but
- * never on an event loop or the journal's thread. Each of those passes such calls to one other
- * thread, where they take turns, so one call must not wait for another. Unless the executor is a
- * {@code ThreadPoolExecutor}, the broker's thread waits for them: for up to five seconds, or until
- * a call waits for a future, latch or queue.
+ * <p>If the executor refuses a call or drops it in {@code shutdownNow}, the listener returns its
+ * deliveries and ends. A refusal within a second of the end of a call is retried first, because
+ * that call may still occupy its thread.
+ *
+ * <p>An executor that runs a task on its caller may run the listener on a publisher's thread. An
+ * event loop or the journal's thread passes such a call to another thread, and does not wait.
  */
 public final class Listening implements AutoCloseable {
   /** The executor of {@link Consumer#onMessage}, whose thread a listener may keep. */
@@ -50,11 +50,8 @@ public final class Listening implements AutoCloseable {
   /** Limits how often the ack deadlines of waiting deliveries are restarted. */
   private static final long RESTART_NANOS = 10_000_000;
 
-  /** How often {@link #close} checks whether the executor can still start the queued calls. */
+  /** How often {@link #close} checks whether the handler still makes progress. */
   private static final long CHECK_NANOS = 100_000_000;
-
-  private static final long BROKER_THREAD_PATIENCE_NANOS = 1_000_000_000;
-  private static final long STUCK_PATIENCE_NANOS = 5_000_000_000L;
 
   private final Consumer consumer;
   private final boolean ownsConsumer;
@@ -65,7 +62,18 @@ public final class Listening implements AutoCloseable {
   private final Intake intake;
   private final Drainer drainer;
   private final @Nullable WorkTracker<Delivery> tracker;
-  private final @Nullable RetainedRetries retained;
+  private final @Nullable FirstValues firstValues;
+  private final RunningCalls calls = new RunningCalls();
+  private final Member member = new Member();
+
+  /** Null in a group, whose broker retries. */
+  private final @Nullable OrderedRetries retries;
+
+  /** One entry for each close that is waiting. */
+  private final List<Patience> closers = new CopyOnWriteArrayList<>();
+
+  /** Created early, because it must also run while the heap is full. */
+  private final Runnable end = this::end;
 
   /** Whether the broker takes back the deliveries behind a failed one of the same key. */
   private final boolean grouped;
@@ -85,6 +93,10 @@ public final class Listening implements AutoCloseable {
   private volatile boolean watched;
 
   private volatile boolean unsubscribed;
+  private volatile boolean gaveUp;
+
+  /** Why the consumer has ended, if it has. */
+  private volatile @Nullable Throwable intakeEnd;
 
   private Listening(
       Consumer consumer,
@@ -95,13 +107,12 @@ public final class Listening implements AutoCloseable {
     this.ownsConsumer = ownsConsumer;
     this.consumer = consumer;
     this.options = options;
-    boolean byTopic = consumer.options().hasOrderedRetries();
-    this.listener =
-        byTopic ? new OrderedRetries(consumer, listener, this::tell, closing) : listener;
+    this.listener = listener;
     this.tracker = trackerOf(consumer);
     this.grouped = consumer.options().group().isPresent();
     this.tasks = new ExecutorTasks(executor);
-    this.lanes = new ListenerLanes(options, grouped, byTopic);
+    this.retries = grouped ? null : new OrderedRetries(consumer, tracker, this::tell, closing);
+    this.lanes = new ListenerLanes(options, grouped, consumer.options().hasRetained());
     boolean inTurn = options.concurrency() == 1 && options.order() == ListenOptions.Order.NONE;
     if (inTurn && OWN_THREAD.equals(executor)) {
       this.intake = new ThreadIntake();
@@ -110,8 +121,7 @@ public final class Listening implements AutoCloseable {
           inTurn && NEW_THREADS.equals(executor) ? new ThreadPerCallIntake() : new Intake();
     }
     this.drainer = new Drainer(intake, tracker);
-    this.retained =
-        consumer.options().hasRetained() ? new RetainedRetries(consumer, intake::pull) : null;
+    this.firstValues = consumer.options().hasRetained() ? FirstValues.of(consumer) : null;
   }
 
   static Listening start(
@@ -126,7 +136,11 @@ public final class Listening implements AutoCloseable {
 
   private Listening open() {
     Supervisor.load();
-    declare(consumer.options().maxProcessingTime(), options.concurrency());
+    Duration limit = consumer.options().maxProcessingTime();
+    declare(limit, options.concurrency());
+    if (tracker != null && !limit.isZero()) {
+      calls.interruptAfter(limit, tracker::isInFlight);
+    }
     if (intake instanceof ThreadIntake own) {
       tasks.submit(own::run, own::ended);
     }
@@ -143,6 +157,7 @@ public final class Listening implements AutoCloseable {
     if (tracker != null) {
       tracker.addConcurrency(moreCalls);
       tracker.extendUpTo(limit);
+      tracker.listening(member, moreCalls > 0);
     }
   }
 
@@ -170,10 +185,10 @@ public final class Listening implements AutoCloseable {
    * @throws BlipException if the listener ends first
    */
   public void awaitRetained(Duration timeout) throws InterruptedException {
-    if (retained == null) {
+    if (firstValues == null) {
       throw FirstValues.notAskedFor();
     }
-    retained.first.await(ended, timeout);
+    firstValues.await(ended, timeout);
   }
 
   /**
@@ -202,21 +217,25 @@ public final class Listening implements AutoCloseable {
           "a handler cannot drain its own listener, because it would wait for itself;"
               + " call drain on another thread");
     }
-    return drainer.drain(timeout, () -> intake.isStopped() || active.get() == 0);
+    return drainer.drain(timeout, this::isEnding);
+  }
+
+  private boolean isEnding() {
+    return intake.isStopped() || active.get() == 0;
   }
 
   /**
    * Stops this listener and closes its consumer, without waiting. Any thread may call it, such as
    * the event thread of a user interface, or the handler. Calling it again has no effect.
    *
-   * <p>Calls that wait in the executor are skipped. A running call continues, but can no longer
+   * <p>The backlog is discarded unless a group keeps it. Calls that wait in the executor are skipped. A running call continues, but can no longer
    * acknowledge its message, so a group gets that message again. The consumer's other listeners end
    * too.
    */
   public void unsubscribe() {
     unsubscribed = true;
     if (tracker != null) {
-      tracker.unsubscribing();
+      tracker.forgoBacklog();
     }
     consumer.close();
     intake.stop();
@@ -224,50 +243,101 @@ public final class Listening implements AutoCloseable {
   }
 
   /**
-   * Stops taking deliveries and waits until those already taken have been handled. If the calling
-   * thread is interrupted, this method returns early with the interrupt status set. If called from
-   * the listener itself, it does not wait. In a callback on one of the broker's threads, it returns
-   * once the calls have waited for another thread for a second. Closing again has no effect.
+   * Finishes the backlog that closing would destroy, stops taking deliveries, and waits for the
+   * running calls. Closing again has no effect.
    *
-   * <p>On the executor's thread that ran the last call, this method runs the queued calls itself,
-   * unless the executor wraps a pool that has other busy workers. If the executor starts none of
-   * them for five seconds, this method submits them again, and each still runs once. It returns and
-   * leaves them queued only if the executor has terminated, or all its threads appear to be in this
-   * method or in {@code System.exit}. Executors do not identify their threads, so before the first
-   * call, a busy worker of any pool keeps it waiting. On the executor's own thread, prefer {@link
-   * #unsubscribe}. After the five seconds, this method logs {@code listener_close_waits} unless it
-   * knows another thread that can run the calls.
+   * <p>That backlog belongs to a subscriber without a group, or to a group of an embedded broker
+   * without a journal. This method does not wait for later messages, for the backlog of any other
+   * group, or for a consumer that has chosen an earlier position. To discard the backlog, call
+   * {@link #unsubscribe} instead.
    *
-   * <p>The consumer stays open. Close it after this method returns, or the last acknowledgements
-   * will be lost. Only a listener from {@link BlipMQ#subscribe(String, DeliveryListener)} closes
-   * its consumer itself, after its last call. Closing a consumer without a group discards its
-   * backlog, and closing an embedded broker discards what its journal does not keep. An embedded
-   * broker then logs {@code backlog_discarded}. To finish the backlog, call {@link #drain} first.
+   * <p>It gives up, and logs {@code close_gave_up}, if the handler finishes no message for 30
+   * seconds, or if no call runs for five. To wait for a longer call, then wait for {@link #ended}.
+   * It does not wait in the listener's own handler, on a broker's thread, or once the calling thread
+   * is interrupted, whose interrupt status stays set.
+   *
+   * <p>The consumer stays open, so close it afterward. Only a listener from {@link
+   * BlipMQ#subscribe(String, DeliveryListener)} and its overload closes its consumer itself.
    */
   @Override
   public void close() {
-    intake.stop();
-    closing.complete(null);
-    long leftNanos =
-        LibraryThreads.isBrokerThread() ? BROKER_THREAD_PATIENCE_NANOS : Long.MAX_VALUE;
-    long stuckNanos = 0;
-    long patienceNanos = STUCK_PATIENCE_NANOS;
+    var patience = new Patience(calls);
+    closers.add(patience);
     try {
-      while (leftNanos > 0
-          && !ended.isDone()
-          && !intake.needsCurrentThread()
-          && !quiet.await(CHECK_NANOS, TimeUnit.NANOSECONDS)) {
-        leftNanos -= intake.isWorking() ? 0 : CHECK_NANOS;
-        stuckNanos = tasks.runOrFindStuck() ? stuckNanos + CHECK_NANOS : 0;
-        if (stuckNanos >= patienceNanos) {
-          if (!tasks.revive()) {
-            return;
+      finishBacklog(patience);
+      stop();
+      patience.await(delivery -> true);
+      while (mayWait() && !ended.isDone() && !quiet.await(CHECK_NANOS, TimeUnit.NANOSECONDS)) {
+        if (patience.isOver()) {
+          giveUp();
+          if (ownsConsumer) {
+            consumer.close();
           }
-          patienceNanos *= 2;
+          return;
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } finally {
+      closers.remove(patience);
+    }
+  }
+
+  private boolean mayWait() {
+    return !LibraryThreads.isBrokerThread() && !intake.needsCurrentThread();
+  }
+
+  private void stop() {
+    intake.stop();
+    closing.complete(null);
+  }
+
+  private void finishBacklog(Patience patience) {
+    if (tracker == null || isEnding() || !mayWait() || !tracker.closingDestroysBacklog()) {
+      return;
+    }
+    BooleanSupplier over = () -> isEnding() || tracker.hasEnded();
+    try {
+      if (!drainer.finish(patience, over) && !over.getAsBoolean()) {
+        giveUp();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void giveUp() {
+    stop();
+    if (!gaveUp) {
+      gaveUp = true;
+      Warnings.warn(
+          Listening.class,
+          "event=close_gave_up consumer="
+              + Printable.value(String.valueOf(consumer))
+              + " reason=\"the handler made no progress, so messages were left unhandled; on the"
+              + " executor's own thread, call unsubscribe instead\"");
+    }
+  }
+
+  /** This listener, as its consumer sees it. */
+  private final class Member implements Listeners.Member<Delivery> {
+    @Override
+    public void returned(List<Delivery> deliveries, CompletableFuture<Void> answer) {
+      calls.returned(deliveries, answer);
+    }
+
+    @Override
+    public BooleanSupplier beginFinishing() {
+      var patience = new Patience(calls);
+      closers.add(patience);
+      return () -> {
+        try {
+          finishBacklog(patience);
+          return patience.hasHandled();
+        } finally {
+          closers.remove(patience);
+        }
+      };
     }
   }
 
@@ -281,9 +351,7 @@ public final class Listening implements AutoCloseable {
       return isInLoop() || tasks.isInTask();
     }
 
-    boolean isWorking() {
-      return tasks.isWorking();
-    }
+    
 
     @Override
     boolean holds(Predicate<Delivery> matching) {
@@ -295,25 +363,11 @@ public final class Listening implements AutoCloseable {
       return lanes.all();
     }
 
-    @Override
-    void schedule() {
-      loop();
-      tasks.awaitRelay();
-    }
+    
 
     @Override
     boolean wants() {
       return lanes.hasRoom();
-    }
-
-    @Override
-    boolean hasOwnDelivery() {
-      return retained != null && retained.hasDue();
-    }
-
-    @Override
-    @Nullable Delivery takeDirectly() {
-      return retained == null ? null : retained.takeDue();
     }
 
     @Override
@@ -326,8 +380,8 @@ public final class Listening implements AutoCloseable {
 
     @Override
     final void got(Delivery delivery) {
-      if (retained != null) {
-        retained.admit(delivery);
+      if (firstValues != null) {
+        firstValues.admitted(delivery);
       }
       try {
         handling(delivery, true);
@@ -357,17 +411,7 @@ public final class Listening implements AutoCloseable {
 
     @Override
     final void ended(@Nullable Throwable reason) {
-      while (true) {
-        try {
-          if (reason != null && !DeliveryIterator.isOrderly(reason)) {
-            failure.compareAndSet(null, reason);
-          }
-          break;
-        } catch (OutOfMemoryError e) {
-          // The first call loads a class.
-          Supervisor.awaitMemory();
-        }
-      }
+      intakeEnd = reason;
       leave();
     }
   }
@@ -378,12 +422,7 @@ public final class Listening implements AutoCloseable {
 
     void run() {
       while (active.get() > 0) {
-        try {
-          scheduled.acquireUninterruptibly();
-        } catch (OutOfMemoryError e) {
-          Supervisor.awaitMemory();
-          continue;
-        }
+        scheduled.acquireUninterruptibly();
         loop();
       }
     }
@@ -401,8 +440,7 @@ public final class Listening implements AutoCloseable {
     @Override
     @Nullable Delivery takeDirectly() {
       Thread.interrupted(); // the gap listener may run here
-      Delivery retry = super.takeDirectly();
-      return retry != null || tracker == null ? retry : tracker.takeSoon();
+      return tracker == null ? null : tracker.takeSoon();
     }
 
     @Override
@@ -424,10 +462,7 @@ public final class Listening implements AutoCloseable {
       return running;
     }
 
-    @Override
-    boolean isWorking() {
-      return ThreadActivity.isWorking(calling);
-    }
+    
 
     @Override
     boolean needsCurrentThread() {
@@ -465,22 +500,19 @@ public final class Listening implements AutoCloseable {
   }
 
   private void leave() {
-    if (active.decrementAndGet() > 0) {
-      return;
-    }
-    // A program whose heap is full for a moment must still learn of the end.
-    while (true) {
-      try {
-        end();
-        return;
-      } catch (OutOfMemoryError e) {
-        Supervisor.awaitMemory();
-      }
+    if (active.decrementAndGet() == 0) {
+      // A program whose heap is full for a moment must still learn of the end.
+      Supervisor.outlastShortage(end);
     }
   }
 
   private void end() {
+    Throwable last = intakeEnd;
+    if (last != null && !DeliveryIterator.isOrderly(last)) {
+      failure.compareAndSet(null, last);
+    }
     Throwable reason = failure.get();
+    calls.close();
     try {
       declare(Duration.ZERO, -options.concurrency());
       if (ownsConsumer) {
@@ -530,31 +562,24 @@ public final class Listening implements AutoCloseable {
 
   /** Stops the listener, and returns a lane's deliveries. The intake may still add one to it. */
   private void abandon(Delivery delivery, Throwable reason) {
-    for (Delivery first = delivery; first != null; ) {
-      try {
-        giveBack(lanes.clear(first), reason);
-        first = lanes.next(first);
-      } catch (OutOfMemoryError e) {
-        Supervisor.awaitMemory();
+    failure.compareAndSet(null, reason);
+    try {
+      intake.stop();
+      for (Delivery first = delivery; first != null; first = lanes.next(first)) {
+        giveBack(lanes.clear(first));
       }
+    } finally {
+      leave();
     }
-    leave();
   }
 
   private void giveBack(Delivery delivery, Throwable reason) {
-    while (true) {
-      try {
-        giveBack(List.of(delivery), reason);
-        return;
-      } catch (OutOfMemoryError e) {
-        Supervisor.awaitMemory();
-      }
-    }
-  }
-
-  private void giveBack(List<Delivery> deliveries, Throwable reason) {
     failure.compareAndSet(null, reason);
     intake.stop();
+    giveBack(List.of(delivery));
+  }
+
+  private void giveBack(List<Delivery> deliveries) {
     try {
       deliveries.forEach(delivery -> handling(delivery, false));
       var ignored = consumer.settle(Settlement.Retry.now(deliveries));
@@ -594,13 +619,7 @@ public final class Listening implements AutoCloseable {
             return;
           }
         }
-        if (tasks.isOnRelay()) {
-          Thread.interrupted();
-          if (tasks.delaysRelay() && !intake.isStopped()) {
-            submit(next, false);
-            return;
-          }
-        } else if (Thread.currentThread().isInterrupted()) {
+        if (Thread.currentThread().isInterrupted()) {
           // The interrupt ends this task. An executor that is shutting down rejects the next.
           LibraryThreads.dispatch(() -> submit(next, false));
           return;
@@ -634,9 +653,12 @@ public final class Listening implements AutoCloseable {
     intake.pull();
   }
 
-  /** Returns whether the broker took a delivery back while it waited for its key or partition. */
+  /** Returns whether the broker took a delivery back while it waited in its lane. */
   private boolean isVoid(Delivery delivery) {
-    return tracker != null && grouped && lanes.isOrdered(delivery) && !tracker.isInFlight(delivery);
+    return tracker != null
+        && grouped
+        && (lanes.isOrdered(delivery) || delivery.attempt() > 1)
+        && !tracker.isInFlight(delivery);
   }
 
   private boolean isCanceled(Delivery delivery) {
@@ -665,43 +687,74 @@ public final class Listening implements AutoCloseable {
     if (unsubscribed) {
       return null;
     }
+    RunningCalls.Call call = calls.begin(delivery);
+    Throwable thrown = null;
     try {
-      if (isCanceled(delivery)) {
-        // The broker drops a canceled job when it comes back.
-        throw new RetryLaterException(Duration.ZERO);
-      }
-      listener.handle(delivery);
-      consumer.ack(delivery);
-      handling(delivery, false);
-      if (retained != null) {
-        retained.applied(delivery);
-      }
-      return null;
+      invoke(call);
     } catch (LeftUnsettledException e) {
       return null;
     } catch (Throwable e) {
-      handling(delivery, false);
-      if (retained != null) {
-        retained.failed(delivery, e);
-      }
+      thrown = e;
       if (e instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      boolean takesBackKey =
-          grouped && delivery.message().keyOrNull() != null && lanes.isOrdered(delivery);
-      if (takesBackKey && tracker == null && options.order() == ListenOptions.Order.KEY) {
-        lanes.clear(delivery);
-      }
-      if (e instanceof RetryLaterException later) {
-        var returned = consumer.retryLater(delivery, later.delay());
-        return takesBackKey ? returned : null;
-      }
-      var answer =
-          consumer.settle(
-              Settlement.Retry.withBackoff(List.of(delivery)), UncaughtExceptions.describe(e));
-      tell(delivery, e);
-      return takesBackKey ? answer : null;
+    } finally {
+      calls.end(call);
     }
+    if (thrown != null || call.returned != null) {
+      return fail(call, thrown);
+    }
+    consumer.ack(delivery);
+    handling(delivery, false);
+    if (firstValues != null) {
+      firstValues.called(delivery, true);
+    }
+    if (!closers.isEmpty()) {
+      closers.forEach(patience -> patience.handled(delivery));
+    }
+    return null;
+  }
+
+  private void invoke(RunningCalls.Call call) throws Exception {
+    if (isCanceled(call.delivery)) {
+      // The broker drops a canceled job when it comes back.
+      throw new RetryLaterException(Duration.ZERO);
+    }
+    if (retries == null) {
+      listener.handle(call.delivery);
+    } else {
+      retries.handle(listener, call);
+    }
+  }
+
+  /** Ends a call that has thrown, or whose handler has retried or rejected the delivery. */
+  private @Nullable CompletableFuture<Void> fail(
+      RunningCalls.Call call, @Nullable Throwable thrown) {
+    Delivery delivery = call.delivery;
+    handling(delivery, false);
+    if (firstValues != null) {
+      // A handler that rejects a value and returns is done with it.
+      firstValues.called(delivery, thrown == null);
+    }
+    boolean takesBackKey =
+        grouped && delivery.message().keyOrNull() != null && lanes.isOrdered(delivery);
+    if (takesBackKey && tracker == null && options.order() == ListenOptions.Order.KEY) {
+      lanes.clear(delivery);
+    }
+    CompletableFuture<Void> answer;
+    if (thrown == null || call.isReturned()) {
+      answer = call.returned;
+    } else if (thrown instanceof RetryLaterException later) {
+      answer = consumer.retryLater(delivery, later.delay());
+    } else {
+      answer =
+          consumer.settle(
+              Settlement.Retry.withBackoff(List.of(delivery)), UncaughtExceptions.describe(thrown));
+    }
+    if (thrown != null && !(thrown instanceof RetryLaterException)) {
+      tell(delivery, thrown);
+    }
+    return takesBackKey ? answer : null;
   }
 
   private void tell(Delivery delivery, Throwable thrown) {

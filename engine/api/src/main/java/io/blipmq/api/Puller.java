@@ -78,10 +78,6 @@ abstract class Puller {
     return null;
   }
 
-  /** Returns whether to stop waiting for the consumer, and call {@link #takeDirectly} again. */
-  boolean hasOwnDelivery() {
-    return false;
-  }
 
   /** Runs the loop, or makes the running loop check again. Any thread. */
   final void pull() {
@@ -169,7 +165,7 @@ abstract class Puller {
   private boolean collect() {
     CompletableFuture<Delivery> next = asked;
     if (next != null) {
-      boolean canceled = (stopped || hasOwnDelivery()) && next.cancel(false);
+      boolean canceled = stopped && next.cancel(false);
       if (!next.isDone()) {
         return false;
       }

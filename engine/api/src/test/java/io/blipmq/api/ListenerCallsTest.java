@@ -1,6 +1,5 @@
 package io.blipmq.api;
 
-import static io.blipmq.api.OtherThreads.BROKER;
 import static io.blipmq.api.OtherThreads.LONG;
 import static io.blipmq.api.OtherThreads.eventually;
 import static io.blipmq.api.OtherThreads.runOn;
@@ -10,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.internal.CancelSignals;
-import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
 import java.util.List;
@@ -117,11 +115,11 @@ final class ListenerCallsTest {
   @CsvSource({
     "true, KEY, '[retry [0]]'",
     "true, PARTITION, '[retry [0], ack [1]]'",
-    "false, KEY, '[retry [0], ack [1]]'"
+    "false, KEY, '[Reject, ack [1]]'"
   })
   void withoutTrackingAFailureDropsOnlyWhatAGroupRedelivers(
       boolean grouped, ListenOptions.Order order, String events) {
-    var own = new RecordingConsumer(grouped ? GROUP : SubscribeOptions.unnamed());
+    var own = new RecordingConsumer(grouped ? GROUP : SubscribeOptions.unnamed().withMaxRetries(0));
     own.add("k", 0, 1);
     own.listen(pool, byKey.withOrder(order), firstThrows(broken));
     pool.runAll();
@@ -167,24 +165,6 @@ final class ListenerCallsTest {
     assertThat(consumer.events).containsExactly("retry [0]", "ack [1]");
   }
 
-  @Test
-  void aLaneLetsOtherWorkOnItsRelayGoFirst() {
-    var bothTaken = new CompletableFuture<Void>();
-    consumer.listen(
-        Runnable::run,
-        byKey,
-        delivery -> {
-          if (delivery.offset() == 0) {
-            bothTaken.join();
-            LibraryThreads.relay().execute(() -> consumer.events.add("other"));
-          }
-        });
-    runOn(BROKER, () -> consumer.queue.add(delivery("k", 0, 1), delivery("k", 1, 1)));
-    bothTaken.complete(null);
-
-    eventually(() -> consumer.events.size() == 3);
-    assertThat(consumer.events).containsExactly("ack [0]", "other", "ack [1]");
-  }
 
   @Test
   void aWaitingRedeliveryIsExtendedUntilItStarts() {

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.BrokerThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,9 +12,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 
-/** Runs the steps of a test on threads whose names tell the library what kind they are. */
+/** Runs the steps of a test on other threads. */
 public final class OtherThreads {
   public static final Duration LONG = Duration.ofSeconds(30);
+  /** A thread that gets this name here is a {@link BrokerThread}. */
   public static final String BROKER = "blipmq-loop-test";
 
   private OtherThreads() {}
@@ -21,8 +23,17 @@ public final class OtherThreads {
   /** Starts a step on a new daemon thread. */
   public static <T> Future<T> start(String name, Callable<T> step) {
     var result = new FutureTask<>(step);
-    Thread.ofPlatform().name(name).daemon().start(result);
+    Thread thread = name.equals(BROKER) ? new Loop(result) : new Thread(result);
+    thread.setName(name);
+    thread.setDaemon(true);
+    thread.start();
     return result;
+  }
+
+  private static final class Loop extends Thread implements BrokerThread {
+    Loop(Runnable body) {
+      super(body);
+    }
   }
 
   /** Runs a step on a new thread, and waits for it. */

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.BrokerThread;
 import static io.blipmq.api.OtherThreads.BROKER;
 import static io.blipmq.api.OtherThreads.LONG;
 import static io.blipmq.api.OtherThreads.eventually;
@@ -7,7 +8,6 @@ import static io.blipmq.api.OtherThreads.runOn;
 import static io.blipmq.api.RecordingConsumer.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.api.internal.LibraryThreads;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
@@ -144,45 +144,26 @@ final class SharedThreadsTest {
     pool.shutdown();
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void endlessWorkLeavesRoomOnARelay(boolean flow) {
-    var other = new CompletableFuture<Void>();
-    Runnable call =
-        () -> {
-          if (calls.incrementAndGet() == 1) {
-            LibraryThreads.relay().execute(() -> other.complete(null));
-          }
-        };
-    Thread.ofPlatform()
-        .name(BROKER)
-        .daemon()
-        .start(() -> consume(endless, Runnable::run, flow, call));
-
-    assertThat(other).succeedsWithin(LONG);
-    awaitMoreCalls();
-  }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aBrokerThreadWaitsForTheCallThatItHasRelayed(boolean flow) {
+  void aBrokerThreadHandsACallOverAndDoesNotWaitForIt(boolean flow) {
     var consumer = new RecordingConsumer(SubscribeOptions.unnamed());
-    var waited = new CompletableFuture<Boolean>();
-    Thread broker = Thread.ofPlatform().name(BROKER).daemon().unstarted(() -> consumer.add("k", 0));
+    var brokerWentOn = new CompletableFuture<Void>();
+    var caller = new CompletableFuture<Thread>();
     consume(
         consumer,
         Runnable::run,
         flow,
         () -> {
-          while (broker.isAlive() && broker.getState() != Thread.State.TIMED_WAITING) {
-            Thread.onSpinWait();
-          }
-          waited.complete(broker.isAlive());
+          brokerWentOn.join();
+          caller.complete(Thread.currentThread());
         });
 
-    broker.start();
+    runOn(BROKER, () -> consumer.add("k", 0));
+    brokerWentOn.complete(null);
 
-    assertThat(waited).succeedsWithin(LONG).isEqualTo(true);
+    assertThat(caller).succeedsWithin(LONG).isNotInstanceOf(BrokerThread.class);
   }
 
   @ParameterizedTest

@@ -1,18 +1,13 @@
 package io.blipmq.api;
 
-import static io.blipmq.api.OtherThreads.BROKER;
 import static io.blipmq.api.OtherThreads.LONG;
 import static io.blipmq.api.OtherThreads.eventually;
-import static io.blipmq.api.OtherThreads.runOn;
-import static io.blipmq.api.OtherThreads.start;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.api.internal.LibraryThreads;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.RejectedExecutionException;
@@ -78,7 +73,7 @@ final class TaskOutcomesTest {
 
     assertThat(events).containsExactly("refused a");
     assertThat(tasks.requeue(() -> {})).isFalse();
-    assertThat(tasks.runOrFindStuck()).isFalse();
+    
   }
 
   @Test
@@ -96,14 +91,14 @@ final class TaskOutcomesTest {
   @Test
   void onlyATaskOnTheExecutorsOwnThreadIsOnTheExecutor() {
     Runnable look =
-        () -> events.add(tasks.isInTask() + " " + tasks.isOnExecutor() + " " + tasks.isWorking());
+        () -> events.add(tasks.isInTask() + " " + tasks.isOnExecutor() );
     submitWork(look);
     look.run();
     pool.runAll();
     tasks = new ExecutorTasks(Runnable::run);
     submitWork(look);
 
-    assertThat(events).containsExactly("false false false", "true true true", "true false true");
+    assertThat(events).containsExactly("false false", "true true", "true false");
   }
 
   @ParameterizedTest
@@ -120,115 +115,12 @@ final class TaskOutcomesTest {
     assertThat(events).containsExactly("interrupted " + shutDown);
   }
 
-  @Test
-  void aManagedPoolThatHidesItsStateCountsAsRunning() {
-    tasks =
-        new ExecutorTasks(
-            new ScheduledThreadPoolExecutor(0, _ -> null) {
-              @Override
-              public boolean isTerminated() {
-                throw new IllegalStateException("managed");
-              }
-            });
-    submit("a");
 
-    assertThat(tasks.runOrFindStuck()).isTrue();
-    assertThat(events).isEmpty();
-  }
 
-  @Test
-  void onlyTheThreadOfTheLastTaskRunsTheQueuedOnesInOrder() {
-    // Enough tasks that a small hash table would reorder the next ones.
-    for (int i = 0; i < 14; i++) {
-      submitWork(() -> {});
-      pool.runNext();
-    }
-    List.of("a", "b", "c").forEach(this::submit);
 
-    assertThat(start("other", tasks::runOrFindStuck)).succeedsWithin(LONG).isEqualTo(true);
-    assertThat(tasks.runOrFindStuck()).isFalse();
-    assertThat(events).containsExactly("ran a", "ran b", "ran c");
-    pool.runAll();
-    assertThat(events).hasSize(3);
-  }
 
-  @Test
-  void tasksBehindARunningOneAreNotStuck() {
-    submitWork(() -> events.add("stuck " + tasks.runOrFindStuck()));
-    submit("a");
-    pool.runAll();
 
-    assertThat(events).containsExactly("stuck false", "ran a");
-  }
 
-  @Test
-  void aRelayRunsTheTasksThatWaitBehindItsCurrentWork() {
-    tasks = new ExecutorTasks(Runnable::run);
-    var submitted = new CompletableFuture<Void>();
-    runOn(
-        BROKER,
-        () -> {
-          LibraryThreads.relay()
-              .execute(() -> {
-                submitted.join();
-                events.add("delays " + tasks.delaysRelay());
-                events.add("stuck " + tasks.runOrFindStuck());
-              });
-          submit("a");
-        });
-    assertThat(tasks.delaysRelay()).isFalse();
-    assertThat(start("AWT-EventQueue-0", tasks::revive)).succeedsWithin(LONG).isEqualTo(true);
-    assertThat(events).isEmpty();
-
-    submitted.complete(null);
-
-    eventually(() -> events.size() == 3);
-    assertThat(events).containsExactly("delays true", "ran a", "stuck false");
-  }
-
-  @Test
-  void stuckTasksAreOfferedAgainOnlyWhileThePoolHasRoom() {
-    pool.setRejectedExecutionHandler((_, _) -> events.add("overflow"));
-    submit("a");
-    for (int queued : new int[] {2, 3, 3}) {
-      assertThat(start("closer", tasks::revive)).succeedsWithin(LONG).isEqualTo(true);
-      assertThat(pool.getQueue()).hasSize(queued);
-    }
-    pool.runAll();
-
-    assertThat(events).containsExactly("ran a");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"false, none, false", "true, none, false", "true, ended, false", "true, alive, true"})
-  void aTerminatedPoolIsAwaitedOnlyWhileItsLastThreadLives(
-      boolean wrapped, String lastThread, boolean waits) throws Exception {
-    tasks = new ExecutorTasks(wrapped ? task -> pool.execute(task) : pool);
-    submit("a");
-    submit("b");
-    if (lastThread.equals("alive")) {
-      pool.runNext();
-    } else if (lastThread.equals("ended")) {
-      Thread.ofPlatform().start(pool::runNext).join();
-    }
-    assertThat(start("closer", tasks::revive)).succeedsWithin(LONG).isEqualTo(true);
-
-    pool.shutdownNow();
-
-    assertThat(start("closer", tasks::revive)).succeedsWithin(LONG).isEqualTo(waits);
-  }
-
-  @Test
-  void theOnlyWorkerOfAForkJoinPoolCannotWaitForIt() {
-    try (var forkJoin = new ForkJoinPool(1)) {
-      tasks = new ExecutorTasks(forkJoin);
-
-      assertThat(tasks.revive()).isTrue();
-      assertThat(CompletableFuture.supplyAsync(tasks::revive, forkJoin))
-          .succeedsWithin(LONG)
-          .isEqualTo(false);
-    }
-  }
 
   @ParameterizedTest
   @CsvSource({"false, '[outside, worker]'", "true, '[outside, worker, worker]'"})
@@ -274,31 +166,7 @@ final class TaskOutcomesTest {
     assertThat(events).containsExactly("ran a");
   }
 
-  @ParameterizedTest
-  @CsvSource({"AWT-EventQueue-0, false", "former-worker, true"})
-  void aUiThreadWaitsOnlyForAnExecutorWithOtherThreads(String lastThread, boolean waits)
-      throws Exception {
-    tasks = new ExecutorTasks(task -> pool.execute(task));
-    submit("a");
-    Thread.ofPlatform().name(lastThread).start(pool::runNext).join();
 
-    assertThat(start("AWT-EventQueue-0", tasks::revive)).succeedsWithin(LONG).isEqualTo(waits);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aWorkerWaitsForAPoolWithoutVisibleWorkersOnlyIfTheyAreVirtual(boolean virtual)
-      throws Exception {
-    submit("a");
-    Thread.ofPlatform().name("former-worker").start(pool::runNext).join();
-    if (virtual) {
-      pool.setThreadFactory(Thread.ofVirtual().factory());
-    }
-
-    try (var closer = Executors.newSingleThreadExecutor()) {
-      assertThat(closer.submit(tasks::revive).get()).isEqualTo(virtual);
-    }
-  }
 
   private ManualPool watched(
       String name, RejectedExecutionHandler policy, boolean emptied, boolean shutDown) {
@@ -334,5 +202,31 @@ final class TaskOutcomesTest {
     assertThat(events)
         .containsExactly("refused dropped", "ran busy", "ran draining", "ran discarded");
     taken.shutdown();
+  }
+
+  @Test
+  void aTaskDoesNotYieldToAnExecutorThatMayBlockOrDiscard() {
+    assertThat(new ExecutorTasks(task -> pool.execute(task)).requeue(() -> {})).isFalse();
+    List.of("a", "b").forEach(this::submit);
+    assertThat(tasks.requeue(() -> {})).isTrue();
+    assertThat(tasks.requeue(() -> {})).isFalse();
+  }
+
+  @Test
+  void aManagedPoolThatHidesItsStateCountsAsRunning() {
+    tasks =
+        new ExecutorTasks(
+            new ScheduledThreadPoolExecutor(0, _ -> null) {
+              @Override
+              public void execute(Runnable task) {}
+
+              @Override
+              public boolean isShutdown() {
+                throw new IllegalStateException("managed");
+              }
+            });
+    submit("a");
+    tasks.watch();
+    assertThat(events).isEmpty();
   }
 }

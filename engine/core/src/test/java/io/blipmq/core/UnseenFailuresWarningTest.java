@@ -50,7 +50,7 @@ final class UnseenFailuresWarningTest {
       door.settle(Settlement.Retry.now(changes)).join();
 
       assertThat(door.receive().text()).isEqualTo("closed");
-      await().until(() -> printed.toString(UTF_8).contains("withOrderedRetries"));
+      await().until(() -> printed.toString(UTF_8).contains("use a listener"));
       assertThat(printed.toString(UTF_8))
           .containsOnlyOnce("blipmq: event=retained_change_skipped")
           .contains("topic=door offset=0");

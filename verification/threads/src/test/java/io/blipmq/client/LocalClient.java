@@ -1,5 +1,7 @@
 package io.blipmq.client;
 
+import io.blipmq.api.internal.BrokerThread;
+import java.util.concurrent.ThreadFactory;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
@@ -82,12 +84,24 @@ public final class LocalClient implements BlipMQ {
     loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
   }
 
+  /** An event loop's thread, which must run no handler. */
+  public static final class LoopThread extends Thread implements BrokerThread {
+    private LoopThread(Runnable body, String name) {
+      super(body, name);
+    }
+
+    /** Returns a factory of such threads. */
+    public static ThreadFactory named(String name) {
+      return body -> new LoopThread(body, name);
+    }
+  }
+
   /** Swaps each socket for a local channel before the socket connects. */
   private static final class Loop extends DefaultEventLoop {
     private final SocketAddress server;
 
     Loop(SocketAddress server) {
-      super(Thread.ofPlatform().name("blipmq-client-event-loop").factory());
+      super(LoopThread.named("blipmq-client-event-loop"));
       this.server = server;
     }
 

@@ -90,7 +90,7 @@ final class LocalSite implements Site {
             new AtomicBoolean());
     var protocol = new FrameProtocol();
     protocol.open(services);
-    var loop = new DefaultEventLoop(Thread.ofPlatform().name("blipmq-loop").factory());
+    var loop = new DefaultEventLoop(LocalClient.LoopThread.named("blipmq-loop"));
     Channel listener =
         new ServerBootstrap()
             .group(loop)

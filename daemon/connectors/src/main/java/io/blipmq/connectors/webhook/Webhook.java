@@ -1,5 +1,6 @@
 package io.blipmq.connectors.webhook;
 
+import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
@@ -297,6 +298,10 @@ public final class Webhook implements AutoCloseable {
     ListenOptions options =
         ListenOptions.concurrent(endpoint.concurrency()).withFailures((delivery, thrown) -> {});
     try (consumer) {
+      if (consumer instanceof WorkTracker<?> tracker) {
+        // A pause closes the listener, and must send nothing more.
+        tracker.forgoBacklog();
+      }
       Listening listening = consumer.listen(THREADS, options, one -> deliver(one, pause));
       CompletableFuture<Void> over = listening.ended();
       CompletableFuture.anyOf(over, pause, closed).handle((done, thrown) -> null).join();

@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Starts every thread on which the library calls a program. Any thread may call it.
@@ -27,13 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LibraryThreads {
   private static final String CALLBACK = "blipmq-callback";
-  private static final List<String> BROKER_THREADS =
-      List.of(
-          "blipmq-client-event-loop",
-          "blipmq-loop",
-          "blipmq-journal",
-          "blipmq-timer",
-          "blipmq-yield");
   private static final Queue<Runnable> CALLBACKS = new ConcurrentLinkedQueue<>();
 
   /** Whether a thread is on its way to the callbacks. One at a time keeps a burst's threads few. */
@@ -56,13 +48,16 @@ public final class LibraryThreads {
   /** Long enough for a task that yields to leave its thread. */
   private static final long YIELD_NANOS = 20_000;
 
-  private static final ThreadLocal<@Nullable Relay> RELAY = new ThreadLocal<>();
 
   private LibraryThreads() {}
 
-  /** Runs a task on a new virtual thread. */
+  /** Runs a task on a new virtual thread, which inherits only the context class loader. */
   public static Thread start(String name, Runnable task) {
-    return Thread.ofVirtual().name(name).start(task);
+    Thread thread =
+        Thread.ofVirtual().name(name).inheritInheritableThreadLocals(false).unstarted(task);
+    thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
+    thread.start();
+    return thread;
   }
 
   /** Runs a task on a callback thread. It may block without delaying other tasks. */
@@ -71,30 +66,7 @@ public final class LibraryThreads {
     wake();
   }
 
-  /**
-   * Returns the relay of the current broker's thread: one thread that runs handlers in its place,
-   * so that they may block and still never overlap. On a relay, returns that relay.
-   */
-  public static Relay relay() {
-    Relay known = RELAY.get();
-    if (known != null) {
-      return known;
-    }
-    var relay = new Relay();
-    relay.setThreadFactory(worker ->
-        daemons(CALLBACK)
-            .newThread(() -> {
-              RELAY.set(relay);
-              worker.run();
-            }));
-    RELAY.set(relay);
-    return relay;
-  }
 
-  /** Returns whether the current thread is the thread of a relay. */
-  public static boolean isOn(@Nullable Executor relay) {
-    return relay != null && relay.equals(RELAY.get()) && !isBrokerThread();
-  }
 
   /** Like {@link #dispatch}, after a delay. */
   public static Future<?> after(long delayNanos, Runnable task) {
@@ -126,8 +98,7 @@ public final class LibraryThreads {
    * Returns whether this thread serves sockets, a journal or timers, and so must run no handler.
    */
   public static boolean isBrokerThread() {
-    String name = Thread.currentThread().getName();
-    return name.startsWith("blipmq-") && BROKER_THREADS.stream().anyMatch(name::startsWith);
+    return Thread.currentThread() instanceof BrokerThread;
   }
 
   private static void wake() {

@@ -169,7 +169,14 @@ public final class Supervisor {
 
   /** Returns an unstarted platform thread for an {@link #essential(Runnable, Consumer)} body. */
   public static Thread essential(String name, Runnable body, Consumer<Failure> owner) {
-    return platform(name).unstarted(essential(body, owner));
+    return new EssentialThread(name, essential(body, owner));
+  }
+
+  private static final class EssentialThread extends Thread implements BrokerThread {
+    EssentialThread(String name, Runnable body) {
+      super(body, name);
+      setDaemon(true);
+    }
   }
 
   /**

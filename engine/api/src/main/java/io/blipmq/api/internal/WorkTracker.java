@@ -53,8 +53,19 @@ public interface WorkTracker<D> {
     return 0;
   }
 
-  /** Notes that the consumer is about to be closed, and its backlog is discarded on purpose. */
-  default void unsubscribing() {}
+  /** Notes that a listener has begun or ended. */
+  default void listening(Listeners.Member<D> listener, boolean running) {}
+
+  /**
+   * Returns whether closing this consumer or its broker would destroy the backlog. A stored group
+   * keeps its backlog, and a replay can be repeated.
+   */
+  default boolean closingDestroysBacklog() {
+    return false;
+  }
+
+  /** Notes that no close is to wait for the backlog. */
+  default void forgoBacklog() {}
 
   /** Returns whether the consumer has been closed, or has ended for another reason. */
   default boolean hasEnded() {

@@ -1,5 +1,7 @@
 package io.blipmq.core.embedded;
 
+import io.blipmq.api.internal.Listeners;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** A {@link BlipMQ} that is a broker in this process. */
 public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   private final Broker broker;
-  private final ListenerBacklogs backlogs;
+  private final Listeners<Delivery> listeners = new Listeners<>();
   private final @Nullable Worker worker;
   private final OptionalInt port;
   private final Runnable close;
@@ -55,7 +57,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
     if (worker != null) {
       broker.stopAtShortage();
     }
-    this.backlogs = new ListenerBacklogs(broker.mistakes());
+    
     this.worker = worker;
     this.port = port;
     this.close = close;
@@ -86,12 +88,12 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   @Override
   public Topic topic(String name, PublishOptions options) {
-    return new EmbeddedTopic(broker, backlogs, TopicName.check(name), options, worker);
+    return new EmbeddedTopic(broker, listeners, TopicName.check(name), options, worker);
   }
 
   @Override
   public Consumer subscribe(String topicOrPattern, SubscribeOptions options) {
-    return EmbeddedConsumer.attach(broker, backlogs, topicOrPattern, options, worker);
+    return EmbeddedConsumer.attach(broker, listeners, topicOrPattern, options, worker);
   }
 
   @Override
@@ -141,8 +143,11 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
     // Clear the interrupt status, or closing would not wait for clients' acknowledgements.
     boolean interrupted = Thread.interrupted();
     try {
-      // With a port, the listeners keep working while its clients leave.
-      broker.beforeClose(backlogs::brokerClosing);
+      // Handlers may still publish now. With a port, its clients may add more while they leave.
+      listeners.finishBacklogs();
+      if (port.isPresent()) {
+        broker.beforeClose(listeners::finishBacklogs);
+      }
       close.run();
     } finally {
       if (interrupted) {

@@ -1,5 +1,6 @@
 package io.blipmq.core.embedded;
 
+import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
@@ -74,7 +75,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   private static final long ENDLESS_NANOS = Duration.ofHours(23).toNanos();
 
   private final Broker broker;
-  private final ListenerBacklogs backlogs;
+  private final Listeners<Delivery> listeners;
   private final ConsumerState consumer;
 
   /** Null for a consumer in a group. */
@@ -114,10 +115,10 @@ final class EmbeddedConsumer extends ReceiveQueue
   private long concurrency;
 
   private EmbeddedConsumer(
-      Broker broker, ListenerBacklogs backlogs, String pattern, SubscribeOptions options) {
+      Broker broker, Listeners<Delivery> listeners, String pattern, SubscribeOptions options) {
     super(pattern, options);
     this.broker = broker;
-    this.backlogs = backlogs;
+    this.listeners = new Listeners<>(listeners);
     this.options = options;
     this.retained =
         options.hasRetained() ? new RetainedTopics(options, broker.clock()::nanos) : null;
@@ -136,7 +137,7 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   static EmbeddedConsumer attach(
       Broker broker,
-      ListenerBacklogs backlogs,
+      Listeners<Delivery> listeners,
       String pattern,
       SubscribeOptions options,
       @Nullable Worker worker) {
@@ -144,7 +145,7 @@ final class EmbeddedConsumer extends ReceiveQueue
         && !options.group().map(name -> broker.hasGroup(pattern, name)).orElse(true)) {
       LogThread.checkMayWait();
     }
-    EmbeddedConsumer attached = new EmbeddedConsumer(broker, backlogs, pattern, options);
+    EmbeddedConsumer attached = new EmbeddedConsumer(broker, listeners, pattern, options);
     RecordedFuture recorded = new RecordedFuture();
     broker.afterRecorded(attached.consumer, recorded);
     try {
@@ -506,7 +507,13 @@ final class EmbeddedConsumer extends ReceiveQueue
       acknowledged(accept.deliveries());
     }
     try {
-      return answerOnceRecorded(new RecordedFuture(consumer.settle(settlement, reason)));
+      var answer = answerOnceRecorded(new RecordedFuture(consumer.settle(settlement, reason)));
+      if (settlement instanceof Settlement.Retry retry) {
+        listeners.returned(retry.deliveries(), answer);
+      } else if (settlement instanceof Settlement.Reject reject) {
+        listeners.returned(reject.deliveries(), answer);
+      }
+      return answer;
     } catch (BlipException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -527,9 +534,16 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public synchronized void addConcurrency(int deliveries) {
     concurrency += deliveries;
-    if (deliveries > 0) {
-      backlogs.listened(this);
     }
+
+  @Override
+  public void listening(Listeners.Member<Delivery> listener, boolean running) {
+    listeners.set(listener, running);
+  }
+
+  @Override
+  public boolean closingDestroysBacklog() {
+    return !forgoesBacklog() && (subscriber != null || !broker.journaled());
   }
 
   @Override
@@ -602,27 +616,19 @@ final class EmbeddedConsumer extends ReceiveQueue
     return consumer.positions();
   }
 
-  Subscription subscription() {
-    return consumer.subscription();
-  }
 
-  long countUnsettled() {
-    return consumer.unsettled();
-  }
 
-  long countPrefetched() {
-    return countBuffered(one -> true);
-  }
 
-  @Override
-  public void unsubscribing() {
-    backlogs.unsubscribed(this);
-  }
 
   @Override
   public void close() {
-    backlogs.closing(this);
+    listeners.finishBacklogs();
     broker.unsubscribe(consumer);
     end(consumer.ended().orElseThrow());
+  }
+
+  @Override
+  public String toString() {
+    return "Subscription[" + consumer.subscription().pattern() + "]";
   }
 }

@@ -1,5 +1,7 @@
 package io.blipmq.core.embedded;
 
+import io.blipmq.api.internal.Listeners;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Consumer;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** A handle on a topic of the broker in this process. */
 final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   private final Broker broker;
-  private final ListenerBacklogs backlogs;
+  private final Listeners<Delivery> listeners;
   private final String name;
   private final Durability atLeast;
   private final long deadlineNanos;
@@ -41,13 +43,13 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
 
   EmbeddedTopic(
       Broker broker,
-      ListenerBacklogs backlogs,
+      Listeners<Delivery> listeners,
       String name,
       PublishOptions options,
       @Nullable Worker worker) {
     this.worker = worker;
     this.broker = broker;
-    this.backlogs = backlogs;
+    this.listeners = listeners;
     this.name = name;
     this.atLeast = options.durability().orElse(Durability.MEMORY);
     this.deadlineNanos = options.deadline().toNanos();
@@ -141,7 +143,7 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
 
   @Override
   public Consumer subscribe(SubscribeOptions options) {
-    return EmbeddedConsumer.attach(broker, backlogs, name, options, worker);
+    return EmbeddedConsumer.attach(broker, listeners, name, options, worker);
   }
 
   private void publish(List<Message> messages, long waitNanos, Answer<?> answer) {

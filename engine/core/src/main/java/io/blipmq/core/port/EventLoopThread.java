@@ -1,10 +1,12 @@
 package io.blipmq.core.port;
 
+import io.blipmq.api.internal.BrokerThread;
+
 /**
  * A thread that runs short tasks one after another. When the tasks are done, the log may write
  * their appends on this thread, which saves waking the log's thread for a single append.
  */
-public interface EventLoopThread {
+public interface EventLoopThread extends BrokerThread {
   /**
    * Runs an action once, after the tasks that are due now, when the thread holds no lock. Call it
    * only on this thread.

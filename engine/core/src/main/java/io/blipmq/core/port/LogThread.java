@@ -1,5 +1,6 @@
 package io.blipmq.core.port;
 
+import io.blipmq.api.internal.BrokerThread;
 import io.blipmq.api.internal.RefusedWaits;
 
 /**
@@ -7,7 +8,7 @@ import io.blipmq.api.internal.RefusedWaits;
  * be waiting for itself.
  */
 // style: only marks the thread; its body comes from Supervisor
-public final class LogThread extends Thread {
+public final class LogThread extends Thread implements BrokerThread {
   /** Creates a daemon thread, without starting it. */
   public LogThread(String name, Runnable body) {
     super(body, name);

@@ -1,32 +1,30 @@
 package io.blipmq.core.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.DeliveryListener;
+import io.blipmq.api.Consumer;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
+import java.io.File;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
+import javax.swing.SwingUtilities;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
 
 /**
- * Closes listeners whose executors start no call. The scenarios begin together, so that they share
- * the five seconds after which {@code close} acts.
+ * Closes listeners that can make no progress. The scenarios begin together, so that they share the
+ * five seconds after which {@code close} gives up.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ListenerCloseTest {
@@ -34,24 +32,29 @@ final class ListenerCloseTest {
 
   private final BlipMQ bus = BlipMQ.open();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-  private final Future<Integer> busy = threads.submit(this::closeBehindOtherWork);
+  private final ExecutorService single = Executors.newSingleThreadExecutor();
+
+  private final Future<Integer> ownTask = threads.submit(() -> closeOn("pool", single));
+  private final Future<Integer> swing =
+      threads.submit(() -> closeOn("swing", SwingUtilities::invokeLater));
   private final Future<Integer> stopped = threads.submit(this::closeAfterHiddenShutdown);
-  private final Future<Integer> crosswise = threads.submit(this::closeOnAllWorkers);
-  private final Future<Boolean> working =
-      threads.submit(() -> endsWithinCallback(_ -> LockSupport.parkNanos(3_000_000_000L)));
-  private final Future<Boolean> waiting =
-      threads.submit(() -> endsWithinCallback(_ -> threads.awaitTermination(1, TimeUnit.MINUTES)));
+  private final Future<Integer> failing = threads.submit(this::closeWhileEveryCallFails);
 
   @AfterAll
   void close() {
     threads.shutdownNow();
+    single.shutdownNow();
     bus.close();
   }
 
   @Test
-  @Tag("slow")
-  void waitsForAnExecutorThatIsOnlyBusyAndRunsTheCallOnce() {
-    assertThat(busy).succeedsWithin(LONG).isEqualTo(1);
+  void returnsInATaskOfTheListenersExecutorAndLeavesTheQueuedCall() {
+    assertThat(ownTask).succeedsWithin(LONG).isEqualTo(1);
+  }
+
+  @Test
+  void returnsOnSwingsThread() {
+    assertThat(swing).succeedsWithin(LONG).isEqualTo(1);
   }
 
   @Test
@@ -60,79 +63,88 @@ final class ListenerCloseTest {
   }
 
   @Test
-  void returnsIfEveryWorkerIsClosingAListener() {
-    assertThat(crosswise).succeedsWithin(LONG).isEqualTo(4);
+  void returnsIfTheHandlerNeverFinishesItsBacklog() {
+    assertThat(failing).succeedsWithin(Duration.ofSeconds(50)).isNotEqualTo(0);
   }
 
   @Test
-  void aCallbackWaitsForAHandlerThatIsWorking() {
-    assertThat(working).succeedsWithin(LONG).isEqualTo(true);
+  void aBrokersThreadDoesNotWait() throws Exception {
+    var release = new CompletableFuture<Void>();
+    Listening listening = bus.subscribe("busy").listen(_ -> release.join());
+    Future<?> closed = bus.subscribe("stop").receiveAsync().thenRun(listening::close);
+    bus.publish("busy", "x");
+    bus.topic("stop").publish(Message.builder("x").delayMillis(200).build());
+
+    assertThat(closed).succeedsWithin(LONG);
+    assertThat(listening.ended()).isNotDone();
+    release.complete(null);
   }
 
   @Test
-  void aCallbackDoesNotWaitForAHandlerThatWaitsForAnotherThread() {
-    assertThat(waiting).succeedsWithin(LONG).isEqualTo(false);
+  @Tag("slow")
+  @Timeout(120)
+  void returnsInAShutdownHookWhileTheHandlerExits() throws Exception {
+    String java = ProcessHandle.current().info().command().orElseThrow();
+    String path =
+        System.getProperty("java.class.path")
+            + File.pathSeparator
+            + System.getProperty("jdk.module.path", "");
+    Process program = new ProcessBuilder(java, "-cp", path, Exit.class.getName()).start();
+
+    assertThat(program.waitFor()).isEqualTo(7);
   }
 
-  /** Closes a listener on the broker's timer thread; returns whether it has ended by then. */
-  private static boolean endsWithinCallback(DeliveryListener handler) throws Exception {
-    try (BlipMQ own = BlipMQ.open()) {
-      Listening listening = own.subscribe("t").listen(handler);
-      Future<Boolean> ended =
-          own.subscribe("stop")
-              .receiveAsync()
-              .thenRun(listening::close)
-              .thenApply(_ -> listening.ended().isDone());
-      own.publish("t", "x");
-      own.topic("stop").publish(Message.builder("x").delayMillis(200).build());
-      return ended.get();
+  /** Exits with 7 once its hook has returned. */
+  static final class Exit {
+    private Exit() {}
+
+    public static void main(String[] args) throws InterruptedException {
+      BlipMQ bus = BlipMQ.open();
+      Listening listening = bus.subscribe("t", _ -> Runtime.getRuntime().exit(7));
+      Runnable hook =
+          () -> {
+            listening.close();
+            bus.close();
+          };
+      Runtime.getRuntime().addShutdownHook(new Thread(hook));
+      bus.publish("t", "exit");
+      new CompletableFuture<>().join();
     }
   }
 
-  private Listening listenToOneMessage(String topic, Executor executor, AtomicInteger calls)
-      throws InterruptedException {
-    Listening listening = bus.subscribe(topic).listen(executor, _ -> calls.incrementAndGet());
-    bus.publish(topic, "x");
-    return listening;
-  }
-
-  private int closeBehindOtherWork() throws Exception {
+  /** Closes on the executor's only thread, and returns the calls once the listener has ended. */
+  private int closeOn(String topic, Executor executor) throws Exception {
     var calls = new AtomicInteger();
-    BlockingQueue<Runnable> queue = new LinkedBlockingQueue<>();
-    Future<?> closed = threads.submit(listenToOneMessage("busy", queue::add, calls)::close);
-    await().atMost(LONG).until(() -> queue.size() > 1 || closed.isDone());
-    assertThat(closed).isNotDone();
-    queue.forEach(Runnable::run);
-    closed.get();
+    Listening listening = bus.subscribe(topic).listen(executor, _ -> calls.incrementAndGet());
+    var closing =
+        new FutureTask<Void>(() -> {
+          bus.publish(topic, "x");
+          listening.close();
+          return null;
+        });
+    executor.execute(closing);
+    closing.get();
+    listening.ended().get();
     return calls.get();
   }
 
   private int closeAfterHiddenShutdown() throws Exception {
     var calls = new AtomicInteger();
-    ExecutorService pool = Executors.newSingleThreadExecutor();
-    var _ = pool.submit(() -> new CompletableFuture<>().get());
-    Listening listening = listenToOneMessage("stopped", task -> pool.execute(task), calls);
-    pool.shutdownNow();
+    Listening listening = bus.subscribe("stopped").listen(_ -> {}, _ -> calls.incrementAndGet());
+    bus.publish("stopped", "x");
     listening.close();
     return calls.get();
   }
 
-  /** Each worker closes the listener whose last call ran on the other worker. */
-  private int closeOnAllWorkers() throws Exception {
+  private int closeWhileEveryCallFails() throws Exception {
     var calls = new AtomicInteger();
-    var queued = new CompletableFuture<Void>();
-    try (ExecutorService one = Executors.newSingleThreadExecutor();
-        ExecutorService two = Executors.newSingleThreadExecutor()) {
-      Listening first = listenToOneMessage("first", one, calls);
-      Listening second = listenToOneMessage("second", two, calls);
-      one.submit(() -> {}).get();
-      two.submit(() -> {}).get();
-      List.of(one, two).forEach(worker -> worker.execute(queued::join));
-      one.execute(second::close);
-      two.execute(first::close);
-      bus.publish("first", "x");
-      bus.publish("second", "x");
-      queued.complete(null);
+    try (Consumer group = bus.subscribe("failing", "g");
+        Listening _ =
+            group.onMessage(one -> {
+              calls.incrementAndGet();
+              var _ = group.retryLater(one, Duration.ofMillis(300));
+            })) {
+      bus.publish("failing", "x");
     }
     return calls.get();
   }

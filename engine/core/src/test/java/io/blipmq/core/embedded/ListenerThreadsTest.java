@@ -1,5 +1,6 @@
 package io.blipmq.core.embedded;
 
+import io.blipmq.api.DeliveryListener;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -29,7 +30,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Flow;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -139,19 +139,6 @@ final class ListenerThreadsTest {
     expect(Thread.currentThread().getName(), "blipmq-callback");
   }
 
-  @Test
-  void closingOnTheExecutorsOnlyThreadHandlesTheQueuedMessage() throws Exception {
-    Listening listening = consumer.listen(single, this::see);
-    publish("a");
-    Future<?> closed =
-        single.submit(() -> {
-          publish("b");
-          listening.close();
-          return seen.add("closed");
-        });
-    assertThat(closed).succeedsWithin(LONG);
-    expect("a", "b", "closed");
-  }
 
   @Test
   void closingReturnsTheMessageOfADroppedTask() throws Exception {
@@ -296,7 +283,7 @@ final class ListenerThreadsTest {
   }
 
   @Test
-  void aFailedChangeIsNotRetriedAfterANewerValue() throws Exception {
+  void aFailedChangeIsRetriedBeforeANewerValue() throws Exception {
     Consumer values = bus.subscribe("t", SubscribeOptions.unnamed().withRetained());
     values.listen(
         single,
@@ -308,7 +295,7 @@ final class ListenerThreadsTest {
     publish("old", "new");
     release.complete(null);
     await().atMost(LONG).until(() -> values.position().committed() == 2);
-    assertThat(seen).startsWith("old").endsWith("new");
+    assertThat(seen).containsExactly("old", "old", "new");
   }
 
   @Test
@@ -346,5 +333,25 @@ final class ListenerThreadsTest {
     if (seen.size() == 1) {
       throw new IllegalStateException("busy");
     }
+  }
+
+  @Test
+  void aHandlerInheritsNoThreadLocalButItsClassLoader() throws Exception {
+    var user = new InheritableThreadLocal<String>();
+    ClassLoader loader = new ClassLoader() {};
+    DeliveryListener look =
+        _ -> seen.add(user.get() + " " + loader.equals(Thread.currentThread().getContextClassLoader()));
+    single
+        .submit(() -> {
+          user.set("ann");
+          Thread.currentThread().setContextClassLoader(loader);
+          bus.subscribe("t").onMessage(look);
+          bus.subscribe("t").listen(look);
+          bus.subscribe("t").listen(ListenOptions.concurrent(2), look);
+          return bus.publish("t", "a");
+        })
+        .get();
+
+    expect("null true", "null true", "null true");
   }
 }

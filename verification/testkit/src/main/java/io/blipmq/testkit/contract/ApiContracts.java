@@ -97,4 +97,12 @@ public abstract class ApiContracts {
       return ApiContracts.this.open();
     }
   }
+
+  @Nested
+  final class Handlers extends HandlerContract {
+    @Override
+    protected BlipMQ open() {
+      return ApiContracts.this.open();
+    }
+  }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.testkit.contract;
 
+import io.blipmq.api.StartPosition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -184,10 +185,13 @@ public abstract class DrainContract extends BrokerContract {
   }
 
   @Test
-  void returnsFalseWhenTheBrokerCloses() throws InterruptedException {
-    Future<Boolean> drain = startEndlessDrain(blip.subscribe("t", this::hearAndWait));
-    blip.close();
+  void returnsFalseWhenTheConsumerEnds() throws InterruptedException {
+    // Closing does not wait for a replay.
+    Consumer consumer = blip.subscribe("t", options(false).from(StartPosition.earliest()));
+    Future<Boolean> drain = startEndlessDrain(consumer.onMessage(this::hearAndWait));
+    consumer.close();
     letCallsReturn();
+
     assertThat(drain).succeedsWithin(LONG).isEqualTo(false);
   }
 

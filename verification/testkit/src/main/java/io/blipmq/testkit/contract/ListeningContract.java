@@ -1,5 +1,6 @@
 package io.blipmq.testkit.contract;
 
+import io.blipmq.api.StartPosition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -171,11 +172,11 @@ public abstract class ListeningContract extends BrokerContract {
   }
 
   @Test
-  void closingWaitsForWhatWasTakenAndTakesNothingMore() throws Exception {
+  void closingWaitsForWhatWasTakenAndLeavesAReplay() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch goOn = new CountDownLatch(1);
     AtomicInteger done = new AtomicInteger();
-    try (Consumer one = topic.subscribe("g")) {
+    try (Consumer one = topic.subscribe(SubscribeOptions.unnamed().from(StartPosition.earliest()))) {
       Listening listening =
           one.listen(
               threads,

@@ -1,5 +1,6 @@
 package io.blipmq.api.internal.subscriber;
 
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
@@ -77,6 +78,7 @@ public abstract class ReceiveQueue {
   private final long limit;
   private final CompletableFuture<Void> retainedTaken = new CompletableFuture<>();
   private volatile boolean marked;
+  private volatile boolean forgoesBacklog;
 
   @GuardedBy("lock")
   private long taken;
@@ -94,6 +96,11 @@ public abstract class ReceiveQueue {
     this.reporter = new GapReporter(pattern, options);
     this.ackCheck = new MissingAckCheck(pattern, options);
     this.limit = options.limit();
+    this.forgoesBacklog =
+        options
+            .start()
+            .filter(at -> !(at instanceof StartPosition.Latest || at instanceof StartPosition.LastCommitted))
+            .isPresent();
     this.order =
         options.hasRetained() && options.qos() == QoS.AT_LEAST_ONCE ? new RetainedOrder() : null;
   }
@@ -206,13 +213,9 @@ public abstract class ReceiveQueue {
 
   /** Returns whether a matching delivery is in the buffer. */
   public final boolean buffers(Predicate<Delivery> matching) {
-    return countBuffered(matching) > 0;
-  }
-
-  protected final long countBuffered(Predicate<Delivery> matching) {
     lock.lock();
     try {
-      return buffer.stream().filter(entry -> !isGap(entry) && matching.test(entry)).count();
+      return buffer.stream().anyMatch(entry -> !isGap(entry) && matching.test(entry));
     } finally {
       lock.unlock();
       serveElsewhere();
@@ -259,9 +262,20 @@ public abstract class ReceiveQueue {
 
   /** Notes a seek, after which older retained values are wanted. */
   protected final void sought() {
+    forgoBacklog();
     if (order != null) {
       order.clear();
     }
+  }
+
+  /** Notes that no close is to wait for the backlog. */
+  public final void forgoBacklog() {
+    forgoesBacklog = true;
+  }
+
+  /** Returns whether the program has given up the backlog, or reads from an earlier position. */
+  public final boolean forgoesBacklog() {
+    return forgoesBacklog;
   }
 
   private boolean admit(Delivery delivery) {

@@ -75,8 +75,7 @@ final class RetainedOrder {
           "event=retained_change_skipped topic=%s offset=%s"
                   .formatted(Printable.value(change.topic()), change.offset())
               + " an unacknowledged change is not retried, because a newer value has arrived; to"
-              + " handle every change, use a listener with SubscribeOptions.withOrderedRetries, or"
-              + " a group");
+              + " handle every change, use a listener whose handler throws, or a group");
     }
   }
 
