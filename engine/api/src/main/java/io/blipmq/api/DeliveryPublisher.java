@@ -69,7 +69,6 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
     @Override
     void schedule() {
       tasks.submit(this::resume, this::refused);
-      
     }
 
     /** Unsettled deliveries return when the consumer closes. */
@@ -89,7 +88,7 @@ final class DeliveryPublisher implements Flow.Publisher<Delivery> {
 
     @Override
     boolean yieldThread() {
-      
+
       if (Thread.currentThread().isVirtual() || !tasks.isOnExecutor()) {
         LibraryThreads.yieldCarrier();
         return false;

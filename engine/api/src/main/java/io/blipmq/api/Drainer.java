@@ -1,6 +1,5 @@
 package io.blipmq.api;
 
-import java.util.function.LongSupplier;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
@@ -13,6 +12,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * partitions, and then waits until the messages before them have left each of these places in turn:
  * the subscription, the consumer's buffer, the receive in progress, and the listener's calls.
  *
- * <p>A call to a stalled broker can outlast the drain, so another thread makes it. That thread is never
- * interrupted, because an embedded broker may run callbacks on it.
+ * <p>A call to a stalled broker can outlast the drain, so another thread makes it. That thread is
+ * never interrupted, because an embedded broker may run callbacks on it.
  */
 final class Drainer {
   private static final long MIN_PAUSE_NANOS = 1_000_000;

@@ -33,9 +33,6 @@ final class ExecutorTasks {
   private final Map<Long, Task> unfinished = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
   private final AtomicBoolean watching = new AtomicBoolean();
-  
-
-
 
   /** Whether the next task goes behind the other work of a fork-join pool. */
   private volatile boolean yielding;
@@ -78,11 +75,6 @@ final class ExecutorTasks {
     done.acquireUninterruptibly();
     return accepted.get();
   }
-
-
-
-
-
 
   private Task enqueue(Task task) {
     unfinished.put(task.number, task);
@@ -203,12 +195,6 @@ final class ExecutorTasks {
     queued().forEach(task -> task.refuse(reason));
   }
 
-
-
-
-
-
-
   private final class Task implements Runnable {
     private final long number = numbers.incrementAndGet();
 
@@ -220,7 +206,6 @@ final class ExecutorTasks {
 
     /** The thread that is within {@code execute}. Others may see a stale value. */
     private @Nullable Thread submitter;
-
 
     Task(Runnable work, java.util.function.Consumer<Throwable> refused) {
       this.work = work;
@@ -285,7 +270,7 @@ final class ExecutorTasks {
       } finally {
         unfinished.remove(number);
         if (!borrowed) {
-          
+
           finishing();
         }
         if (interrupted) {

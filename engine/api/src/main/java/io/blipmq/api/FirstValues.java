@@ -1,15 +1,15 @@
 package io.blipmq.api;
 
 import io.blipmq.api.internal.BrokerTables;
-import java.util.HashSet;
-import java.util.Set;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.LibraryThreads;
 import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;

@@ -21,8 +21,8 @@ public record ListenOptions(
     /** No ordering: deliveries are started in order, but may overtake one another. */
     NONE,
     /**
-     * Deliveries with the same key are handled in order. This holds even after a
-     * failure: later messages wait until the failed one succeeds or becomes a dead letter.
+     * Deliveries with the same key are handled in order. This holds even after a failure: later
+     * messages wait until the failed one succeeds or becomes a dead letter.
      */
     KEY,
     /**

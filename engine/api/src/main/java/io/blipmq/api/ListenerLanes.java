@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The deliveries that a listener has taken. Each running one has a lane, in which later deliveries
- * with its key or partition wait, and so do its own later attempts. Thread-safe; calls nothing under its lock.
+ * with its key or partition wait, and so do its own later attempts. Thread-safe; calls nothing
+ * under its lock.
  */
 final class ListenerLanes {
   static final int MAX_WAITING = 64;
@@ -103,7 +104,7 @@ final class ListenerLanes {
     // A redelivery voids the queued attempts of this message and of the later ones.
     while (grouped
         && options.order() != ListenOptions.Order.PARTITION
- && !lane.behind.isEmpty()
+        && !lane.behind.isEmpty()
         && lane.behind.getLast().offset() >= delivery.offset()) {
       lane.behind.removeLast();
       waiting--;

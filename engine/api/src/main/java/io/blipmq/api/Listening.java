@@ -1,10 +1,8 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.Listeners;
-import java.util.function.BooleanSupplier;
-import java.util.concurrent.CopyOnWriteArrayList;
 import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.LibraryThreads;
+import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.RefusedWaits;
 import io.blipmq.api.internal.Supervisor;
@@ -14,6 +12,7 @@ import io.blipmq.api.internal.WorkTracker;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -21,6 +20,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -228,9 +228,9 @@ public final class Listening implements AutoCloseable {
    * Stops this listener and closes its consumer, without waiting. Any thread may call it, such as
    * the event thread of a user interface, or the handler. Calling it again has no effect.
    *
-   * <p>The backlog is discarded unless a group keeps it. Calls that wait in the executor are skipped. A running call continues, but can no longer
-   * acknowledge its message, so a group gets that message again. The consumer's other listeners end
-   * too.
+   * <p>The backlog is discarded unless a group keeps it. Calls that wait in the executor are
+   * skipped. A running call continues, but can no longer acknowledge its message, so a group gets
+   * that message again. The consumer's other listeners end too.
    */
   public void unsubscribe() {
     unsubscribed = true;
@@ -253,8 +253,8 @@ public final class Listening implements AutoCloseable {
    *
    * <p>It gives up, and logs {@code close_gave_up}, if the handler finishes no message for 30
    * seconds, or if no call runs for five. To wait for a longer call, then wait for {@link #ended}.
-   * It does not wait in the listener's own handler, on a broker's thread, or once the calling thread
-   * is interrupted, whose interrupt status stays set.
+   * It does not wait in the listener's own handler, on a broker's thread, or once the calling
+   * thread is interrupted, whose interrupt status stays set.
    *
    * <p>The consumer stays open, so close it afterward. Only a listener from {@link
    * BlipMQ#subscribe(String, DeliveryListener)} and its overload closes its consumer itself.
@@ -351,8 +351,6 @@ public final class Listening implements AutoCloseable {
       return isInLoop() || tasks.isInTask();
     }
 
-    
-
     @Override
     boolean holds(Predicate<Delivery> matching) {
       return super.holds(matching) || handedOn().stream().anyMatch(matching);
@@ -362,8 +360,6 @@ public final class Listening implements AutoCloseable {
     List<Delivery> handedOn() {
       return lanes.all();
     }
-
-    
 
     @Override
     boolean wants() {
@@ -461,8 +457,6 @@ public final class Listening implements AutoCloseable {
     List<Delivery> handedOn() {
       return running;
     }
-
-    
 
     @Override
     boolean needsCurrentThread() {

@@ -78,7 +78,6 @@ abstract class Puller {
     return null;
   }
 
-
   /** Runs the loop, or makes the running loop check again. Any thread. */
   final void pull() {
     if (state.getAndSet(State.MARKED) == State.IDLE) {

@@ -165,7 +165,6 @@ final class ListenerCallsTest {
     assertThat(consumer.events).containsExactly("retry [0]", "ack [1]");
   }
 
-
   @Test
   void aWaitingRedeliveryIsExtendedUntilItStarts() {
     consumer.queue.add(delivery("k", 0, 2), delivery("k", 1, 2), delivery("k", 2, 2));

@@ -1,9 +1,9 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.BrokerThread;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.blipmq.api.internal.BrokerThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +15,7 @@ import java.util.concurrent.FutureTask;
 /** Runs the steps of a test on other threads. */
 public final class OtherThreads {
   public static final Duration LONG = Duration.ofSeconds(30);
+
   /** A thread that gets this name here is a {@link BrokerThread}. */
   public static final String BROKER = "blipmq-loop-test";
 

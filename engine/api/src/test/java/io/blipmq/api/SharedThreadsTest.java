@@ -1,6 +1,5 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.BrokerThread;
 import static io.blipmq.api.OtherThreads.BROKER;
 import static io.blipmq.api.OtherThreads.LONG;
 import static io.blipmq.api.OtherThreads.eventually;
@@ -8,6 +7,7 @@ import static io.blipmq.api.OtherThreads.runOn;
 import static io.blipmq.api.RecordingConsumer.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.internal.BrokerThread;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
@@ -143,7 +143,6 @@ final class SharedThreadsTest {
     awaitMoreCalls();
     pool.shutdown();
   }
-
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

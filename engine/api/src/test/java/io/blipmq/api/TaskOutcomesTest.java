@@ -73,7 +73,6 @@ final class TaskOutcomesTest {
 
     assertThat(events).containsExactly("refused a");
     assertThat(tasks.requeue(() -> {})).isFalse();
-    
   }
 
   @Test
@@ -90,8 +89,7 @@ final class TaskOutcomesTest {
 
   @Test
   void onlyATaskOnTheExecutorsOwnThreadIsOnTheExecutor() {
-    Runnable look =
-        () -> events.add(tasks.isInTask() + " " + tasks.isOnExecutor() );
+    Runnable look = () -> events.add(tasks.isInTask() + " " + tasks.isOnExecutor());
     submitWork(look);
     look.run();
     pool.runAll();
@@ -114,13 +112,6 @@ final class TaskOutcomesTest {
     assertThat(Thread.interrupted()).isTrue();
     assertThat(events).containsExactly("interrupted " + shutDown);
   }
-
-
-
-
-
-
-
 
   @ParameterizedTest
   @CsvSource({"false, '[outside, worker]'", "true, '[outside, worker, worker]'"})
@@ -165,8 +156,6 @@ final class TaskOutcomesTest {
 
     assertThat(events).containsExactly("ran a");
   }
-
-
 
   private ManualPool watched(
       String name, RejectedExecutionHandler policy, boolean emptied, boolean shutDown) {

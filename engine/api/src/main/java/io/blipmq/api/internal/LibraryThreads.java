@@ -48,7 +48,6 @@ public final class LibraryThreads {
   /** Long enough for a task that yields to leave its thread. */
   private static final long YIELD_NANOS = 20_000;
 
-
   private LibraryThreads() {}
 
   /** Runs a task on a new virtual thread, which inherits only the context class loader. */
@@ -65,8 +64,6 @@ public final class LibraryThreads {
     CALLBACKS.add(task);
     wake();
   }
-
-
 
   /** Like {@link #dispatch}, after a delay. */
   public static Future<?> after(long delayNanos, Runnable task) {

@@ -53,7 +53,6 @@ public final class Listeners<D> {
     }
   }
 
-
   /** See {@link Member#returned}. */
   public void returned(List<D> deliveries, CompletableFuture<Void> answer) {
     members.forEach(member -> member.returned(deliveries, answer));

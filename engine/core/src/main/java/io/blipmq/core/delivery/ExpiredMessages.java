@@ -18,21 +18,9 @@ final class ExpiredMessages {
 
   /** Checks a bounded number of messages, for a report that is repeated. */
   long count(Subscription subscription) {
-    return inCursors(subscription, MAX_CURSORS);
-  }
-
-  /** Checks every message, also in shared tails. */
-  long countAll(Subscription subscription) {
-    left = Long.MAX_VALUE;
-    long now = subscription.services().nanos();
-    return inCursors(subscription, Long.MAX_VALUE)
-        + subscription.members().stream().mapToLong(member -> member.countExpired(now)).sum();
-  }
-
-  private long inCursors(Subscription subscription, long maxCursors) {
     return subscription.cursors().stream()
         .filter(cursor -> cursor.lag() > 0)
-        .limit(maxCursors)
+        .limit(MAX_CURSORS)
         .mapToLong(cursor -> cursor.inspect(awake -> read(awake.taken()) + unread(awake)))
         .sum();
   }

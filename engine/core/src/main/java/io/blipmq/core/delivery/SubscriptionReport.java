@@ -7,11 +7,9 @@ import io.blipmq.core.delivery.tail.TailPartition;
 import io.blipmq.core.port.LogNeeds;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.topic.BrokerTopic;
-import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.PartitionReader;
-import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,49 +38,6 @@ public record SubscriptionReport(Subscription subscription) {
       long expired = new ExpiredMessages().count(subscription);
       return all.withLag(Math.max(all.inFlight(), all.lag() - expired));
     });
-  }
-
-  /**
-   * Counts the messages that no consumer has, and that the journal does not keep for a group.
-   *
-   * @param returned how many QoS 1 messages to leave out, because a closed consumer had them
-   */
-  public long countLostOnClose(long returned) {
-    return subscription.lock.call(() -> {
-      if (subscription.ended != null) {
-        return 0L;
-      }
-      if (subscription.durable()) {
-        return subscription.cursors().stream().mapToLong(SubscriptionReport::unreadQos0).sum();
-      }
-      Progress all = subscription.progress();
-      long waiting = all.lag() - all.inFlight() - returned;
-      return waiting <= 0 ? 0 : Math.max(0, waiting - new ExpiredMessages().countAll(subscription));
-    });
-  }
-
-  private static long unreadQos0(Cursor cursor) {
-    Partition partition = cursor.partition();
-    if (partition.droppable() == 0 || cursor.unread() == 0) {
-      return 0;
-    }
-    long from = cursor.position();
-    Chunk chunk = cursor.chunk;
-    if (chunk == null) {
-      from = Math.max(from, partition.firstInMemory());
-      chunk = partition.placeInMemory(from).map(ReadPosition::chunk).orElseGet(Chunk::none);
-    }
-    long count = 0;
-    long visible = partition.visible();
-    for (var ahead = new ChunkWalker(chunk, from); ahead.before(visible); ahead.offset++) {
-      Message message = ahead.message();
-      if (message != null
-          && partition.droppable(message)
-          && DropRules.of(cursor, ahead.offset, message, ahead.deadlineNanos()) == null) {
-        count++;
-      }
-    }
-    return count;
   }
 
   /** Returns the filter that is in force. */

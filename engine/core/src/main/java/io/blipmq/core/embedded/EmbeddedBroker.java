@@ -1,11 +1,10 @@
 package io.blipmq.core.embedded;
 
-import io.blipmq.api.internal.Listeners;
-import io.blipmq.api.Delivery;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Schedules;
@@ -14,6 +13,7 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BrokerTables;
+import io.blipmq.api.internal.Listeners;
 import io.blipmq.core.Broker;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.Worker;
@@ -57,7 +57,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
     if (worker != null) {
       broker.stopAtShortage();
     }
-    
+
     this.worker = worker;
     this.port = port;
     this.close = close;

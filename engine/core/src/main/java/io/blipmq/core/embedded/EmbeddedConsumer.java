@@ -1,6 +1,5 @@
 package io.blipmq.core.embedded;
 
-import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
@@ -13,6 +12,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.GuardedBy;
+import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.internal.subscriber.ReceiveQueue;
 import io.blipmq.api.internal.subscriber.RetainedTopics;
@@ -24,7 +24,6 @@ import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.delivery.Disposition;
-import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.Worker;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.registry.RecordedFuture;
@@ -534,7 +533,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   @Override
   public synchronized void addConcurrency(int deliveries) {
     concurrency += deliveries;
-    }
+  }
 
   @Override
   public void listening(Listeners.Member<Delivery> listener, boolean running) {
@@ -615,10 +614,6 @@ final class EmbeddedConsumer extends ReceiveQueue
   public List<Position> positions() {
     return consumer.positions();
   }
-
-
-
-
 
   @Override
   public void close() {

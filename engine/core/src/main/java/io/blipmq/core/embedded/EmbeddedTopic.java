@@ -1,10 +1,9 @@
 package io.blipmq.core.embedded;
 
-import io.blipmq.api.internal.Listeners;
-import io.blipmq.api.Delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Delivery;
 import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
@@ -14,6 +13,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
+import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.WaitCheck;
 import io.blipmq.core.Broker;
 import io.blipmq.core.delivery.Worker;

@@ -1,6 +1,5 @@
 package io.blipmq.core.embedded;
 
-import io.blipmq.api.DeliveryListener;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +8,7 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.DeliveryListener;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
@@ -138,7 +138,6 @@ final class ListenerThreadsTest {
     bus.topic("t").publish(Message.builder("b").delay(Duration.ofMillis(200)).build());
     expect(Thread.currentThread().getName(), "blipmq-callback");
   }
-
 
   @Test
   void closingReturnsTheMessageOfADroppedTask() throws Exception {
@@ -340,7 +339,9 @@ final class ListenerThreadsTest {
     var user = new InheritableThreadLocal<String>();
     ClassLoader loader = new ClassLoader() {};
     DeliveryListener look =
-        _ -> seen.add(user.get() + " " + loader.equals(Thread.currentThread().getContextClassLoader()));
+        _ ->
+            seen.add(
+                user.get() + " " + loader.equals(Thread.currentThread().getContextClassLoader()));
     single
         .submit(() -> {
           user.set("ann");

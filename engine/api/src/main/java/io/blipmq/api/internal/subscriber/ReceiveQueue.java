@@ -1,11 +1,11 @@
 package io.blipmq.api.internal.subscriber;
 
-import io.blipmq.api.StartPosition;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.LibraryThreads;
@@ -99,7 +99,8 @@ public abstract class ReceiveQueue {
     this.forgoesBacklog =
         options
             .start()
-            .filter(at -> !(at instanceof StartPosition.Latest || at instanceof StartPosition.LastCommitted))
+            .filter(at ->
+                !(at instanceof StartPosition.Latest || at instanceof StartPosition.LastCommitted))
             .isPresent();
     this.order =
         options.hasRetained() && options.qos() == QoS.AT_LEAST_ONCE ? new RetainedOrder() : null;

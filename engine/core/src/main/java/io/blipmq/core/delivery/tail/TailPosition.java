@@ -210,23 +210,6 @@ public abstract class TailPosition {
     return sum;
   }
 
-  /** Counts its unread messages whose TTL has ended, except where it is excused. */
-  public final long countExpired(long nowNanos) {
-    long expired = 0;
-    for (TailPartition source : behind()) {
-      synchronized (tail.lock) {
-        TailEntry entry = firstUnread(source);
-        for (; entry != null && entry.isReadable(); entry = entry.nextOfSource) {
-          for (long at = offsetIn(entry); at < entry.offset + entry.count; at++) {
-            long deadline = entry.deadlineNanos(at);
-            expired += deadline != 0 && nowNanos >= deadline ? 1 : 0;
-          }
-        }
-      }
-    }
-    return expired;
-  }
-
   /** Returns how many messages of its next entry it has read. */
   public final int readOfNextEntry() {
     return peek() == null ? 0 : done;
