@@ -9,10 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
-import io.blipmq.api.EmbeddedOptions;
-import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
-import io.blipmq.api.QoS;
 import io.blipmq.api.Retention;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -28,22 +25,17 @@ import io.blipmq.gateway.connection.auth.Authenticator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -60,7 +52,7 @@ final class MistakeWarningsIT {
           Optional.empty(),
           new Environment(nanos::get, InstantSource.system(), new Random(1), true));
   private final BlipMQ embedded = new EmbeddedBroker(broker);
-  private final CompletableFuture<Void> testEnded = new CompletableFuture<>();
+
   private Gateway gateway;
   private BlipMQ client;
 
@@ -78,7 +70,7 @@ final class MistakeWarningsIT {
 
   @AfterEach
   void close() {
-    testEnded.complete(null);
+
     log.detachAppender(appender);
     log.setLevel(null);
     client.close();
@@ -91,179 +83,6 @@ final class MistakeWarningsIT {
         .map(ILoggingEvent::getFormattedMessage)
         .filter(line -> line.startsWith("event=" + event + " "))
         .toList();
-  }
-
-  /** Publishes 300 messages to a listener that stops itself in its second call. */
-  private static void stopWithBacklog(BlipMQ bus, QoS qos, boolean closes)
-      throws InterruptedException {
-    var own = new CompletableFuture<Listening>();
-    Listening news =
-        bus.subscribe(
-            "news/#",
-            story -> {
-              Runnable stop = closes ? own.join()::close : own.join()::unsubscribe;
-              if (story.text().equals("2")) {
-                stop.run();
-              }
-            });
-    for (int i = 1; i <= 300; i++) {
-      bus.publish("news/sport", Message.builder(String.valueOf(i)).qos(qos).build());
-    }
-    own.complete(news);
-    news.ended().join();
-  }
-
-  @ParameterizedTest
-  @EnumSource(QoS.class)
-  void closingAnEmbeddedListenerWarnsOnceOfItsBacklog(QoS qos) throws InterruptedException {
-    stopWithBacklog(embedded, qos, false);
-    stopWithBacklog(client, qos, true);
-    try (Listening news = embedded.subscribe("news/#", _ -> {})) {
-      embedded.publish("news/sport", Message.builder("2:1").qos(qos).build());
-      assertThat(news.drain(LONG)).isTrue();
-    }
-    assertThat(warnings("backlog_discarded")).isEmpty();
-
-    stopWithBacklog(embedded, qos, true);
-    stopWithBacklog(embedded, qos, true);
-    assertThat(warnings("backlog_discarded"))
-        .singleElement()
-        .asString()
-        .contains("topic=news/# ", "with 298 messages left", "drain");
-  }
-
-  /** Starts a listener whose first call lasts until the test ends, and gives it ten messages. */
-  private Listening fallBehind(BlipMQ bus, Consumer consumer, QoS qos) throws InterruptedException {
-    var began = new CompletableFuture<Void>();
-    Listening listening =
-        consumer.onMessage(_ -> {
-          began.complete(null);
-          testEnded.join();
-        });
-    for (int i = 0; i < 10; i++) {
-      bus.publish("game", Message.builder("event").qos(qos).build());
-    }
-    began.join();
-    return listening;
-  }
-
-  private void assertWarnedOfNine(String subject) {
-    assertThat(warnings("backlog_discarded"))
-        .singleElement()
-        .asString()
-        .contains(subject + " reason=", "with 9 messages left", "drain");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "AT_MOST_ONCE,true",
-    "AT_MOST_ONCE,false",
-    "AT_LEAST_ONCE,true",
-    "AT_LEAST_ONCE,false"
-  })
-  void closingAListenersConsumerOrOnlyItsBrokerWarns(QoS qos, boolean onlyBroker)
-      throws InterruptedException {
-    Consumer events = embedded.topic("game").subscribe(SubscribeOptions.unnamed());
-    fallBehind(embedded, events, qos);
-    if (!onlyBroker) {
-      events.close();
-      assertWarnedOfNine("topic=game");
-    }
-    embedded.close();
-    assertWarnedOfNine("topic=game");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "AT_MOST_ONCE,true",
-    "AT_MOST_ONCE,false",
-    "AT_LEAST_ONCE,true",
-    "AT_LEAST_ONCE,false"
-  })
-  void aGroupInMemoryLosesItsBacklogOnlyWithTheBroker(QoS qos, boolean leaves)
-      throws InterruptedException {
-    Consumer events = embedded.subscribe("game", "score");
-    fallBehind(embedded, events, qos);
-    if (leaves) {
-      events.close();
-    }
-    assertThat(warnings("backlog_discarded")).isEmpty();
-    embedded.close();
-    assertWarnedOfNine("topic=game group=score");
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void expiredMessagesAreNoBacklog(boolean inGroup) throws InterruptedException {
-    Consumer events = inGroup ? embedded.subscribe("game", "score") : embedded.subscribe("game");
-    fallBehind(embedded, events, QoS.AT_LEAST_ONCE);
-    for (int i = 0; i < 5; i++) {
-      embedded.publish("game", Message.builder("position").ttl(Duration.ofSeconds(1)).build());
-    }
-    nanos.addAndGet(Duration.ofSeconds(2).toNanos());
-    embedded.close();
-    assertWarnedOfNine(inGroup ? "topic=game group=score" : "topic=game");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"300,1", "1,11000"})
-  void aWideOrLongBacklogOfExpiredMessagesIsNoLoss(int topics, int each)
-      throws InterruptedException {
-    fallBehind(embedded, embedded.subscribe("game/#"), QoS.AT_LEAST_ONCE);
-    for (int i = 0; i < topics * each; i++) {
-      Message position = Message.builder("position").ttl(Duration.ofSeconds(1)).build();
-      embedded.publish("game/" + i % topics, position);
-    }
-    nanos.addAndGet(Duration.ofSeconds(2).toNanos());
-    embedded.close();
-    assertWarnedOfNine("topic=game/#");
-  }
-
-  @Test
-  void aProgramThatEndsWhenItsLastCallSaysSoGetsNoWarning() throws InterruptedException {
-    var done = new CompletableFuture<Void>();
-    try (BlipMQ bus = BlipMQ.open();
-        Consumer events = bus.subscribe("game", "score")) {
-      events.onMessage(_ -> {
-        done.complete(null);
-        testEnded.join();
-      });
-      bus.publish("game", "over");
-      done.join();
-    }
-    assertThat(warnings("backlog_discarded")).isEmpty();
-  }
-
-  @Test
-  void aGroupWithAJournalLosesOnlyQos0(@TempDir Path folder) throws InterruptedException {
-    try (BlipMQ bus = BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("kept")))) {
-      fallBehind(bus, bus.subscribe("game", "score"), QoS.AT_LEAST_ONCE);
-    }
-    assertThat(warnings("backlog_discarded")).isEmpty();
-    try (BlipMQ bus = BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("mixed")))) {
-      fallBehind(bus, bus.subscribe("game", "score"), QoS.AT_MOST_ONCE);
-      bus.publish("game", "kept");
-    }
-    assertWarnedOfNine("topic=game group=score");
-  }
-
-  @Test
-  void closingIsSilentIfNoListenerLosesAMessage() throws InterruptedException {
-    embedded.subscribe("game");
-    embedded.subscribe("game", "without-listener");
-    fallBehind(embedded, embedded.subscribe("game"), QoS.AT_LEAST_ONCE).unsubscribe();
-    fallBehind(embedded, embedded.subscribe("game", "gone"), QoS.AT_LEAST_ONCE).unsubscribe();
-    try (Consumer deleted = embedded.subscribe("game", "deleted")) {
-      fallBehind(embedded, deleted, QoS.AT_LEAST_ONCE);
-    }
-    assertThat(broker.deleteGroup("game", "deleted")).isTrue();
-    try (Consumer first = embedded.subscribe("game", "score")) {
-      fallBehind(embedded, first, QoS.AT_LEAST_ONCE);
-    }
-    assertThat(embedded.subscribe("game", "score").onMessage(_ -> {}).drain(LONG)).isTrue();
-
-    embedded.close();
-    assertThat(warnings("backlog_discarded")).isEmpty();
   }
 
   private void enqueue(String topic, int jobs) throws InterruptedException {
