@@ -1,6 +1,5 @@
 package io.blipmq.client;
 
-import io.blipmq.api.internal.BrokerThread;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
@@ -14,6 +13,7 @@ import io.blipmq.api.Topic;
 import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BridgeClient;
+import io.blipmq.api.internal.BrokerThread;
 import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.api.internal.MistakeLog;
 import io.blipmq.api.internal.WildcardHint;

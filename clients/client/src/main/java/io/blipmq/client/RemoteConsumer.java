@@ -1,6 +1,5 @@
 package io.blipmq.client;
 
-import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
@@ -10,6 +9,7 @@ import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
+import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.wire.ClientFrame;
 import java.time.Duration;

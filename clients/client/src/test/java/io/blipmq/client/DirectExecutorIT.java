@@ -38,7 +38,6 @@ final class DirectExecutorIT {
     }
   }
 
-
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
   void aListenerWithEndlessWorkLeavesRoomForAnother(int calls) throws Exception {
@@ -51,9 +50,6 @@ final class DirectExecutorIT {
       assertThat(heard).succeedsWithin(LONG);
     }
   }
-
-
-
 
   @Test
   void aCallbackThatHoldsTheHandlersLockDoesNotWaitForIt() throws Exception {
@@ -75,7 +71,6 @@ final class DirectExecutorIT {
               .thenApply(_ -> {
                 long beganNanos = System.nanoTime();
                 synchronized (lock) {
-                  
                   assertThatCode(() -> bus.publish("a", "x")).doesNotThrowAnyException();
                 }
                 return Duration.ofNanos(System.nanoTime() - beganNanos);
@@ -85,5 +80,4 @@ final class DirectExecutorIT {
       assertThat(took.get()).isLessThan(Duration.ofSeconds(5));
     }
   }
-
 }

@@ -1,6 +1,5 @@
 package io.blipmq.spring;
 
-import java.util.function.Consumer;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.codec.Codec;
 import java.lang.reflect.Method;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.support.AopUtils;

@@ -1,6 +1,5 @@
 package io.blipmq.spring;
 
-import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.BadPayloadPolicy;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
@@ -18,6 +17,7 @@ import io.blipmq.api.TypedConsumer;
 import io.blipmq.api.codec.Codec;
 import io.blipmq.api.codec.Format;
 import io.blipmq.api.internal.LeftUnsettledException;
+import io.blipmq.api.internal.WorkTracker;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
@@ -79,8 +79,8 @@ final class ListenerHandler {
 
   /**
    * Leaves the jobs that wait behind a running one to the rest of the group. Running them first
-   * could take longer than a shutdown may, and they would then call destroyed beans. A backlog
-   * that nothing else keeps is finished all the same.
+   * could take longer than a shutdown may, and they would then call destroyed beans. A backlog that
+   * nothing else keeps is finished all the same.
    */
   void startNoMoreJobs() {
     stopping = method.subscription().group().isPresent() && !losesBacklog;

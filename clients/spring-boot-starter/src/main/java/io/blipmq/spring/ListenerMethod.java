@@ -1,7 +1,5 @@
 package io.blipmq.spring;
 
-import org.springframework.scheduling.annotation.Async;
-import org.springframework.core.annotation.AnnotatedElementUtils;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.CancelSignal;
@@ -31,6 +29,8 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ReflectionUtils;
 
 /** A listener method, with the settings of its annotation. Immutable. */
@@ -197,7 +197,7 @@ final class ListenerMethod {
     }
     options = settings.retained() || settings.orderedRetries() ? options.withRetained() : options;
     options = settings.removals() ? options.withRemovals() : options;
-    
+
     options = settings.publicationOrder() ? options.withPublicationOrder() : options;
     if (settings.maxRetries() >= 0) {
       options = options.withMaxRetries(settings.maxRetries());

@@ -9,6 +9,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
+import java.nio.file.Path;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -16,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.autoproxy.DefaultAdvisorAutoProxyCreator;
 import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
@@ -33,6 +35,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
+import org.springframework.scheduling.annotation.Async;
 
 /** A listener runs exactly as long as its bean, and on the bean as the application sees it. */
 final class ListenerLifetimeTest {
@@ -261,9 +264,43 @@ final class ListenerLifetimeTest {
     }
   }
 
+  static class AsyncVoid {
+    @Async
+    @BlipListener(topic = "jobs", group = "g")
+    public void work(String job) {}
+  }
+
   @Test
-  void shutdownStartsNoJobThatWaitsBehindItsKey() {
+  void anAsyncMethodThatReturnsNothingIsRefused() {
     application
+        .withBean(AsyncVoid.class)
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("remove @Async and set concurrency"));
+  }
+
+  @Test
+  void shutdownFinishesTheJobsThatOnlyMemoryKeeps() {
+    var slow = new Slow();
+    application
+        .withBean(Slow.class, () -> slow)
+        .run(context -> {
+          for (int i = 0; i < 20; i++) {
+            context.getBean(BlipMQ.class).publish("jobs", Message.builder("job").key("k").build());
+          }
+          context.getBean(BlipListeners.class).stop(() -> calls.add("stopped"));
+          slow.finish.countDown();
+          calls.take();
+
+          assertThat(slow.runs).hasValue(20);
+        });
+  }
+
+  @Test
+  void shutdownStartsNoJobThatWaitsBehindItsKey(@TempDir Path folder) {
+    application
+        .withPropertyValues("blipmq.url=journal:" + folder)
         .withBean(Slow.class)
         .run(context -> {
           BlipMQ broker = context.getBean(BlipMQ.class);

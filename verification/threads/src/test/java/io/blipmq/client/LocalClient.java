@@ -1,7 +1,5 @@
 package io.blipmq.client;
 
-import io.blipmq.api.internal.BrokerThread;
-import java.util.concurrent.ThreadFactory;
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
@@ -11,6 +9,7 @@ import io.blipmq.api.PublishOptions;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
+import io.blipmq.api.internal.BrokerThread;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelPromise;
@@ -20,6 +19,7 @@ import io.netty.channel.local.LocalChannel;
 import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /** The real client on an in-memory channel. It stands in for {@link RemoteBroker} only. */

@@ -1,6 +1,5 @@
 package io.blipmq.connectors.webhook;
 
-import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
@@ -14,6 +13,7 @@ import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.LeftUnsettledException;
 import io.blipmq.api.internal.Printable;
 import io.blipmq.api.internal.Supervisor;
+import io.blipmq.api.internal.WorkTracker;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import io.blipmq.connectors.group.Waits;

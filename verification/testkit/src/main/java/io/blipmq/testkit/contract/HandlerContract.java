@@ -228,9 +228,12 @@ public abstract class HandlerContract extends BrokerContract {
 
   @Test
   void theShortCallsTakeAGroupAndTextOrAMessage() throws InterruptedException {
-    try (Listening _ = blip.subscribe("t", "g", asked -> blip.reply(asked, "3 " + asked.text()).join())) {
+    try (Listening _ =
+        blip.subscribe("t", "g", asked -> blip.reply(asked, "3 " + asked.text()).join())) {
       assertThat(blip.request("t", Message.of("apples"), LONG).text()).isEqualTo("3 apples");
     }
-    await().atMost(LONG).until(() -> blip.topics().describe("t").subscriptions().getFirst().consumers() == 0);
+    await()
+        .atMost(LONG)
+        .until(() -> blip.topics().describe("t").subscriptions().getFirst().consumers() == 0);
   }
 }

@@ -1,6 +1,5 @@
 package io.blipmq.testkit.contract;
 
-import io.blipmq.api.StartPosition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +10,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.ListenOptions;
 import io.blipmq.api.Listening;
 import io.blipmq.api.Message;
+import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import java.time.Duration;
@@ -176,7 +176,8 @@ public abstract class ListeningContract extends BrokerContract {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch goOn = new CountDownLatch(1);
     AtomicInteger done = new AtomicInteger();
-    try (Consumer one = topic.subscribe(SubscribeOptions.unnamed().from(StartPosition.earliest()))) {
+    try (Consumer one =
+        topic.subscribe(SubscribeOptions.unnamed().from(StartPosition.earliest()))) {
       Listening listening =
           one.listen(
               threads,
