@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.ClusterConfig;
 import java.io.IOException;
@@ -31,10 +32,9 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  * like. Any other bad entry is <i>damage</i>: the node may have acknowledged it, and must not vote
  * without it.
  *
- * <p>If the disk wrote a later entry and lost an earlier one of the same sync, that counts as
- * damage. The node then copies the journal, which is safe but needs both other nodes. Rejoining
- * after every bad entry would leave nobody to join after a common power cut. {@code LogRepairTest}
- * has Ratis write the segments, and fails if their format changes.
+ * <p>{@link RatisSettings} has each entry synced before the next is written, so a power cut can
+ * tear only the last one. Rejoining after every bad entry would leave nobody to join after a common
+ * power cut. {@code LogRepairTest} has Ratis write the segments, and fails if their format changes.
  */
 final class LogRepair {
   private static final Logger LOG = Logger.of(LogRepair.class);
@@ -105,7 +105,7 @@ final class LogRepair {
             + " node",
         damaged,
         aside);
-    Files.writeString(folder.resolve(ClusterConfig.LOST), "");
+    PrivateFiles.write(folder.resolve(ClusterConfig.LOST), new byte[0]);
     Files.move(group, aside);
   }
 

@@ -86,6 +86,9 @@ final class RatisSettings {
         Math.clamp(
             Runtime.getRuntime().maxMemory() / 8, largest.getSize(), MAX_QUEUED_BYTES.getSize());
     RaftServerConfigKeys.Log.setQueueByteLimit(settings, SizeInBytes.valueOf(queuedBytes));
+    // A power cut could keep a later entry of one sync and lose an earlier one. LogRepair cannot
+    // tell that from damage, so each entry gets its own sync.
+    RaftServerConfigKeys.Log.setForceSyncNum(settings, 1);
     // Skip the extra entry after each commit: a starting node learns the commit index from the
     // leader.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
