@@ -18,22 +18,30 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Follows the TLS handler of a listener with its own authority. A protocol's handler replaces it
- * only once the client's certificate is accepted, so no byte of a refused client reaches one. Used
- * on the connection's event loop.
+ * Follows a TLS handler that demands a certificate. A protocol's handler replaces it only once the
+ * client's certificate is accepted, so no byte of a refused client reaches one. Used on the
+ * connection's event loop.
  */
 final class CertificateGate extends ChannelInboundHandlerAdapter {
   private final ClientAuthority authority;
   private final GatewayServices services;
   private final Function<GatewayServices, ChannelHandler> next;
 
-  CertificateGate(
+  private CertificateGate(
       ClientAuthority authority,
       GatewayServices services,
       Function<GatewayServices, ChannelHandler> next) {
     this.authority = authority;
     this.services = services;
     this.next = next;
+  }
+
+  /** Returns the handler that follows this TLS: the next one, behind a gate if it needs one. */
+  static ChannelHandler before(
+      Function<GatewayServices, ChannelHandler> next, Tls tls, GatewayServices services) {
+    return tls.authority()
+        .<ChannelHandler>map(authority -> new CertificateGate(authority, services, next))
+        .orElseGet(() -> next.apply(services));
   }
 
   @Override

@@ -65,6 +65,10 @@ public final class CertificateNames {
         .toList();
   }
 
+  static boolean hasDnsName(X509Certificate certificate) throws CertificateParsingException {
+    return !alternatives(certificate, DNS_NAME).isEmpty();
+  }
+
   private static List<String> alternatives(X509Certificate certificate, Integer type)
       throws CertificateParsingException {
     Collection<List<?>> all =
@@ -77,13 +81,18 @@ public final class CertificateNames {
 
   /** Returns the common names, the last one first. A value that is not text is an empty string. */
   static List<String> commonNames(X500Principal subject) {
+    return values(subject, "CN");
+  }
+
+  /** Like {@link #commonNames}, for any keyword. */
+  static List<String> values(X500Principal subject, String keyword) {
     return attributes(subject).stream()
-        .filter(one -> one.keyword().equals("CN"))
+        .filter(one -> one.keyword().equals(keyword))
         .map(one -> one.binary() ? "" : one.value())
         .toList();
   }
 
-  /** Returns the subject as {@code openssl x509 -subject -nameopt RFC2253} prints it. */
+  /** Returns the subject in the notation of RFC 2253; see {@link SubjectNames}. */
   static String subject(X500Principal subject) {
     return attributes(subject).stream()
         .map(one ->
@@ -116,8 +125,12 @@ public final class CertificateNames {
         .toList();
   }
 
-  private static String escaped(String value) {
-    byte[] bytes = value.getBytes(UTF_8);
+  static String escaped(String value) {
+    return escaped(value.getBytes(UTF_8));
+  }
+
+  /** Returns a value in UTF-8 as OpenSSL writes it in a subject. */
+  static String escaped(byte[] bytes) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < bytes.length; i++) {
       char next = (char) Byte.toUnsignedInt(bytes[i]);

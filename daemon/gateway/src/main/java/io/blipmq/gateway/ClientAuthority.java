@@ -3,7 +3,6 @@ package io.blipmq.gateway;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.Cause;
-import io.blipmq.gateway.connection.ChannelExecutor;
 import io.blipmq.gateway.connection.ClientConnection;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -11,18 +10,21 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Keeps a listener's {@link ClientTrust} up to date with its files, and closes the connections that
- * a new version refuses. Any thread.
+ * Keeps a listener's {@link ClientTrust} up to date with its files, and ends the logins that a new
+ * version refuses, or whose certificates expire. Any thread.
  *
  * <p>A long revocation list takes a while to read, so no event loop reads it. New handshakes wait
  * for the result instead. No revoked client slips through a reload: a reload first publishes the
@@ -35,8 +37,7 @@ final class ClientAuthority implements X509TrustManager {
 
   private final ClientCertificates files;
 
-  /** The verified path of each open connection. */
-  private final Map<Channel, List<X509Certificate>> admitted = new ConcurrentHashMap<>();
+  private final Map<Channel, ClientTrust.Verified> admitted = new ConcurrentHashMap<>();
 
   /** Held while the files are read, so never by an event loop. */
   private final Object reading = new Object();
@@ -46,7 +47,16 @@ final class ClientAuthority implements X509TrustManager {
   /** The last reload in the background. Guarded by this. */
   private Attempt attempt = new Attempt(List.of(), 0, CompletableFuture.completedFuture(null));
 
-  private record Loaded(ClientTrust trust, List<Long> stamps) {}
+  /** The last check for expired certificates. Guarded by this. */
+  private CompletableFuture<Void> expiring = CompletableFuture.completedFuture(null);
+
+  /**
+   * The trust in force.
+   *
+   * @param stamps those of its files; empty if one could not be read, so that it is tried again
+   * @param problems why it is not what the files say
+   */
+  private record Loaded(ClientTrust trust, List<Long> stamps, List<String> problems) {}
 
   private record Attempt(List<Long> stamps, long begunNanos, CompletableFuture<Void> done) {}
 
@@ -57,12 +67,8 @@ final class ClientAuthority implements X509TrustManager {
 
   /** Reads the files, and throws if one is invalid. */
   static ClientAuthority open(ClientCertificates files) throws IOException {
-    return new ClientAuthority(files, load(files));
-  }
-
-  private static Loaded load(ClientCertificates files) throws IOException {
     List<Long> stamps = stamps(files);
-    return new Loaded(ClientTrust.read(files), stamps);
+    return new ClientAuthority(files, new Loaded(ClientTrust.read(files), stamps, List.of()));
   }
 
   /** Returns the time and the size of each file. */
@@ -77,58 +83,95 @@ final class ClientAuthority implements X509TrustManager {
     return loaded.trust().expiries();
   }
 
+  /** Returns why the last reload has not taken full effect. Does not block. */
+  List<String> problems() {
+    return loaded.problems();
+  }
+
   /** Reloads changed files in the background. The result completes when that has been tried. */
   synchronized CompletableFuture<Void> refresh() {
     List<Long> stamps = stamps(files);
     long now = System.nanoTime();
     if (!stamps.equals(loaded.stamps())
         && (!stamps.equals(attempt.stamps()) || now - attempt.begunNanos() >= RETRY_NANOS)) {
-      var done = CompletableFuture.runAsync(this::reloadIfChanged, GlobalEventExecutor.INSTANCE);
-      var ignored =
-          done.exceptionally(cause -> {
-            Supervisor.taskFailed("revocation-lists", cause);
-            return null;
-          });
-      attempt = new Attempt(stamps, now, done);
+      attempt = new Attempt(stamps, now, inBackground(this::reloadIfChanged));
     }
     return attempt.done();
   }
 
-  /** Reads the files again if one has changed. If the new ones are invalid, keeps the old ones. */
-  void reloadIfChanged() {
-    synchronized (reading) {
-      Loaded before = loaded;
-      if (stamps(files).equals(before.stamps())) {
-        return;
-      }
-      try {
-        loaded = load(files);
-      } catch (IOException e) {
-        LOG.warn("event=tls_reload_failed reason=\"{}\"", e.getMessage());
-        return;
-      }
-      ClientTrust trust = loaded.trust();
-      boolean sameAuthorities = trust.authorities().equals(before.trust().authorities());
-      admitted.forEach((channel, path) -> checkAgain(channel, path, trust, sameAuthorities));
-      LOG.info(
-          "event=client_trust_reloaded client_ca={} revoked={}",
-          files.authority(),
-          trust.revocations().map(RevocationLists::count).orElse(0));
+  private static CompletableFuture<Void> inBackground(Runnable task) {
+    var done = CompletableFuture.runAsync(task, GlobalEventExecutor.INSTANCE);
+    var ignored =
+        done.exceptionally(cause -> {
+          Supervisor.taskFailed("revocation-lists", cause);
+          return null;
+        });
+    return done;
+  }
+
+  /** Ends the logins whose certificates have expired, in the background. */
+  synchronized void endExpired() {
+    Instant now = Instant.now();
+    Predicate<ClientTrust.Verified> isOver = one -> now.isAfter(one.expires());
+    if (expiring.isDone() && admitted.values().stream().anyMatch(isOver)) {
+      expiring = inBackground(() -> checkAgain(isOver));
     }
   }
 
-  private void checkAgain(
-      Channel channel, List<X509Certificate> path, ClientTrust trust, boolean sameAuthorities) {
-    try {
-      if (sameAuthorities) {
-        trust.checkRevocation(path);
-      } else {
-        admitted.replace(channel, trust.verify(path).path());
+  /**
+   * Reads the files again if one has changed. An invalid file keeps its old contents, but does not
+   * hold back the other one.
+   */
+  void reloadIfChanged() {
+    synchronized (reading) {
+      Loaded before = loaded;
+      List<Long> stamps = stamps(files);
+      if (stamps.equals(before.stamps())) {
+        return;
       }
-    } catch (CertificateException e) {
-      String why = String.valueOf(e.getMessage());
-      ChannelExecutor.of(channel)
-          .execute(() -> ClientConnection.of(channel).close(Cause.KEY_REVOKED, why));
+      List<String> problems = new ArrayList<>();
+      ClientTrust trust = before.trust();
+      try {
+        trust = trust.withAuthoritiesRead();
+      } catch (IOException e) {
+        problems.add(String.valueOf(e.getMessage()));
+      }
+      try {
+        trust = trust.withListsRead();
+      } catch (IOException e) {
+        problems.add(String.valueOf(e.getMessage()));
+      }
+      List<Long> read = problems.isEmpty() ? stamps : List.of();
+      trust.revocations().flatMap(RevocationLists::setback).ifPresent(problems::add);
+      loaded = new Loaded(trust, read, List.copyOf(problems));
+      boolean sameAuthorities = trust.authorities().equals(before.trust().authorities());
+      checkAgain(one -> !sameAuthorities);
+      problems.forEach(reason -> LOG.warn("event=tls_reload_failed reason=\"{}\"", reason));
+      if (problems.isEmpty()) {
+        LOG.info(
+            "event=client_trust_reloaded client_ca={} revoked={}",
+            files.authority(),
+            trust.revocations().map(RevocationLists::count).orElse(0));
+      }
+    }
+  }
+
+  /** Checks every connection against the lists, and finds a new path for those that need one. */
+  private void checkAgain(Predicate<ClientTrust.Verified> needsPath) {
+    synchronized (reading) {
+      ClientTrust trust = loaded.trust();
+      admitted.forEach((channel, verified) -> {
+        try {
+          if (needsPath.test(verified)) {
+            admitted.replace(channel, trust.verify(verified.path()));
+          } else {
+            trust.checkRevocation(verified.path());
+          }
+        } catch (CertificateException e) {
+          admitted.remove(channel);
+          ClientConnection.of(channel).endLogin(Cause.KEY_REVOKED, String.valueOf(e.getMessage()));
+        }
+      });
     }
   }
 
@@ -139,14 +182,14 @@ final class ClientAuthority implements X509TrustManager {
    * @return the client's name; empty unless certificates are logins
    */
   Optional<String> admit(Channel channel, List<X509Certificate> sent) throws CertificateException {
-    ClientTrust trust;
+    Loaded seen;
     ClientTrust.Verified verified;
     try {
       do {
-        trust = loaded.trust();
-        verified = trust.verify(sent);
-        admitted.put(channel, verified.path());
-      } while (!trust.equals(loaded.trust()));
+        seen = loaded;
+        verified = seen.trust().verify(sent);
+        admitted.put(channel, verified);
+      } while (!seen.equals(loaded));
     } finally {
       channel.closeFuture().addListener(closed -> admitted.remove(channel));
     }
@@ -165,8 +208,9 @@ final class ClientAuthority implements X509TrustManager {
     throw new CertificateException("this authority vouches only for clients");
   }
 
+  /** A handshake would send these names to anybody, and self-signed ones are those of devices. */
   @Override
   public X509Certificate[] getAcceptedIssuers() {
-    return loaded.trust().authorities().toArray(X509Certificate[]::new);
+    return new X509Certificate[0];
   }
 }

@@ -2,6 +2,7 @@ package io.blipmq.gateway;
 
 import io.blipmq.api.internal.PemFiles;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertStore;
@@ -41,20 +42,34 @@ record ClientTrust(
     X509TrustManager usages,
     Optional<RevocationLists> revocations) {
   private static final int MAX_NAME_CHARS = 1_024;
+  private static final int SIGNS_CERTIFICATES = 5;
+  private static final String BASIC_CONSTRAINTS = "2.5.29.19";
+  private static final String CLIENT_USAGE = "1.3.6.1.5.5.7.3.2";
 
   /**
    * An accepted certificate.
    *
    * @param path from the client's certificate to a root
+   * @param expires when the first certificate of the path does
    * @param name the client's name; empty unless certificates are logins
    */
-  record Verified(List<X509Certificate> path, Optional<String> name) {}
+  record Verified(List<X509Certificate> path, Instant expires, Optional<String> name) {}
 
   /** Reads the files. The exception's message names the field and the remedy. */
   static ClientTrust read(ClientCertificates files) throws IOException {
-    String field = "client_ca";
+    return readAuthorities(files, Optional.empty()).withListsRead();
+  }
+
+  /** Like {@link #read}, for only the authorities. */
+  ClientTrust withAuthoritiesRead() throws IOException {
+    return readAuthorities(files, revocations);
+  }
+
+  private static ClientTrust readAuthorities(
+      ClientCertificates files, Optional<RevocationLists> lists) throws IOException {
     try {
       List<X509Certificate> all = PemFiles.certificates(files.authority());
+      refuseIgnoredBlocks(files);
       Set<TrustAnchor> roots =
           all.stream()
               .filter(one -> !isIntermediate(one, all))
@@ -62,21 +77,51 @@ record ClientTrust(
               .collect(Collectors.toUnmodifiableSet());
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
       factory.init(new CertPathTrustManagerParameters(parameters(roots, new X509CertSelector())));
-      field = "client_crl";
-      Optional<RevocationLists> lists =
-          files.revocations().isEmpty()
-              ? Optional.empty()
-              : Optional.of(RevocationLists.read(files.revocations().get(), all));
       return new ClientTrust(
           files, all, roots, (X509TrustManager) factory.getTrustManagers()[0], lists);
     } catch (IOException | GeneralSecurityException e) {
-      throw new IOException(field + ": " + e.getMessage(), e);
+      throw new IOException("client_ca: " + e.getMessage(), e);
+    }
+  }
+
+  /** Refuses the parts of a file with which OpenSSL would keep clients out. */
+  private static void refuseIgnoredBlocks(ClientCertificates files) throws IOException {
+    Path file = files.authority();
+    if (PemFiles.hasTrustSettings(file)) {
+      throw new IOException(
+          file
+              + ": a TRUSTED CERTIFICATE has trust settings, which would be ignored; convert those"
+              + " that may admit clients with: openssl x509 -in FILE -out NEW");
+    }
+    if (files.revocations().isEmpty() && PemFiles.hasRevocationList(file)) {
+      throw new IOException(
+          file
+              + ": holds a revocation list, which would be ignored; set client_ca and client_crl of"
+              + " a [[listener]] to this file");
+    }
+  }
+
+  /** Like {@link #read}, for only the revocation lists. */
+  ClientTrust withListsRead() throws IOException {
+    if (files.revocations().isEmpty()) {
+      return this;
+    }
+    try {
+      RevocationLists read = RevocationLists.read(files.revocations().get(), authorities);
+      return new ClientTrust(
+          files,
+          authorities,
+          roots,
+          usages,
+          Optional.of(revocations.map(read::after).orElse(read)));
+    } catch (IOException e) {
+      throw new IOException("client_crl: " + e.getMessage(), e);
     }
   }
 
   static boolean isIntermediate(X509Certificate one, List<X509Certificate> all) {
     X500Principal issuer = one.getIssuerX500Principal();
-    return !issuer.equals(one.getSubjectX500Principal())
+    return !isSelfIssued(one)
         && all.stream().anyMatch(other -> other.getSubjectX500Principal().equals(issuer));
   }
 
@@ -103,7 +148,8 @@ record ClientTrust(
     X509Certificate own = sent.getFirst();
     checkDates(own);
     List<X509Certificate> path = path(sent);
-    checkDatesOfRoot(path.getLast());
+    checkDates(path.getLast());
+    checkAuthorities(path);
     try {
       usages.checkClientTrusted(
           path.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
@@ -113,7 +159,58 @@ record ClientTrust(
     checkRevocation(path);
     return new Verified(
         path,
+        path.stream()
+            .map(one -> one.getNotAfter().toInstant())
+            .min(Instant::compareTo)
+            .orElseThrow(),
         files.login().isEmpty() ? Optional.empty() : Optional.of(name(own, files.login().get())));
+  }
+
+  /** Applies the limits of each authority that the JDK ignores, as OpenSSL does. */
+  private static void checkAuthorities(List<X509Certificate> path) throws CertificateException {
+    X509Certificate own = path.getFirst();
+    int intermediates = 0;
+    for (int i = 1; i < path.size(); i++) {
+      X509Certificate authority = path.get(i);
+      String name = authority.getSubjectX500Principal().getName();
+      if (authority.hasUnsupportedCriticalExtension()) {
+        throw refusal(name + " has an unknown critical extension", own);
+      }
+      if (authority.equals(own)) {
+        return;
+      }
+      if (!mayIssue(authority, intermediates)) {
+        throw refusal(name + " may not issue it", own);
+      }
+      if (!path.subList(0, i).stream()
+          .filter(one -> one.equals(own) || !isSelfIssued(one))
+          .allMatch(one -> NameConstraints.permit(authority, one))) {
+        throw refusal("outside the name constraints of " + name, own);
+      }
+      intermediates += isSelfIssued(authority) ? 0 : 1;
+    }
+  }
+
+  /** Without basic constraints, version 1 or a key usage shows that a root is an authority. */
+  private static boolean mayIssue(X509Certificate authority, int intermediates)
+      throws CertificateException {
+    List<String> usages = authority.getExtendedKeyUsage();
+    return permits(authority, SIGNS_CERTIFICATES)
+        && (usages == null || usages.contains(CLIENT_USAGE))
+        && (authority.getExtensionValue(BASIC_CONSTRAINTS) != null
+            ? authority.getBasicConstraints() >= intermediates
+            : authority.getKeyUsage() != null
+                || (authority.getVersion() == 1 && isSelfIssued(authority)));
+  }
+
+  /** Returns whether the key may be used for the purpose with this bit in a key usage. */
+  static boolean permits(X509Certificate one, int usage) {
+    boolean[] usages = one.getKeyUsage();
+    return usages == null || usages[usage];
+  }
+
+  private static boolean isSelfIssued(X509Certificate one) {
+    return one.getIssuerX500Principal().equals(one.getSubjectX500Principal());
   }
 
   /** Checks a path that these authorities have verified. */
@@ -137,9 +234,9 @@ record ClientTrust(
       built.getCertPath().getCertificates().forEach(one -> path.add((X509Certificate) one));
       if (path.isEmpty()) {
         // The client's certificate is itself a root, so it is its own issuer.
-        path.add(own);
+        return List.of(own, own);
       }
-      path.add(built.getTrustAnchor().getTrustedCert());
+      path.add(renewed(built.getTrustAnchor().getTrustedCert()));
       return List.copyOf(path);
     } catch (GeneralSecurityException e) {
       // The builder does not say why it has found no path.
@@ -153,14 +250,14 @@ record ClientTrust(
   }
 
   /** The JDK ignores a root's dates, and may pick an old root instead of its renewal. */
-  private void checkDatesOfRoot(X509Certificate root) throws CertificateException {
+  private X509Certificate renewed(X509Certificate root) {
     Instant now = Instant.now();
-    checkDates(
-        authorities.stream()
-            .filter(one -> one.getPublicKey().equals(root.getPublicKey()))
-            .filter(one -> !now.isBefore(one.getNotBefore().toInstant()))
-            .max(Comparator.comparing(X509Certificate::getNotAfter))
-            .orElse(root));
+    return authorities.stream()
+        .filter(one -> one.getPublicKey().equals(root.getPublicKey()))
+        .filter(one -> one.getSubjectX500Principal().equals(root.getSubjectX500Principal()))
+        .filter(one -> !now.isBefore(one.getNotBefore().toInstant()))
+        .max(Comparator.comparing(X509Certificate::getNotAfter))
+        .orElse(root);
   }
 
   private static void checkDates(X509Certificate one) throws CertificateException {

@@ -13,7 +13,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.WriteBufferWaterMark;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -64,10 +63,9 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
           Function<GatewayServices, ChannelHandler> first =
               own -> firstHandler(pipeline.channel(), own, protocols, told);
           pipeline.addLast(
-              listener.clients().isEmpty()
-                  ? first.apply(services)
-                  : new CertificateGate(
-                      Objects.requireNonNull(tls).authority().orElseThrow(), services, first));
+              tls != null && listener.encryption() == Listener.Encryption.TLS
+                  ? CertificateGate.before(first, tls, services)
+                  : first.apply(services));
         });
   }
 

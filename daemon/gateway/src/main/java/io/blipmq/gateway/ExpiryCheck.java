@@ -20,8 +20,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Reports TLS files that expire soon or have expired. It looks at the contents that are in use, so
- * a renewal that could not be loaded does not end the warnings. Any thread.
+ * Reports TLS files that expire soon, have expired, or could not be reloaded. It looks at the
+ * contents that are in use, so a renewal that could not be loaded does not end the warnings. Any
+ * thread.
  */
 final class ExpiryCheck implements Check {
   private static final Logger LOG = Logger.of(ExpiryCheck.class);
@@ -29,6 +30,7 @@ final class ExpiryCheck implements Check {
 
   private final InstantSource clock;
   private final List<Supplier<List<CertificateExpiry>>> sources = new CopyOnWriteArrayList<>();
+  private final List<Supplier<List<String>>> reloads = new CopyOnWriteArrayList<>();
 
   /** When each file was last named in the log. Guarded by this. */
   private final Map<CertificateExpiry, Instant> logged = new HashMap<>();
@@ -39,6 +41,15 @@ final class ExpiryCheck implements Check {
 
   void watch(Supplier<List<CertificateExpiry>> source) {
     sources.add(source);
+  }
+
+  void watchReloads(Supplier<List<String>> problems) {
+    reloads.add(problems);
+  }
+
+  /** Returns why changed files are not in force. Does not block. */
+  List<String> reloadProblems() {
+    return reloads.stream().flatMap(source -> source.get().stream()).distinct().toList();
   }
 
   /** Warns now, and then checks every minute until the event loop ends. */
@@ -90,6 +101,15 @@ final class ExpiryCheck implements Check {
   public void run(Consumer<Finding> found) {
     Instant now = clock.instant();
     all().stream().filter(one -> one.isDue(now)).map(one -> finding(one, now)).forEach(found);
+    for (String problem : reloadProblems()) {
+      found.accept(
+          new Finding(
+              "tls-reload-failed",
+              Severity.WARNING,
+              "A changed TLS file is not in force",
+              problem + ".",
+              "Fix the file before the next start. The broker reads it again by itself."));
+    }
   }
 
   private static Finding finding(CertificateExpiry one, Instant now) {

@@ -40,29 +40,36 @@ record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
       return NONE;
     }
     TlsConfig files = config.tls().get();
-    Tls common = Tls.open(files, protocols.alpn(), config.helloDeadline());
+    var server =
+        new TlsConfig(files.certificates(), files.keys(), Optional.empty(), files.ciphers());
+    Tls common = Tls.open(server, protocols.alpn(), config.helloDeadline());
     Map<ClientCertificates, Tls> own = new HashMap<>();
     for (Listener listener : config.listeners()) {
       ClientCertificates clients = listener.clients().orElse(null);
       if (clients != null && !own.containsKey(clients)) {
-        Optional<ClientAuthority> shared =
-            Optional.ofNullable(front.own.get(clients)).flatMap(Tls::authority);
-        own.put(
-            clients,
-            common.demanding(shared.isPresent() ? shared.get() : ClientAuthority.open(clients)));
+        own.put(clients, common.demanding(authority(clients, front.own.get(clients))));
       }
     }
+    if (files.clientCa().isPresent()) {
+      var clients =
+          new ClientCertificates(files.clientCa().get(), Optional.empty(), Optional.empty());
+      common = common.demanding(authority(clients, front.common));
+    }
     return new ListenerTls(common, Map.copyOf(own));
+  }
+
+  private static ClientAuthority authority(ClientCertificates clients, @Nullable Tls front)
+      throws IOException {
+    return front == null ? ClientAuthority.open(clients) : front.authority().orElseThrow();
   }
 
   @Nullable Tls of(Listener listener) {
     return listener.clients().isPresent() ? own.get(listener.clients().get()) : common;
   }
 
-  /** Looks for changed revocation lists every second, until the event loop ends. */
+  /** Looks for changed files and expired clients every second, until the event loop ends. */
   void watch(EventLoop loop) {
-    for (Tls tls : own.values()) {
-      ClientAuthority authority = tls.authority().orElseThrow();
+    for (ClientAuthority authority : all().flatMap(tls -> tls.authority().stream()).toList()) {
       var supervisor = new Supervisor();
       Runnable refresh =
           () ->
@@ -70,6 +77,7 @@ record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
                   "revocation-lists",
                   () -> {
                     var ignored = authority.refresh();
+                    authority.endExpired();
                   });
       var ignored = loop.scheduleWithFixedDelay(refresh, 1, 1, TimeUnit.SECONDS);
     }
@@ -77,6 +85,10 @@ record ListenerTls(@Nullable Tls common, Map<ClientCertificates, Tls> own) {
 
   List<CertificateExpiry> expiries() {
     return all().flatMap(tls -> tls.expiries().stream()).toList();
+  }
+
+  List<String> problems() {
+    return all().flatMap(Tls::problems).toList();
   }
 
   void reloadIfChanged() {

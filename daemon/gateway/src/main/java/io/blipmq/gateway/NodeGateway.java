@@ -63,6 +63,7 @@ public final class NodeGateway implements AutoCloseable {
    * @param hold how long connections wait while nobody leads
    * @param tls this node's certificate, and the authority for nodes; empty if there is none
    * @param nodes where clients reach each node, by its name
+   * @param secret what nodes without an authority prove to each other; empty if there is none
    */
   public record Cluster(
       String node,
@@ -70,7 +71,8 @@ public final class NodeGateway implements AutoCloseable {
       Supplier<Optional<String>> leaderNode,
       Duration hold,
       Optional<TlsConfig> tls,
-      Supplier<Map<String, String>> nodes) {
+      Supplier<Map<String, String>> nodes,
+      Optional<NodeSecret> secret) {
     /** Describes a cluster whose other nodes are not known. */
     public Cluster(
         String node,
@@ -78,7 +80,7 @@ public final class NodeGateway implements AutoCloseable {
         Supplier<Optional<String>> leaderNode,
         Duration hold,
         Optional<TlsConfig> tls) {
-      this(node, leader, leaderNode, hold, tls, Map::of);
+      this(node, leader, leaderNode, hold, tls, Map::of, Optional.empty());
     }
   }
 
@@ -106,7 +108,8 @@ public final class NodeGateway implements AutoCloseable {
       GatewayConfig config, Authenticator authenticator, List<Route> own, Cluster cluster)
       throws IOException {
     Transport transport = Transport.best();
-    NodeTls tls = NodeTls.open(config, cluster.tls());
+    NodeTls files = NodeTls.open(config, cluster.tls());
+    NodeTls tls = cluster.secret().map(files::with).orElse(files);
     var sentinel = new Sentinel(config.redis().masterName(), cluster.leader(), cluster.nodes());
     Protocols protocols = Protocols.elsewhere(config.http(), own, sentinel);
     Supplier<Broker> none =
@@ -115,6 +118,7 @@ public final class NodeGateway implements AutoCloseable {
         };
     Gateway following = Gateway.prepare(config, protocols, none, authenticator, false, transport);
     following.expiry.watch(tls::expiries);
+    following.expiry.watchReloads(tls::problems);
     Relays relays =
         Relays.open(
             new Relays.Config(cluster.node(), cluster.leaderNode(), cluster.hold()),
@@ -181,8 +185,7 @@ public final class NodeGateway implements AutoCloseable {
     }
     if (gateway != null) {
       RelayTls relayTls = tls.countingIn(gateway.stats());
-      boolean fromNode =
-          relayTls.isRequired() || isNode(socket.socket().getInetAddress(), nodeHosts);
+      boolean fromNode = tls.isRequired() || isNode(socket.socket().getInetAddress(), nodeHosts);
       gateway.adoptRelayed(socket, relayTls, fromNode);
     }
     return gateway != null;
@@ -227,6 +230,11 @@ public final class NodeGateway implements AutoCloseable {
   /** Returns when the TLS files expire, including those for other nodes. */
   public List<CertificateExpiry> certificates() {
     return following.certificates();
+  }
+
+  /** See {@link Gateway#reloadProblems}. */
+  public List<String> reloadProblems() {
+    return following.reloadProblems();
   }
 
   /** Reloads the TLS files if they have changed. */

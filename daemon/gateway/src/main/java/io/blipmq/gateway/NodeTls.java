@@ -3,19 +3,23 @@ package io.blipmq.gateway;
 import io.blipmq.gateway.connection.GatewayStats;
 import io.blipmq.gateway.relay.RelayTls;
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS for relayed connections. With a certificate authority for nodes, both sides verify each
- * other. Without one, only TLS clients are relayed over TLS, using the leader's client-facing
- * certificate. That prevents eavesdropping but authenticates nobody: such nodes trust their
- * network. Any thread.
+ * TLS for relayed connections. With a certificate authority for nodes or a secret, both sides
+ * verify each other. Otherwise only TLS clients are relayed over TLS, using the leader's
+ * client-facing certificate. That prevents eavesdropping but authenticates nobody: such nodes trust
+ * their network. Any thread.
  */
-record NodeTls(@Nullable Tls tls, boolean isRequired, GatewayStats stats) implements RelayTls {
+record NodeTls(
+    @Nullable Tls tls, boolean isRequired, @Nullable NodeSecret secret, GatewayStats stats)
+    implements RelayTls {
   /**
    * Reads the files.
    *
@@ -28,12 +32,16 @@ record NodeTls(@Nullable Tls tls, boolean isRequired, GatewayStats stats) implem
                 .tls()
                 .map(own -> new TlsConfig(own.certificates(), own.keys(), Optional.empty())));
     Tls tls = files.isEmpty() ? null : Tls.openBetweenNodes(files.get(), config.helloDeadline());
-    return new NodeTls(tls, nodes.isPresent(), new GatewayStats());
+    return new NodeTls(tls, nodes.isPresent(), null, new GatewayStats());
+  }
+
+  NodeTls with(NodeSecret shared) {
+    return new NodeTls(tls, isRequired, shared, stats);
   }
 
   /** Returns a copy that counts failed handshakes in the given statistics. */
   NodeTls countingIn(GatewayStats other) {
-    return new NodeTls(tls, isRequired, other);
+    return new NodeTls(tls, isRequired, secret, other);
   }
 
   private Tls present() {
@@ -45,20 +53,52 @@ record NodeTls(@Nullable Tls tls, boolean isRequired, GatewayStats stats) implem
   }
 
   @Override
-  public void connect(Channel channel, InetSocketAddress leader) {
-    channel.pipeline().addLast(present().clientHandler(channel.alloc(), leader));
+  public Mode mode(boolean clientUsesTls) {
+    if (secret != null && secret.isUsed) {
+      return Mode.SECRET;
+    }
+    return isRequired || clientUsesTls ? Mode.TLS : Mode.CLEAR;
   }
 
   @Override
-  public void accept(Channel channel, String handler) {
+  public void connect(Channel channel, InetSocketAddress leader) {
     channel
         .pipeline()
-        .addBefore(handler, null, present().handler(channel.alloc()))
-        .addBefore(handler, null, new TlsFailures(stats));
+        .addLast(
+            secret != null && secret.isUsed
+                ? secret.follower.newHandler(
+                    channel.alloc(), leader.getHostString(), leader.getPort())
+                : present().clientHandler(channel.alloc(), leader));
+  }
+
+  @Override
+  public void accept(Channel channel, String handler, Mode mode) {
+    if (mode == Mode.SECRET ? secret == null : secret != null && secret.isRequired) {
+      throw new IllegalArgumentException(
+          "only one of the leader and the relaying node has a cluster.secret; give it to all"
+              + " nodes");
+    }
+    if (mode == Mode.CLEAR && isRequired) {
+      throw new IllegalArgumentException("a node must relay over TLS, since cluster.tls_ca is set");
+    }
+    if (mode != Mode.CLEAR) {
+      SslHandler own =
+          mode == Mode.SECRET
+              ? Objects.requireNonNull(secret).leader.newHandler(channel.alloc())
+              : present().handler(channel.alloc());
+      channel
+          .pipeline()
+          .addBefore(handler, null, own)
+          .addBefore(handler, null, new TlsFailures(stats));
+    }
   }
 
   List<CertificateExpiry> expiries() {
     return tls == null ? List.of() : tls.expiries();
+  }
+
+  List<String> problems() {
+    return tls == null ? List.of() : tls.problems().toList();
   }
 
   void reloadIfChanged() {

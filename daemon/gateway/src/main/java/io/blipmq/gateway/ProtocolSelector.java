@@ -6,6 +6,7 @@ import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.Protocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
@@ -24,7 +25,7 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
   private final List<Protocol> protocols;
 
   /** Null if the listener has no TLS, or if TLS has already been detected. */
-  private @Nullable Tls tls;
+  private final @Nullable Tls tls;
 
   private @Nullable ByteBuf first;
 
@@ -43,11 +44,14 @@ final class ProtocolSelector extends ChannelInboundHandlerAdapter {
     }
     Tls encryption = tls;
     if (encryption != null && CountedTlsHandler.beginsHandshake(bytes)) {
-      tls = null;
+      ChannelHandler next =
+          CertificateGate.before(
+              own -> new ProtocolSelector(own, protocols, null), encryption, services);
       ctx.pipeline()
           .addBefore(ctx.name(), null, encryption.handler(ctx.channel(), services))
           .addBefore(ctx.name(), null, new TlsFailures(services.stats()))
-          .fireChannelRead(bytes);
+          .replace(this, null, next);
+      ctx.pipeline().fireChannelRead(bytes);
       return;
     }
     if (ProxyHeaderDecoder.begins(bytes)) {

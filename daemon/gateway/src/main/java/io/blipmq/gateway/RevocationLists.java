@@ -1,21 +1,18 @@
 package io.blipmq.gateway;
 
 import io.blipmq.api.internal.PemFiles;
+import io.blipmq.api.spi.Logger;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509CRL;
-import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 
 /**
@@ -23,44 +20,40 @@ import javax.security.auth.x500.X500Principal;
  *
  * <p>The JDK parses each list and verifies its signature. Its revocation checker is not used,
  * because that ignores a list past its date, and may fetch another over the network.
+ *
+ * @param current the lists in the file. Only they can admit a client.
+ * @param earlier lists that were in the file, and that no later version has replaced. Their
+ *     revocations still count, so that no change of the file goes back in time.
  */
-final class RevocationLists {
-  private static final String DELTA_INDICATOR = "2.5.29.27";
-
-  private final List<Revoked> lists;
-  private final List<CertificateExpiry> expiries;
-
-  /** One list, without the JDK's form of it, which takes several times the memory. */
-  @SuppressWarnings("ArrayRecordComponent") // private, and never compared
-  private record Revoked(X500Principal issuer, PublicKey key, BigInteger[] sortedSerials) {
-    boolean isOf(X509Certificate authority) {
-      return issuer.equals(authority.getSubjectX500Principal())
-          && key.equals(authority.getPublicKey());
-    }
-  }
-
-  private RevocationLists(List<Revoked> lists, List<CertificateExpiry> expiries) {
-    this.lists = lists;
-    this.expiries = expiries;
-  }
+record RevocationLists(
+    Path file,
+    List<RevocationList> current,
+    List<RevocationList> earlier,
+    List<CertificateExpiry> expiries) {
+  private static final Logger LOG = Logger.of(RevocationLists.class);
+  private static final int SIGNS_LISTS = 6;
 
   /**
-   * Reads a file.
+   * Reads a file. It skips the lists of authorities that are not trusted.
    *
-   * @throws IOException unless it holds complete lists, each signed by one of the authorities
+   * @throws IOException if a list cannot be applied, an authority has only a list that it has not
+   *     signed, or no list remains
    */
   static RevocationLists read(Path file, List<X509Certificate> authorities) throws IOException {
-    List<Revoked> lists = new ArrayList<>();
+    List<RevocationList> lists = new ArrayList<>();
     List<CertificateExpiry> expiries = new ArrayList<>();
+    List<X500Principal> skipped = new ArrayList<>();
     for (X509CRL list : PemFiles.revocationLists(file)) {
-      X509Certificate signer =
-          signer(list, authorities)
-              .orElseThrow(() ->
-                  new IOException(
-                      "%s: no certificate in client_ca has signed the list of %s; add that authority"
-                          .formatted(file, list.getIssuerX500Principal().getName())));
-      lists.add(
-          new Revoked(list.getIssuerX500Principal(), signer.getPublicKey(), serials(file, list)));
+      Optional<X509Certificate> signer = signer(list, authorities);
+      if (signer.isEmpty()) {
+        skipped.add(list.getIssuerX500Principal());
+        continue;
+      }
+      try {
+        lists.add(RevocationList.of(list, signer.get().getPublicKey()));
+      } catch (IllegalArgumentException e) {
+        throw new IOException(file + ": " + e.getMessage(), e);
+      }
       if (list.getNextUpdate() != null) {
         expiries.add(
             new CertificateExpiry(
@@ -70,13 +63,26 @@ final class RevocationLists {
                 list.getNextUpdate().toInstant()));
       }
     }
-    return new RevocationLists(List.copyOf(lists), List.copyOf(expiries));
+    for (X500Principal name : skipped) {
+      boolean needed =
+          authorities.stream().anyMatch(one -> one.getSubjectX500Principal().equals(name))
+              && lists.stream().noneMatch(one -> one.issuer().equals(name));
+      if (needed || lists.isEmpty()) {
+        throw new IOException(
+            ("%s: no certificate in client_ca has signed the list of %s; add that authority, which"
+                    + " needs the key usage cRLSign")
+                .formatted(file, name.getName()));
+      }
+      LOG.info("event=revocation_list_skipped file={} issuer=\"{}\"", file, name.getName());
+    }
+    return new RevocationLists(file, List.copyOf(lists), List.of(), List.copyOf(expiries));
   }
 
   private static Optional<X509Certificate> signer(X509CRL list, List<X509Certificate> authorities) {
     for (X509Certificate one : authorities) {
       try {
-        if (one.getSubjectX500Principal().equals(list.getIssuerX500Principal())) {
+        if (one.getSubjectX500Principal().equals(list.getIssuerX500Principal())
+            && ClientTrust.permits(one, SIGNS_LISTS)) {
           list.verify(one.getPublicKey());
           return Optional.of(one);
         }
@@ -87,30 +93,35 @@ final class RevocationLists {
     return Optional.empty();
   }
 
-  private static BigInteger[] serials(Path file, X509CRL list) throws IOException {
-    Set<? extends X509CRLEntry> entries =
-        Objects.requireNonNullElse(list.getRevokedCertificates(), Set.of());
-    if (list.getExtensionValue(DELTA_INDICATOR) != null
-        || list.hasUnsupportedCriticalExtension()
-        || entries.stream().anyMatch(entry -> entry.getCertificateIssuer() != null)) {
-      throw new IOException(
-          file
-              + ": holds a delta list, an indirect list or an unknown critical extension; give each"
-              + " authority's complete list");
-    }
-    return entries.stream().map(X509CRLEntry::getSerialNumber).sorted().toArray(BigInteger[]::new);
+  /** Returns these lists as the successors of those that were in force. */
+  RevocationLists after(RevocationLists before) {
+    List<RevocationList> kept =
+        before.all().filter(old -> current.stream().noneMatch(one -> one.replaces(old))).toList();
+    return new RevocationLists(file, current, kept, expiries);
   }
 
-  List<CertificateExpiry> expiries() {
-    return expiries;
+  private Stream<RevocationList> all() {
+    return Stream.concat(current.stream(), earlier.stream());
+  }
+
+  /** Describes a list that the file has only in an older version than before. */
+  Optional<String> setback() {
+    return earlier.stream()
+        .filter(old -> current.stream().anyMatch(one -> one.isVersionOf(old)))
+        .filter(
+            old -> current.stream().allMatch(one -> !one.isVersionOf(old) || one.isOlderThan(old)))
+        .findFirst()
+        .map(old ->
+            "client_crl: %s: the list of %s is older than that of %s, which stays in force"
+                .formatted(file, old.issuer().getName(), old.issued()));
   }
 
   int count() {
-    return lists.stream().mapToInt(list -> list.sortedSerials().length).sum();
+    return current.stream().mapToInt(list -> list.sortedSerials().length).sum();
   }
 
   /**
-   * Throws if a certificate of a verified path is revoked, or if the client's issuer has no list.
+   * Throws if a certificate of a verified path is revoked, or if no list covers the client's.
    *
    * @param path from the client's certificate to the trusted authority
    */
@@ -118,13 +129,22 @@ final class RevocationLists {
     for (int i = 0; i + 1 < path.size(); i++) {
       X509Certificate issuer = path.get(i + 1);
       BigInteger serial = path.get(i).getSerialNumber();
-      List<Revoked> own = lists.stream().filter(list -> list.isOf(issuer)).toList();
-      if (i == 0 && own.isEmpty()) {
-        throw ClientTrust.refusal("client_crl has no list of its authority", path.get(i));
-      }
-      if (own.stream().anyMatch(list -> Arrays.binarySearch(list.sortedSerials(), serial) >= 0)) {
+      if (all().anyMatch(list -> list.isOf(issuer) && list.revokes(serial))) {
         throw ClientTrust.refusal("revoked", path.get(i));
       }
+    }
+    X509Certificate own = path.getFirst();
+    List<RevocationList> lists = current.stream().filter(list -> list.isOf(path.get(1))).toList();
+    if (lists.isEmpty()) {
+      throw ClientTrust.refusal("client_crl has no list of its authority", own);
+    }
+    try {
+      if (lists.stream().noneMatch(list -> list.covers(own))) {
+        throw ClientTrust.refusal(
+            "client_crl has only a part of its authority's list, which does not cover it", own);
+      }
+    } catch (IllegalArgumentException e) {
+      throw ClientTrust.refusal("its distribution points cannot be read", own);
     }
   }
 }

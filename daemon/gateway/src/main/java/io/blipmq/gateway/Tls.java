@@ -52,6 +52,9 @@ final class Tls {
 
   private long failedNanos;
 
+  /** Why the files could not be loaded again; null if they are in force. */
+  private volatile @Nullable String problem;
+
   /** The loaded contexts. The client context exists only for connections between nodes. */
   private record Loaded(
       SslContext context,
@@ -94,10 +97,8 @@ final class Tls {
 
   /** Returns TLS with the same certificates, whose clients must satisfy only this authority. */
   Tls demanding(ClientAuthority clients) throws IOException {
-    var own =
-        new TlsConfig(config.certificates(), config.keys(), Optional.empty(), config.ciphers());
     Optional<ClientAuthority> trusted = Optional.of(clients);
-    return new Tls(own, protocols, handshakeLimit, trusted, load(own, protocols, trusted));
+    return new Tls(config, protocols, handshakeLimit, trusted, load(config, protocols, trusted));
   }
 
   Optional<ClientAuthority> authority() {
@@ -152,9 +153,16 @@ final class Tls {
         .toList();
   }
 
+  /** Returns why the last reloads have not taken full effect. Does not block. */
+  Stream<String> problems() {
+    return Stream.concat(
+        Stream.ofNullable(problem),
+        authority.stream().flatMap(clients -> clients.problems().stream()));
+  }
+
   private void checkForChanges() {
     List<FileTime> times = times(config);
-    if (!times.equals(loaded.times())) {
+    if (problem != null || !times.equals(loaded.times())) {
       reloadUnlessJustFailed(times);
     }
   }
@@ -173,7 +181,9 @@ final class Tls {
         loaded = load(config, protocols, authority);
         LOG.info("event=tls_reloaded certificates={}", config.certificates());
       }
+      problem = null;
     } catch (IOException e) {
+      problem = String.valueOf(e.getMessage());
       failedTimes = times;
       failedNanos = System.nanoTime();
       LOG.warn("event=tls_reload_failed reason=\"{}\"", e.getMessage());

@@ -26,7 +26,8 @@ final class SentinelIT {
             () -> leaderNode,
             Duration.ofMinutes(1),
             Optional.empty(),
-            () -> NODES);
+            () -> NODES,
+            Optional.empty());
     return NodeGateway.open(
         GatewayConfig.on(RunningNode.ANY).withEventLoops(1).withRelay(relay),
         Authenticator.OPEN,

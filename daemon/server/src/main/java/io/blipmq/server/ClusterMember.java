@@ -4,9 +4,11 @@ import io.blipmq.api.BlipException;
 import io.blipmq.cluster.Change;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.ClusterNode;
+import io.blipmq.cluster.ClusterSecret;
 import io.blipmq.cluster.Member;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.gateway.NodeGateway;
+import io.blipmq.gateway.NodeSecret;
 import io.blipmq.gateway.TlsConfig;
 import io.blipmq.journal.Journal;
 import io.blipmq.server.config.ServerConfig;
@@ -83,10 +85,23 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
               this::leaderNode,
               NodeGateway.HOLD,
               tls,
-              this::clientAddresses));
+              this::clientAddresses,
+              secret()));
     } catch (IOException | IllegalArgumentException e) {
       throw StartFailedException.cannotOpen(server.gateway(), e);
     }
+  }
+
+  private Optional<NodeSecret> secret() throws IOException {
+    ClusterSecret secret = config.secret();
+    return !secret.isSet()
+        ? Optional.empty()
+        : Optional.of(
+            NodeSecret.of(
+                secret.newIdentity(),
+                secret.trust(),
+                secret.own().isPresent(),
+                secret.isRequired()));
   }
 
   /**
@@ -117,6 +132,7 @@ final class ClusterMember implements BlipServer.Serving, ClusterNode.Lives, Clus
     started.run();
     pages.nodeLoops(member.ports.heartbeats());
     pages.nodeCertificates(member.ports::certificates);
+    pages.nodeReloads(member.ports::reloadProblems);
     pages.cluster(member::view);
     StartReport.writeMember(
         config, cluster, statusPort, (System.nanoTime() - beforeNanos) / NANOS_PER_MILLI);

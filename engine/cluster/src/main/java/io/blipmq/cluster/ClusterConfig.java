@@ -17,7 +17,8 @@ import java.util.Optional;
  * @param catchUpBytes how much of the Raft log to keep for absent nodes; a node that needs more
  *     copies the journal
  * @param minFreeBytes the free disk space below which the node refuses messages
- * @param tls the certificates for connections between nodes; empty for no encryption
+ * @param tls the certificates for connections between nodes; empty if there are none
+ * @param secret what nodes without certificates prove to each other
  */
 public record ClusterConfig(
     String node,
@@ -27,7 +28,8 @@ public record ClusterConfig(
     Duration electionTimeout,
     long catchUpBytes,
     long minFreeBytes,
-    Optional<Tls> tls) {
+    Optional<Tls> tls,
+    ClusterSecret secret) {
   /**
    * The name of a marker file that says this node has lost its data. Such a node never founds a
    * cluster; it waits to join the others, and then deletes the file.
@@ -46,6 +48,34 @@ public record ClusterConfig(
   /** Copies the list of members. */
   public ClusterConfig {
     members = List.copyOf(members);
+  }
+
+  /** Creates the settings of a node without a secret. */
+  // style: the components of the record
+  public ClusterConfig(
+      String node,
+      List<Member> members,
+      String advertise,
+      Path folder,
+      Duration electionTimeout,
+      long catchUpBytes,
+      long minFreeBytes,
+      Optional<Tls> tls) {
+    this(
+        node,
+        members,
+        advertise,
+        folder,
+        electionTimeout,
+        catchUpBytes,
+        minFreeBytes,
+        tls,
+        ClusterSecret.NONE);
+  }
+
+  /** Returns whether only nodes with a certificate or the secret can use this node's port. */
+  public boolean authenticatesNodes() {
+    return tls.isPresent() || secret.isRequired();
   }
 
   /**

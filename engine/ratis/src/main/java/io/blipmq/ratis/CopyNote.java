@@ -1,6 +1,7 @@
 package io.blipmq.ratis;
 
 import io.blipmq.api.internal.JournalFiles;
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.cluster.LogPosition;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,9 @@ final class CopyNote {
 
   static void write(Path folder, LogPosition endOfLog) throws IOException {
     if (!says(folder, endOfLog)) {
-      JournalFiles.sync(Files.writeString(folder.resolve(NOTE), line(endOfLog)));
+      JournalFiles.sync(
+          PrivateFiles.write(
+              folder.resolve(NOTE), line(endOfLog).getBytes(StandardCharsets.US_ASCII)));
       JournalFiles.syncFolder(folder);
     }
   }

@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.ClusterConfig;
 import java.io.IOException;
@@ -162,7 +163,7 @@ final class Membership implements Runnable {
               "{} has lost its data; it has left the cluster and will rejoin as a new node",
               name(self));
         }
-        Files.writeString(joining, "");
+        PrivateFiles.write(joining, new byte[0]);
         // The copy begins before Ratis tells this node who is in the group.
         questions.meet(group);
         own.enter(group.getGroupId());

@@ -8,12 +8,10 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.TrustManager;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509TrustManager;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 
 /**
  * This node's certificate and the nodes' authority. Ratis builds its TLS contexts once, so renewed
@@ -48,19 +46,12 @@ final class NodeCertificates {
     }
   }
 
-  /** Returns settings with which both sides of a connection show their certificates. */
-  Parameters parameters() {
-    var parameters = new Parameters();
-    GrpcConfigKeys.TLS.setConf(
-        parameters,
-        GrpcTlsConfig.newBuilder()
-            .setKeyManager(keys)
-            .setTrustManager(trust)
-            .setMutualTls(true)
-            // Use the JDK's TLS; Ratis would otherwise unpack a native library.
-            .setSslProvider(SslProvider.JDK)
-            .build());
-    return parameters;
+  KeyManager keys() {
+    return keys;
+  }
+
+  TrustManager trust() {
+    return trust;
   }
 
   /** Loads renewed files for new connections; keeps the old ones if the new ones are unusable. */

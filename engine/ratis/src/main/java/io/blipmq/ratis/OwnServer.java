@@ -1,5 +1,6 @@
 package io.blipmq.ratis;
 
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Applier;
 import io.blipmq.cluster.ClusterConfig;
@@ -182,7 +183,7 @@ final class OwnServer implements AutoCloseable {
   }
 
   private void remember(RaftGroupId group) throws IOException {
-    Files.writeString(markOf(group), "");
+    PrivateFiles.write(markOf(group), new byte[0]);
   }
 
   /** Starts accepting a group's entries, so that its leader can add this node. */

@@ -2,6 +2,7 @@ package io.blipmq.ratis;
 
 import io.blipmq.api.BlipException.StorageFailed;
 import io.blipmq.api.internal.JournalFiles;
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.cluster.LogPosition;
 import io.blipmq.cluster.StoredRaft;
 import java.io.IOException;
@@ -122,8 +123,10 @@ record RaftFolder(Path folder) implements StoredRaft {
       return;
     }
     try {
-      Path next = Files.createDirectories(folder).resolve(ADMITTED + ".tmp");
-      JournalFiles.sync(Files.writeString(next, hasRecords ? RECORDS : EMPTY));
+      Path next = PrivateFiles.createFolder(folder).resolve(ADMITTED + ".tmp");
+      JournalFiles.sync(
+          PrivateFiles.write(
+              next, (hasRecords ? RECORDS : EMPTY).getBytes(StandardCharsets.US_ASCII)));
       JournalFiles.move(next, folder.resolve(ADMITTED));
       JournalFiles.syncFolder(folder);
     } catch (IOException e) {

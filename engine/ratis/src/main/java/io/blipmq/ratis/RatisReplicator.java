@@ -3,6 +3,7 @@ package io.blipmq.ratis;
 import io.blipmq.api.BlipException.Conflict;
 import io.blipmq.api.BlipException.InvalidRequest;
 import io.blipmq.api.BlipException.StorageFailed;
+import io.blipmq.api.internal.PrivateFiles;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.cluster.Applier;
@@ -35,7 +36,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
-import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -68,8 +68,8 @@ final class RatisReplicator implements Replicator {
   /** Separate connections for questions, so that a join request's timeout cannot abort a copy. */
   private final Peers questions;
 
-  private final NodePort port = new NodePort();
-  private final Optional<NodeCertificates> certificates;
+  private final NodeSecurity security;
+  private final NodePort port;
   private final SilentConnections silent;
   private final CountDownLatch closed = new CountDownLatch(1);
   private final ClientId proposer = ClientId.randomId();
@@ -81,14 +81,11 @@ final class RatisReplicator implements Replicator {
     this.config = config;
     this.self = Peers.peer(self);
     RaftProperties settings = RatisSettings.of(config, self);
-    certificates = config.tls().map(NodeCertificates::read);
+    security = NodeSecurity.of(config);
+    port = new NodePort(security);
     silent = new SilentConnections(config.electionTimeout());
-    peers = new Peers(settings, parameters());
-    questions = new Peers(settings, parameters());
-  }
-
-  private Parameters parameters() {
-    return certificates.map(NodeCertificates::parameters).orElseGet(Parameters::new);
+    peers = new Peers(settings, security.parameters());
+    questions = new Peers(settings, security.parameters());
   }
 
   static RatisReplicator open(ClusterConfig config) {
@@ -101,7 +98,7 @@ final class RatisReplicator implements Replicator {
                 new IllegalArgumentException(
                     "node " + config.node() + " is not one of " + config.members()));
     try {
-      Files.createDirectories(config.folder());
+      PrivateFiles.createFolder(config.folder());
     } catch (IOException e) {
       throw new StorageFailed("can't use the folder " + config.folder() + ": " + e);
     }
@@ -120,7 +117,7 @@ final class RatisReplicator implements Replicator {
     try {
       LogRepair.repair(config.folder(), config.node(), stored.index());
       CopyNote.finishCopy(config.folder(), stored);
-      started = OwnServer.start(config, self, stored, applier, port, parameters());
+      started = OwnServer.start(config, self, stored, applier, port, security.parameters());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -147,7 +144,7 @@ final class RatisReplicator implements Replicator {
   private void keepConnections() {
     while (!Uninterruptibles.awaitUninterruptibly(closed, 1, TimeUnit.SECONDS)) {
       try {
-        certificates.ifPresent(NodeCertificates::renew);
+        security.certificates().ifPresent(NodeCertificates::renew);
         division().ifPresent(silent::check);
       } catch (RuntimeException e) {
         LOG.debug("the server is closing", e);
@@ -294,10 +291,11 @@ final class RatisReplicator implements Replicator {
     switch (wanted) {
       case Change.Add add -> {
         config.checkHost(add.member());
-        if (config.tls().isEmpty() && add.member().isPublic()) {
+        if (!config.authenticatesNodes() && add.member().isPublic()) {
           throw new InvalidRequest(
               add.member().address()
-                  + " is a public address; use a private one, or set cluster.tls_ca");
+                  + " is a public address; use a private one, or set cluster.secret or"
+                  + " cluster.tls_ca");
         }
         refuseOtherAddress(group, add.member());
         Membership.configure(peers, group, Membership.with(Peers.peer(add.member())));

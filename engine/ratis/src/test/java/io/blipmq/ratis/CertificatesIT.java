@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.apache.ratis.conf.Parameters;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,10 +61,7 @@ class CertificatesIT {
     var config = new ClusterConfig("b", members, "", folder, Duration.ofSeconds(1), 0, 0, tls);
     try (var peers =
         new Peers(
-            RatisSettings.of(config, members.getLast()),
-            tls.map(NodeCertificates::read)
-                .map(NodeCertificates::parameters)
-                .orElseGet(Parameters::new))) {
+            RatisSettings.of(config, members.getLast()), NodeSecurity.of(config).parameters())) {
       return peers.groups(Peers.peer(members.getFirst())).size();
     }
   }

@@ -66,7 +66,7 @@ class JoiningIT {
             Peers.peer(member),
             LogPosition.NONE,
             applier,
-            new NodePort(),
+            new NodePort(NodeSecurity.of(config)),
             new Parameters());
     closers.add(server::close);
     closers.add(applier::close);

@@ -62,7 +62,7 @@ class OwnServerIT {
         Peers.peer(config.members().getFirst()),
         LogPosition.NONE,
         applier,
-        new NodePort(),
+        new NodePort(NodeSecurity.of(config)),
         new Parameters());
   }
 

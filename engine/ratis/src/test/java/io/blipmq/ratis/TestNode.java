@@ -46,9 +46,13 @@ final class TestNode implements Applier, AutoCloseable {
   private final ClusterConfig config;
 
   TestNode(String name, List<Member> members, Path folder, Optional<Tls> tls) {
-    config =
+    this(
         new ClusterConfig(
-            name, members, "", folder.resolve(name), Duration.ofMillis(300), 0, 0, tls);
+            name, members, "", folder.resolve(name), Duration.ofMillis(300), 0, 0, tls));
+  }
+
+  TestNode(ClusterConfig config) {
+    this.config = config;
     replicator = RatisReplicator.open(config);
   }
 

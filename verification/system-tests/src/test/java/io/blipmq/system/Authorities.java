@@ -10,6 +10,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -25,6 +28,7 @@ import javax.net.ssl.TrustManagerFactory;
 record Authorities(Path folder) {
   static final String EC = "-newkey ec -pkeyopt ec_paramgen_curve:P-256";
   static final String RSA = "-newkey rsa:2048";
+  private static final Instant END_OF_2020 = Instant.parse("2021-01-01T00:00:00Z");
   private static final String LEAF = " -addext basicConstraints=CA:FALSE";
   private static final String AUTHORITY =
       " -addext basicConstraints=critical,CA:TRUE -addext keyUsage=keyCertSign,cRLSign";
@@ -47,6 +51,12 @@ record Authorities(Path folder) {
     request(name, "-x509 " + EC + AUTHORITY + signedBy(issuer), "CN=" + name);
   }
 
+  /** Creates a certificate with exactly these extensions; self-signed if the issuer is empty. */
+  void certificate(String name, String issuer, String... extensions) throws Exception {
+    String added = " -addext " + String.join(" -addext ", extensions);
+    request(name, "-x509 " + EC + added + signedBy(issuer), "CN=" + name);
+  }
+
   /** Issues a certificate of {@code root} for that common name. */
   void device(String name) throws Exception {
     device(name, "root", EC, "CN=" + name);
@@ -59,20 +69,26 @@ record Authorities(Path folder) {
 
   /** Creates an authority that was valid in 2020. */
   void expiredAuthority(String name, String issuer) throws Exception {
-    expired(name, issuer, AUTHORITY);
+    dated(name, issuer, AUTHORITY, END_OF_2020);
   }
 
   /** Issues a certificate that was valid in 2020. */
   void expired(String name, String issuer) throws Exception {
-    expired(name, issuer, " -addext subjectAltName=IP:127.0.0.1");
+    expiring(name, issuer, END_OF_2020);
   }
 
-  private void expired(String name, String issuer, String extensions) throws Exception {
+  /** Issues a certificate that is valid from 2020 until then. */
+  void expiring(String name, String issuer, Instant end) throws Exception {
+    dated(name, issuer, " -addext subjectAltName=IP:127.0.0.1", end);
+  }
+
+  private void dated(String name, String issuer, String extensions, Instant end) throws Exception {
     request(name, EC + extensions, "CN=" + name);
     sign(
         issuer,
         "",
-        "-batch -notext -rand_serial -outdir . -startdate 200101000000Z -enddate 210101000000Z"
+        "-batch -notext -rand_serial -outdir . -startdate 200101000000Z -enddate "
+            + DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'").format(end.atOffset(ZoneOffset.UTC))
             + " -in %s.pem -out dated.pem".formatted(name));
     replace("dated.pem", name + ".pem");
   }
@@ -140,8 +156,39 @@ record Authorities(Path folder) {
         policy=any
         [any]
         commonName=supplied
+        # The scopes of lists, for -crlexts.
+        [part1]
+        issuingDistributionPoint=critical,fullname:URI:http://lists.example/1
+        [part2]
+        issuingDistributionPoint=critical,fullname:URI:http://lists.example/2
+        [step]
+        issuingDistributionPoint=critical,fullname:URI:https://ca.example/1.0/crl,onlyuser:TRUE
+        [authorities]
+        issuingDistributionPoint=critical,onlyCA:TRUE
+        [reasons]
+        issuingDistributionPoint=critical,onlysomereasons:keyCompromise
         """);
     run("ca -config ca.cnf -cert %s.pem -keyfile %1$s.key %s".formatted(issuer, options));
+  }
+
+  /** Returns whether openssl accepts a client's certificate; the list's name may be empty. */
+  boolean verifies(String authority, String list, String name) throws Exception {
+    String lists = list.isEmpty() ? "" : "-crl_check -CRLfile " + list;
+    return attempt(
+            "verify -purpose sslclient -partial_chain -trusted %s %s -untrusted %s.pem %3$s.pem"
+                .formatted(authority, lists, name))
+        .contains(name + ".pem: OK");
+  }
+
+  /** Returns what openssl learns from a handshake in which it shows no certificate. */
+  String handshake(int port) throws Exception {
+    return attempt("s_client -connect 127.0.0.1:" + port);
+  }
+
+  /** Like {@link #run}, for a command that may fail. */
+  private String attempt(String words) throws Exception {
+    String script = "openssl " + words + " </dev/null || true";
+    return Running.of(folder, "env", "-C", folder.toString(), "sh", "-c", script).output();
   }
 
   /** Runs openssl in the folder, and returns its output. */

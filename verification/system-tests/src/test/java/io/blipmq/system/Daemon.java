@@ -56,6 +56,15 @@ final class Daemon extends DaemonProcess {
     return this;
   }
 
+  Daemon without(String variable) {
+    settings().remove(variable);
+    return this;
+  }
+
+  String setting(String variable) {
+    return settings().get(variable);
+  }
+
   /** Takes the ports from its file instead of choosing free ones. */
   Daemon withConfig(Path file) {
     settings().clear();

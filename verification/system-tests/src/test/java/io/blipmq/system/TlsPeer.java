@@ -24,9 +24,17 @@ record TlsPeer(SSLSocket socket) implements AutoCloseable {
 
   /** Sends CONNECT with a user name and a password; returns whether the broker accepts it. */
   boolean connect(String clientId, String user, String password) throws IOException {
+    return accepts("MQTT", new byte[] {5, (byte) 0xC2, 0, 0, 0}, clientId, user, password);
+  }
+
+  /** Like {@link #connect}, with a retained will. */
+  boolean connectWithWill(String clientId, String topic) throws IOException {
+    return accepts("MQTT", new byte[] {5, 0x2E, 0, 0, 0}, clientId, new byte[1], topic, "gone");
+  }
+
+  private boolean accepts(Object... fields) throws IOException {
     try {
-      byte[] flags = {5, (byte) 0xC2, 0, 0, 0};
-      return ask(0x10, "MQTT", flags, clientId, user, password)[1] == 0;
+      return ask(0x10, fields)[1] == 0;
     } catch (SocketTimeoutException e) {
       throw e;
     } catch (IOException refused) {

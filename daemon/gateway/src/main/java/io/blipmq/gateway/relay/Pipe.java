@@ -65,6 +65,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     ClientConnection.of(ctx.channel()).failing(cause);
-    var ignored = ctx.close();
+    // TLS's closing message would tell the leader that the login has ended; see LoginEnd.
+    ctx.channel().unsafe().close(ctx.channel().voidPromise());
   }
 }

@@ -10,8 +10,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.ssl.SslHandler;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -27,6 +29,7 @@ public final class RelayEntrance extends ByteToMessageDecoder {
   private final RelayTls tls;
   private final Predicate<Claim> credible;
   private boolean greeted;
+  private boolean provesSecret;
 
   /**
    * Creates the entrance for one connection.
@@ -60,20 +63,14 @@ public final class RelayEntrance extends ByteToMessageDecoder {
 
   private void greet(ChannelHandlerContext ctx, ByteBuf in) {
     String magic = in.readSlice(REST_OF_MAGIC.length()).toString(StandardCharsets.US_ASCII);
-    byte mode = in.readByte();
+    Optional<RelayTls.Mode> mode = RelayDescriptor.mode(in.readByte());
     // Any further bytes that have already arrived would bypass TLS.
-    if (!magic.equals(REST_OF_MAGIC)
-        || (mode != RelayDescriptor.CLEAR && mode != RelayDescriptor.TLS)
-        || in.isReadable()) {
+    if (!magic.equals(REST_OF_MAGIC) || mode.isEmpty() || in.isReadable()) {
       throw new IllegalArgumentException("the first bytes are not a relay handshake");
     }
-    if (mode == RelayDescriptor.CLEAR && tls.isRequired()) {
-      throw new IllegalArgumentException("a node must relay over TLS, since cluster.tls_ca is set");
-    }
     ChannelHandlerContext socket = ctx.pipeline().firstContext();
-    if (mode == RelayDescriptor.TLS) {
-      tls.accept(ctx.channel(), ctx.name());
-    }
+    tls.accept(ctx.channel(), ctx.name(), mode.get());
+    provesSecret = mode.get() == RelayTls.Mode.SECRET;
     greeted = true;
     var ignored = socket.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {RelayDescriptor.READY}));
   }
@@ -99,21 +96,25 @@ public final class RelayEntrance extends ByteToMessageDecoder {
       throw new IllegalArgumentException(
           protocol.name() + " clients cannot send an API key, which this broker requires");
     }
+    if (ctx.pipeline().get(SslHandler.class) != null) {
+      ctx.pipeline().addBefore(ctx.name(), null, new LoginEnd());
+    }
     ctx.pipeline().addAfter(ctx.name(), null, protocol.handler(own)).remove(this);
   }
 
   private GatewayServices login(ChannelHandlerContext ctx, Claim claim) {
     Claim.Admission admission = claim.admission();
+    boolean believed = provesSecret || credible.test(claim);
     if (admission.certifiedName().isEmpty()) {
-      return credible.test(claim)
+      return believed
           ? services.on(admission.anonymous(), admission.ignoresUnknownLogins())
           : services;
     }
     String name = admission.certifiedName().get();
-    if (!credible.test(claim)) {
+    if (!believed) {
       throw new IllegalArgumentException(
           "a certificate's name comes from an address that is not in cluster.nodes; relay from that"
-              + " address, or set cluster.tls_ca");
+              + " address, or set cluster.secret");
     }
     if (services.authenticator().users().named(Principal.CERTIFICATE_PREFIX + name, "").isEmpty()) {
       throw new IllegalArgumentException(

@@ -313,8 +313,8 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
   /** One connection attempt to a leader. It is the channel's handler until relaying starts. */
   private final class Link extends ChannelInboundHandlerAdapter {
     private final InetSocketAddress leader;
-    private final boolean encrypted =
-        relays.tls().isRequired() || client().pipeline().get(SslHandler.class) != null;
+    private final RelayTls.Mode mode =
+        relays.tls().mode(client().pipeline().get(SslHandler.class) != null);
     private @Nullable Channel channel;
 
     Link(InetSocketAddress leader) {
@@ -343,7 +343,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
         if (done.isSuccess()) {
           channel().closeFuture().addListener(closed -> closed());
           var ignored =
-              channel().writeAndFlush(Unpooled.wrappedBuffer(RelayDescriptor.greeting(encrypted)));
+              channel().writeAndFlush(Unpooled.wrappedBuffer(RelayDescriptor.greeting(mode)));
         } else {
           // Without a socket, the failure is reported by another thread.
           ChannelExecutor.of(client()).execute(this::closed);
@@ -361,7 +361,7 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
       } else if (!ready) {
         // The leader runs a release that does not relay.
         answerLocally();
-      } else if (encrypted) {
+      } else if (mode != RelayTls.Mode.CLEAR) {
         reading.pipeline().remove(this);
         relays.tls().connect(channel(), leader);
         channel().pipeline().addLast(new Handshake());
@@ -386,6 +386,9 @@ public final class RelayedConnection extends ChannelInboundHandlerAdapter {
 
     void endOutput() {
       abortLater();
+      if (ClientConnection.of(client()).hasLoginEnded()) {
+        LoginEnd.report(channel());
+      }
       channel()
           .writeAndFlush(Unpooled.EMPTY_BUFFER)
           .addListener(written -> {

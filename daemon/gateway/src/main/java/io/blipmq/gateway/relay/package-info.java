@@ -11,6 +11,7 @@
  *      ◀── TLS handshake ──▶                 if the greeting asks for it
  *      ── Claim ──▶                          who the client is, and where it came in
  *      ◀── the client's bytes ──▶
+ *      ── LoginEnd ──▶                       if the client's certificate has ended
  * </pre>
  *
  * <p>The follower terminates the client's TLS, detects its protocol, and opens one connection to

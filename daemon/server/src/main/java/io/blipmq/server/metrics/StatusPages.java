@@ -44,6 +44,7 @@ public final class StatusPages implements AutoCloseable {
   private volatile boolean stopping;
   private volatile List<Heartbeat> nodeLoops = List.of();
   private volatile Supplier<List<CertificateExpiry>> nodeCertificates = List::of;
+  private volatile Supplier<List<String>> nodeReloads = List::of;
   private volatile LongSupplier droppedLogLines = () -> 0;
 
   /** Where the console is served. */
@@ -159,6 +160,11 @@ public final class StatusPages implements AutoCloseable {
   /** Reports on these TLS files while a cluster node has no broker. */
   public void nodeCertificates(Supplier<List<CertificateExpiry>> files) {
     nodeCertificates = files;
+  }
+
+  /** Reports these reasons why TLS files are not in force, while a cluster node has no broker. */
+  public void nodeReloads(Supplier<List<String>> problems) {
+    nodeReloads = problems;
   }
 
   /** Reports this count of the lines that the daemon's log has dropped. */
@@ -301,6 +307,8 @@ public final class StatusPages implements AutoCloseable {
   private Response health() {
     Running now = running;
     Map<String, String> problems = new TreeMap<>(now == null ? Map.of() : now.problems());
+    (now == null ? nodeReloads.get() : now.gateway().reloadProblems())
+        .forEach(reason -> problems.merge("tls", reason, (a, b) -> a + ". " + b));
     failedThreads.reason().ifPresent(reason -> problems.put("threads", reason));
     userFiles.get().ifPresent(reason -> problems.put("users", reason));
     return health(

@@ -121,6 +121,46 @@ final class ClusterConfigTest {
         .contains("set cluster.node too, to identify this node");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "10.0.0.1 | | add secret = \"PASTE-THE-SECRET\" to [cluster]",
+        "10.0.0.1 | accepted_secret=S | add allow_unauthenticated_nodes = true",
+        "10.0.0.1 | secret=short | at least 32 bytes",
+        "10.0.0.1 | secret=K | it is also an API key",
+        "10.0.0.1 | secret=S tls_ca=ca.pem | keep one of the two",
+        "192.0.2.1 | secret=S allow_unauthenticated_nodes=true | is a public address",
+        "127.0.0.1 | |",
+        "10.0.0.1 | allow_unauthenticated_nodes=true |",
+        "192.0.2.1 | secret=S |",
+      })
+  void aBrokerWithLoginsGuardsTheNodesPort(String host, String settings, String problem) {
+    String key = "k".repeat(32);
+    Map<String, String> options = new HashMap<>();
+    options.put("auth.allowed_api_keys", key);
+    options.put("cluster.nodes", "n1=" + host + ":7900");
+    options.put("cluster.advertise", "a.example");
+    for (String one : settings == null ? new String[0] : settings.split(" ", -1)) {
+      String[] pair =
+          one.replace("=S", "=" + "s".repeat(32)).replace("=K", "=" + key).split("=", 2);
+      options.put("cluster." + pair[0], pair[1]);
+    }
+    ConfigException thrown = catchThrowableOfType(ConfigException.class, () -> load(options));
+    if (problem == null) {
+      assertThat(thrown).isNull();
+    } else {
+      assertThat(thrown).hasMessageContaining(problem).hasMessageNotContaining("ssssssss");
+    }
+  }
+
+  @Test
+  void aClientAuthorityCannotBeCombinedWithPlainConnections() {
+    Map<String, String> options = Map.of("tls.client_ca", "ca.pem", "tls.required", "false");
+    assertThat(catchThrowableOfType(ConfigException.class, () -> load(options)))
+        .hasMessageContaining("clients without TLS would skip tls.client_ca");
+  }
+
   @Test
   void withCertificatesNodesMayHavePublicAddresses() throws Exception {
     ClusterConfig cluster =

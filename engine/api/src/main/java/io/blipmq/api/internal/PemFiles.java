@@ -43,6 +43,7 @@ public final class PemFiles {
   private static final long HEAP_PER_LIST_BYTE = 60;
 
   private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
+  private static final Pattern END = Pattern.compile("-----END [A-Z0-9 ]{1,40}-----");
   private static final Set<String> CERTIFICATES =
       Set.of("CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE", "PKCS7");
   private static final List<String> ALGORITHMS = List.of("RSA", "RSASSA-PSS", "EC", "EdDSA");
@@ -101,6 +102,24 @@ public final class PemFiles {
               + (KeyEncodings.isDer(bytes) ? FROM_PKCS12 : ""));
     }
     return List.copyOf(found);
+  }
+
+  /** Returns whether a certificate is followed by OpenSSL's settings for its permitted uses. */
+  public static boolean hasTrustSettings(Path file) throws IOException {
+    for (Block block : blocks(file, read(file))) {
+      if (block.label().equals("TRUSTED CERTIFICATE")) {
+        byte[] der = block.decode(file);
+        if (KeyEncodings.first(der).length < der.length) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether a file of certificates also holds a revocation list. */
+  public static boolean hasRevocationList(Path file) throws IOException {
+    return blocks(file, read(file)).stream().anyMatch(block -> block.label().equals("X509 CRL"));
   }
 
   private static List<X509Certificate> parse(byte[] der) throws CertificateException {
@@ -276,6 +295,9 @@ public final class PemFiles {
             file + ": BEGIN " + begin.group(1) + " has no END line; the file is truncated");
       }
       blocks.add(new Block(begin.group(1), text.substring(begin.end(), from)));
+    }
+    if (END.matcher(text).results().count() > blocks.size()) {
+      throw new IOException(file + ": an END line has no BEGIN line; copy that block again");
     }
     return blocks;
   }
