@@ -1,7 +1,7 @@
 # Three nodes, one of which may be lost. For a single one, take kubernetes.yaml.
 #
 # kubectl create secret generic blipmq --from-literal=api-key="$(openssl rand -hex 24)" \
-#   --from-literal=metrics-key="$(openssl rand -hex 24)"
+#   --from-literal=metrics-key="$(openssl rand -hex 24)" --from-literal=cluster-secret="$(openssl rand -hex 32)"
 # kubectl apply -f kubernetes-cluster.yaml
 apiVersion: v1
 kind: Service
@@ -34,7 +34,7 @@ spec:
     - name: nodes
       port: 7900
 ---
-# Whoever reaches the nodes' own port owns the data.
+# Only nodes need the nodes' own port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -113,6 +113,12 @@ spec:
                   key: metrics-key
             - name: BLIPMQ_AUTH_KEYS
               value: name=prometheus;key=$(METRICS_KEY);watch
+            # A running cluster gets or changes this in three rounds: see "The nodes' secret" in docs/cluster.md.
+            - name: BLIPMQ_CLUSTER_SECRET
+              valueFrom:
+                secretKeyRef:
+                  name: blipmq
+                  key: cluster-secret
             - name: BLIPMQ_CLUSTER_NODE
               valueFrom:
                 fieldRef:

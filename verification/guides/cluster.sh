@@ -5,12 +5,13 @@ page=docs/cluster.md
 start_command=$(snippet $page 'blipmq start --config')
 list_command=$(snippet $page 'blipmq cluster --addr BALANCER')
 list_command=${list_command/BALANCER/10.0.0.4}
+cluster_secret=$(openssl rand -hex 32)
 mqtt=(-h 10.0.0.4 -p 7878 -u device -P a-long-random-text -q 1 -t orders)
 
 # start_nodes <text>: each in its folder, with the page's configuration that contains the text
 start_nodes() {
   for i in 1 2 3; do
-    snippet $page "$1" | sed "/^nodes/! s/\"n1/\"n$i/" >"n$i/blipmq.toml"
+    snippet $page "$1" | sed "/^nodes/! s/\"n1/\"n$i/; s/PASTE-THE-SECRET/$cluster_secret/" >"n$i/blipmq.toml"
     spawn "n$i" nsenter "--net=/run/netns/n$i" env "--chdir=n$i" sh -c "exec $start_command"
     node_pids[i]=$!
   done

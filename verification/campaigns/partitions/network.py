@@ -34,6 +34,7 @@ class Node(Process):
         for step in f"address add {self.host}/24 dev eth0", "link set eth0 up", "link set lo up":
             run(f"ip -n {self.name} {step}")
         config = re.findall(r"```toml\n(.*?)```", GUIDE, re.DOTALL)[0].replace('"n1"', f'"{self.name}"')
+        config = config.replace("PASTE-THE-SECRET", "the-secret-that-the-nodes-of-this-campaign-share")
         config += f'[[listener]]\nbind_addr = "0.0.0.0:{KEYLESS_PORT}"\nanonymous = true\n'
         # Linux shares processors by session, so a node of its own session does not wait for the clients.
         command = ["setsid", *self._inside.split(), str(LAUNCHER), "start", "--config", "blipmq.toml"]

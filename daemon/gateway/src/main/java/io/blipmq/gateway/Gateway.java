@@ -166,6 +166,7 @@ public final class Gateway implements AutoCloseable {
     }
     gateway.addresses.addAll(front.addresses());
     gateway.expiry.watch(front::certificates);
+    gateway.expiry.watchReloads(front::reloadProblems);
     return gateway.explaining(broker.explainer());
   }
 
@@ -272,6 +273,7 @@ public final class Gateway implements AutoCloseable {
       throws IOException {
     tls = ListenerTls.open(config, protocols, front);
     expiry.watch(tls::expiries);
+    expiry.watchReloads(tls::problems);
     for (Listener listener : config.listeners()) {
       entrances.add(
           ConnectionInitializer.of(
@@ -411,9 +413,7 @@ public final class Gateway implements AutoCloseable {
     connections.review(review);
   }
 
-  /**
-   * Reloads the TLS files if they have changed. If the new ones are invalid, keeps the old ones.
-   */
+  /** Reloads the TLS files that have changed. An invalid one keeps its old contents. */
   public void reloadCertificates() {
     tls.reloadIfChanged();
   }
@@ -421,6 +421,11 @@ public final class Gateway implements AutoCloseable {
   /** Returns when the TLS files that are in use expire. */
   public List<CertificateExpiry> certificates() {
     return expiry.all();
+  }
+
+  /** Returns why changed TLS files are not in force. Does not block. */
+  public List<String> reloadProblems() {
+    return expiry.reloadProblems();
   }
 
   public GatewayStats stats() {

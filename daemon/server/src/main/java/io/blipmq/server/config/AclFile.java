@@ -1,6 +1,7 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
+import io.blipmq.gateway.SubjectNames;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,8 +69,14 @@ final class AclFile {
   }
 
   CertificateUsers ofCertificates() {
+    Map<String, List<AccessRule>> named = new HashMap<>();
+    users.forEach((name, rules) ->
+        named
+            .computeIfAbsent(SubjectNames.comparable(name), any -> new ArrayList<>())
+            .addAll(rules));
     return new CertificateUsers(
-        users.keySet().stream().collect(Collectors.toUnmodifiableMap(name -> name, this::of)),
+        named.entrySet().stream()
+            .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, one -> with(one.getValue()))),
         with(List.of()));
   }
 

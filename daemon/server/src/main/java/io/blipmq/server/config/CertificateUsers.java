@@ -1,12 +1,13 @@
 package io.blipmq.server.config;
 
+import io.blipmq.gateway.SubjectNames;
 import io.blipmq.gateway.connection.auth.Principal;
 import java.util.Map;
 
 /**
  * The rules of the clients that log in with a certificate. Immutable.
  *
- * @param named the rules of the names that the ACL file lists
+ * @param named the rules of the names that the ACL file lists, by {@link SubjectNames#comparable}
  * @param others the rules of every other name
  */
 public record CertificateUsers(Map<String, User.Rules> named, User.Rules others) {
@@ -16,6 +17,6 @@ public record CertificateUsers(Map<String, User.Rules> named, User.Rules others)
   }
 
   private User.Rules rules(String name) {
-    return named.getOrDefault(name, others);
+    return named.getOrDefault(SubjectNames.comparable(name), others);
   }
 }

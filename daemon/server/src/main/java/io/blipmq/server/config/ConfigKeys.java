@@ -521,7 +521,7 @@ final class ConfigKeys {
           file(),
           Path.of(""),
           "A PEM file of certificate authorities. If set, every TLS client needs a certificate"
-              + " signed by one of them.");
+              + " signed by one of them, and `server.port` accepts only TLS.");
   static final ConfigKey<List<String>> TLS_CIPHERS =
       key("tls.ciphers", suites(), List.of(), "The [cipher suites](#cipher-suites) for clients.");
   static final ConfigKey<Boolean> TLS_REQUIRED =
@@ -703,8 +703,28 @@ final class ConfigKeys {
           file(),
           Path.of(""),
           "A PEM file of authorities that sign only node certificates. If set, nodes use mutual TLS"
-              + " with the first of `tls.certificates`. Otherwise they need private addresses,"
-              + " because anyone who reaches their ports controls the data.");
+              + " with the first of `tls.certificates`, instead of `cluster.secret`.");
+  static final ConfigKey<String> CLUSTER_SECRET =
+      key(
+          "cluster.secret",
+          KeyType.tokenSecret(),
+          "",
+          "The [secret](cluster.md#the-nodes-secret) that all nodes prove to each other. It also"
+              + " encrypts their traffic.");
+  static final ConfigKey<String> CLUSTER_ACCEPTED_SECRET =
+      key(
+          "cluster.accepted_secret",
+          KeyType.tokenSecret(),
+          "",
+          "Another secret that admits nodes, while a running cluster [gets a new"
+              + " one](cluster.md#the-nodes-secret).");
+  static final ConfigKey<Boolean> CLUSTER_ALLOW_UNAUTHENTICATED =
+      key(
+          "cluster.allow_unauthenticated_nodes",
+          truth(),
+          false,
+          "Admits nodes without the secret, so anyone who reaches the nodes' port controls the"
+              + " data. It has no effect with `cluster.tls_ca`.");
 
   static final ConfigKey<List<WebhookEntry>> CONNECTORS_WEBHOOKS =
       key(

@@ -3,6 +3,7 @@ package io.blipmq.server.config;
 import static io.blipmq.server.config.ConfigKeys.*;
 
 import io.blipmq.cluster.ClusterConfig;
+import io.blipmq.cluster.ClusterSecret;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.gateway.CipherSuites;
@@ -132,7 +133,7 @@ final class ConfigLoader {
     boolean taken = listeners.stream().anyMatch(each -> each.coversIpv6Loopback(main.getPort()));
     Listener own =
         Listener.auto(main).withAlsoIpv6Loopback(setting(SERVER_BIND_ADDR).isEmpty() && !taken);
-    listeners.addFirst(get(TLS_REQUIRED) ? own.withEncryption(Listener.Encryption.TLS) : own);
+    listeners.addFirst(requiresTls() ? own.withEncryption(Listener.Encryption.TLS) : own);
     return new GatewayConfig(
             listeners,
             get(FANOUT_SHARDS),
@@ -168,6 +169,18 @@ final class ConfigLoader {
                 get(ConfigKeys.REDIS_TRIM_DECLARED),
                 get(ConfigKeys.REDIS_ACK_UNDELIVERED),
                 get(ConfigKeys.REDIS_DRAIN_ON_STOP)));
+  }
+
+  /** A client without TLS would skip the certificate that {@code tls.client_ca} demands. */
+  private boolean requiresTls() {
+    boolean demandsCertificates = path(TLS_CLIENT_CA).isPresent();
+    if (demandsCertificates && setting(TLS_REQUIRED).isPresent() && !get(TLS_REQUIRED)) {
+      problem(
+          TLS_REQUIRED,
+          "clients without TLS would skip tls.client_ca; remove this setting, and give such clients"
+              + " a [[listener]] of their own");
+    }
+    return demandsCertificates || get(TLS_REQUIRED);
   }
 
   /** Returns the configured connection limit, or a lower one if the heap is too small for it. */
@@ -287,7 +300,8 @@ final class ConfigLoader {
       problem(CLUSTER_NODE, name + " is not one of cluster.nodes, which has " + nodes);
       return Optional.empty();
     }
-    checkNodes(nodes);
+    ClusterSecret secret = clusterSecret();
+    checkNodes(nodes, own.get(), secret);
     if (!get(WAL_ENABLED)) {
       problem(WAL_ENABLED, "a cluster node requires a journal; set it to true");
     }
@@ -300,15 +314,46 @@ final class ConfigLoader {
             millis(CLUSTER_ELECTION_TIMEOUT_MS),
             get(CLUSTER_CATCH_UP_BYTES),
             get(CLUSTER_MIN_FREE_BYTES),
-            nodeTls()));
+            nodeTls(),
+            secret));
   }
 
-  private void checkNodes(List<NodeText> nodes) {
+  private ClusterSecret clusterSecret() {
+    for (ConfigKey<String> key : List.of(CLUSTER_SECRET, CLUSTER_ACCEPTED_SECRET)) {
+      String text = get(key);
+      if (!text.isEmpty() && path(CLUSTER_TLS_CA).isPresent()) {
+        problem(key, "with cluster.tls_ca, nodes show certificates instead; keep one of the two");
+      }
+      if (!text.isEmpty()
+          && (text.equals(get(AUTH_TOKEN_SECRET))
+              || get(ALLOWED_API_KEYS).stream().map(ApiKeys::stripped).anyMatch(text::equals)
+              || get(AUTH_KEYS).stream().anyMatch(entry -> text.equals(entry.key())))) {
+        problem(key, "it is also an API key or auth.token_secret; use another random text");
+      }
+    }
+    return new ClusterSecret(
+        Optional.of(get(CLUSTER_SECRET)).filter(text -> !text.isEmpty()),
+        Optional.of(get(CLUSTER_ACCEPTED_SECRET)).filter(text -> !text.isEmpty()),
+        get(CLUSTER_ALLOW_UNAUTHENTICATED));
+  }
+
+  private void checkNodes(List<NodeText> nodes, NodeText own, ClusterSecret secret) {
     if (nodes.stream().map(NodeText::name).distinct().count() < nodes.size()
         || nodes.stream().map(NodeText::address).distinct().count() < nodes.size()) {
       problem(CLUSTER_NODES, "two nodes have the same name or the same address: " + nodes);
     }
-    if (get(CLUSTER_TLS_CA).toString().isEmpty()) {
+    if (path(CLUSTER_TLS_CA).isEmpty() && !secret.isRequired()) {
+      if (demandsLogin()
+          && !get(CLUSTER_ALLOW_UNAUTHENTICATED)
+          && !isLoopback(own.address().host())) {
+        problem(
+            CLUSTER_NODES,
+            "anyone who reaches "
+                + own.address()
+                + " would control all messages without a login; add secret = \"PASTE-THE-SECRET\""
+                + " to [cluster] on every node, with the output of: openssl rand -hex 32. While"
+                + " other nodes run without it, add allow_unauthenticated_nodes = true instead");
+      }
       nodes.stream()
           .filter(each -> each.member().isPublic())
           .forEach(each ->
@@ -316,7 +361,7 @@ final class ConfigLoader {
                   CLUSTER_NODES,
                   each
                       + " is a public address, and anyone who can reach it has full access to the"
-                      + " data; use private addresses, or set cluster.tls_ca"));
+                      + " data; use private addresses, or set cluster.secret or cluster.tls_ca"));
     }
   }
 
