@@ -63,26 +63,24 @@ final class MistakesIT {
   }
 
   @Test
-  void subWarnsOnlyOfAFilterThatItsGroupDidNotHave() {
+  void subRefusesAnotherFilterUntilTheGroupIsChanged() {
     broker.subscribe("t", "billing").close();
     String sub = "sub t --filter key=='a' --wait 1ms --group ";
 
     assertThat(warnings(sub + "own") + warnings(sub + "own")).isEmpty();
-    assertThat(warnings(sub + "billing")).contains("whole group", "took effect", "blipmq seek");
+    Run refused = served.run();
+    assertThat(refused.exit((sub + "billing").split(" "))).isNotZero();
+    assertThat(refused.errText()).contains("has no filter", "blipmq groups settings t");
+
+    assertThat(warnings("groups settings t --group billing --filter key=='a'")).isEmpty();
+    assertThat(warnings(sub + "billing")).isEmpty();
   }
 
   @Test
-  void aReaderIsWarnedOfItsFilterWithoutADeniedRequest() {
+  void aReaderIsToldOfItsGroupWithoutADeniedRequest() {
     var reader = new Principal("reader", Permissions.of(List.of(), List.of("t"), false));
     try (var limited = new ServedBroker(Authenticator.OPEN.withoutKey(reader))) {
       limited.direct().subscribe("t", "billing").close();
-      Run run = limited.run();
-
-      assertThat(run.exit("sub t --filter key=='a' --wait 1ms --group billing".split(" ")))
-          .isZero();
-      assertThat(limited.deniedRequests()).isZero();
-      assertThat(run.errText()).contains("had no filter", "took effect");
-
       Run verbose = limited.run();
       assertThat(verbose.exit("sub t -v --wait 1ms --group billing".split(" "))).isZero();
       assertThat(verbose.errText()).contains("group billing, waiting");

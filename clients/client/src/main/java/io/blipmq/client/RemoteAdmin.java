@@ -68,12 +68,6 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
     return resolvesNonces() && super.patch(topic, patch);
   }
 
-  /** Asks only recent brokers, as {@link #patch} does. */
-  @Override
-  public Optional<String> filterConflict(String pattern, String group) {
-    return resolvesNonces() ? super.filterConflict(pattern, group) : Optional.empty();
-  }
-
   @Override
   public void delete(String name) {
     clientSession.ask(new ClientFrame.TopicDelete(TopicName.check(name)));
@@ -110,6 +104,11 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
     if (changes.hasLimits() && !groupSettings(topicOrPattern, group).hasLimits()) {
       throw new BlipException.InvalidRequest(
           "the broker has ignored rate_limit and max_running; upgrade it");
+    }
+    // An older broker ignores a filter, and reports none.
+    if (changes.filter().filter(text -> !text.isEmpty()).isPresent()
+        && groupSettings(topicOrPattern, group).filter().isEmpty()) {
+      throw new BlipException.InvalidRequest("the broker has ignored the filter; upgrade it");
     }
   }
 

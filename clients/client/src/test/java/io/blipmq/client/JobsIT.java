@@ -59,7 +59,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Workers without options, on a clock that the test moves for the broker and the clients alike. */
 final class JobsIT {
   private static final Duration LONG = Duration.ofSeconds(30);
-  private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
+  private static final SubscribeOptions GROUP = SubscribeOptions.group("g").withMaxRetries(3);
 
   private final ManualTiming timing = new ManualTiming();
   private final Broker broker =

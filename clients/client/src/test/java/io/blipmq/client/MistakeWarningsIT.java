@@ -176,25 +176,6 @@ final class MistakeWarningsIT {
 
   @ParameterizedTest(name = "remote: {0}")
   @ValueSource(booleans = {false, true})
-  void onlyAFilterThatReplacesItsGroupsIsReported(boolean remote) {
-    BlipMQ blip = remote ? client : embedded;
-    SubscribeOptions group = SubscribeOptions.group("g");
-    blip.subscribe("t", group.withFilter("key == 'a'")).close();
-    try (Consumer _ = blip.subscribe("t", group.withFilter("key=='a'"))) {
-      blip.subscribe("t", group.withFilter("key == 'ignored'")).close();
-    }
-    assertThat(warnings("group_filter_replaced")).isEmpty();
-
-    blip.subscribe("t", group.withFilter("key == 'b'")).close();
-
-    assertThat(warnings("group_filter_replaced"))
-        .singleElement()
-        .asString()
-        .contains("topic=t group=g ");
-  }
-
-  @ParameterizedTest(name = "remote: {0}")
-  @ValueSource(booleans = {false, true})
   void theFirstWorkerReportsTheJobsThatAreGone(boolean remote) throws InterruptedException {
     enqueue("t", 3_000);
 

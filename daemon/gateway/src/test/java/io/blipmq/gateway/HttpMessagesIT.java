@@ -210,15 +210,16 @@ final class HttpMessagesIT {
   }
 
   @Test
-  void aStrictReceiveNeedsTheFilterOfTheLatestPut() {
-    String receive = T + "/receive?group=strict&wait=0&strict_filter=true";
+  void aReceiveWithAFilterNeedsThatOfTheLatestPut() {
+    String receive = T + "/receive?group=strict&wait=0";
     http.send("PUT", T + "/groups/strict", "{\"filter\":\"key=='eu'\"}").expect(204);
     http.post(receive + "&filter=key%3D%3D'us'", "").problem(409, 409);
     http.send("PUT", T + "/groups/strict", "{\"filter\":\"key=='us'\"}").expect(204);
     http.send("PUT", T + "/groups/strict", "").expect(204);
     http.post(receive + "&filter=key%3D%3D'us'", "").expect(200);
-    http.post(receive, "").problem(409, 409);
+    http.post(receive + "&strict_filter=true", "").expect(200);
     http.send("PUT", T + "/groups/strict", "{\"filter\":\"\"}").expect(204);
+    http.post(receive + "&filter=key%3D%3D'us'", "").problem(409, 409);
     http.post(receive, "").expect(200);
   }
 

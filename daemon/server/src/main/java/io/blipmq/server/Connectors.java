@@ -52,6 +52,7 @@ final class Connectors implements AutoCloseable, Check {
     try {
       for (WebhookEntry entry : config.webhooks()) {
         label = "webhook " + entry.name();
+        applyFilter(entry, own);
         connectors.webhooks.put(
             entry,
             entry.followsBroker()
@@ -80,6 +81,17 @@ final class Connectors implements AutoCloseable, Check {
       throw new StartFailedException(label + ": " + e.getMessage(), e);
     }
     return connectors;
+  }
+
+  /** Gives an existing group the configured filter, because only its webhook reads it. */
+  private static void applyFilter(WebhookEntry entry, BlipMQ broker) {
+    String group = entry.group().group().orElseThrow();
+    var filter = GroupSettings.unchanged().withFilter(entry.group().filter());
+    try {
+      broker.topics().alterGroup(entry.topic(), group, filter);
+    } catch (BlipException.SubscriptionNotFound | BlipException.TopicNotFound missing) {
+      // The webhook creates the group with its filter.
+    }
   }
 
   /** Warns if the broker's longest backoff applies, which is usually far below a webhook's own. */

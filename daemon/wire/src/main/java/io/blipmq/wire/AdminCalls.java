@@ -45,7 +45,6 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.BackupSource;
-import io.blipmq.api.internal.FilterConflicts;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.TopicPatch;
 import java.nio.file.Path;
@@ -60,13 +59,13 @@ import java.util.function.Supplier;
  * frames. Thread-safe.
  */
 public abstract class AdminCalls
-    implements Admin, RetainedSource<Message>, TopicPatch.Target, FilterConflicts {
+    implements Admin, RetainedSource<Message>, TopicPatch.Target {
   private static final String TOPIC = "topic";
   private static final String PATTERN = "pattern";
   private static final String GROUP = "group";
   private static final String BACKUP = "backup";
   private static final String FILE = "file";
-  private static final String FILTER_CONFLICT = "filter_conflict";
+  private static final String FILTER = "filter";
 
   protected AdminCalls() {}
 
@@ -79,7 +78,7 @@ public abstract class AdminCalls
    * @throws BlipException.InvalidRequest if the operation or an argument is unknown
    */
   // style: the table of all operations
-  public static <A extends Admin & RetainedSource<Message> & TopicPatch.Target & FilterConflicts>
+  public static <A extends Admin & RetainedSource<Message> & TopicPatch.Target>
       List<Tags> serve(A admin, Supplier<BackupSource> backups, String operation, Tags in) {
     in.knowing();
     return switch (operation) {
@@ -90,9 +89,9 @@ public abstract class AdminCalls
       case "topic.preview_purge" -> rows(admin.previewPurge(topic(in), in.numbers("up_to")));
       case "topic.browse" -> rows(admin.browse(topic(in), browseOptions(in)));
       case "retained.list" -> page(retainedPage(admin, in), AdminTags::row);
-      case "group.settings" -> List.of(settingsRow(admin, in));
+      case "group.settings" -> List.of(settingsTags(admin.groupSettings(pattern(in), group(in))));
       case "group.alter" ->
-          none(() -> admin.alterGroup(pattern(in), group(in), GroupSettings.of(in.texts())));
+          none(() -> admin.alterGroup(pattern(in), group(in), settings(in)));
       case "group.jobs" ->
           JobPageCodec.rows(admin.jobs(pattern(in), group(in), JobPageCodec.query(in)));
       case "group.pause" -> rows(admin.pause(pattern(in), group(in)));
@@ -251,27 +250,22 @@ public abstract class AdminCalls
 
   @Override
   public GroupSettings groupSettings(String pattern, String group) {
-    return GroupSettings.of(call("group.settings", ofGroup(pattern, group)).getFirst().texts());
+    return settings(call("group.settings", ofGroup(pattern, group)).getFirst());
   }
 
-  /** Uses a tag, which an older broker skips, because it would refuse a new operation. */
-  @Override
-  public Optional<String> filterConflict(String pattern, String group) {
-    Tags question = ofGroup(pattern, group).with(FILTER_CONFLICT, "");
-    return call("group.settings", question).getFirst().text(FILTER_CONFLICT);
+  private static GroupSettings settings(Tags tags) {
+    GroupSettings numbers = GroupSettings.of(tags.texts());
+    return tags.text(FILTER).map(numbers::withFilter).orElse(numbers);
   }
 
-  private static <A extends Admin & FilterConflicts> Tags settingsRow(A admin, Tags in) {
-    Tags row = Tags.of(admin.groupSettings(pattern(in), group(in)).toMap());
-    return in.bytes(FILTER_CONFLICT)
-        .flatMap(asked -> admin.filterConflict(pattern(in), group(in)))
-        .map(conflict -> row.with(FILTER_CONFLICT, conflict))
-        .orElse(row);
+  private static Tags settingsTags(GroupSettings settings) {
+    Tags numbers = Tags.of(settings.toMap());
+    return settings.filter().map(text -> numbers.with(FILTER, text)).orElse(numbers);
   }
 
   @Override
   public void alterGroup(String pattern, String group, GroupSettings changes) {
-    call("group.alter", Tags.of(changes.toMap()).with(PATTERN, pattern).with(GROUP, group));
+    call("group.alter", settingsTags(changes).with(PATTERN, pattern).with(GROUP, group));
   }
 
   @Override

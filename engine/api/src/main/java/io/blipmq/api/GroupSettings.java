@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import java.util.Objects;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -9,12 +10,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings stored with a group: its ack deadline, retry behavior and limits. Instances are
+ * The settings stored with a group: its ack deadline, retry behavior, limits and filter. Instances are
  * immutable; the {@code with…} methods return modified copies.
  *
  * <p>{@link Topics#alterGroup} changes only the settings that an instance contains. An instance
  * returned by {@link Topics#groupSettings} contains all settings, except that {@link
- * #retryBackoffMax} and {@link #keepLeases}, like the limits, are present only if the group sets
+ * #retryBackoffMax} and {@link #keepLeases}, like the limits and the filter, are present only if the group sets
  * them.
  */
 public final class GroupSettings {
@@ -43,12 +44,14 @@ public final class GroupSettings {
   private static final String DEFAULT = "";
 
   private static final Duration LONGEST = Duration.ofDays(36_500);
-  private static final GroupSettings NONE = new GroupSettings(Map.of());
+  private static final GroupSettings NONE = new GroupSettings(Map.of(), null);
 
   private final Map<String, String> values;
+  private final @Nullable String filter;
 
-  private GroupSettings(Map<String, String> values) {
+  private GroupSettings(Map<String, String> values, @Nullable String filter) {
     this.values = values;
+    this.filter = filter;
   }
 
   /** Returns settings that change nothing; add those that you want to change. */
@@ -56,7 +59,7 @@ public final class GroupSettings {
     return NONE;
   }
 
-  /** Returns settings that reset a group to the broker's defaults, except for those you add. */
+  /** Returns settings that reset a group to the broker's defaults, except for its filter and the settings that you add. */
   public static GroupSettings defaults() {
     GroupSettings all = NONE;
     for (String name : NAMES) {
@@ -170,13 +173,23 @@ public final class GroupSettings {
   }
 
   /**
+   * Replaces the group's {@linkplain SubscribeOptions#withFilter filter}; an empty text removes it.
+   * The group skips every undelivered message that does not match, including its backlog.
+   *
+   * @throws BlipException.InvalidRequest if the filter is too long
+   */
+  public GroupSettings withFilter(String text) {
+    return new GroupSettings(values, SubscribeOptions.unnamed().withFilter(text).filter());
+  }
+
+  /**
    * Returns these settings with the changes applied. Settings reset to their default are removed.
    */
   public GroupSettings with(GroupSettings changes) {
     Map<String, String> all = new TreeMap<>(values);
     all.putAll(changes.values);
     all.values().removeIf(DEFAULT::equals);
-    return new GroupSettings(all);
+    return new GroupSettings(all, changes.filter == null ? filter : changes.filter);
   }
 
   private GroupSettings with(String name, long value) {
@@ -192,7 +205,7 @@ public final class GroupSettings {
   private GroupSettings with(String name, String value) {
     Map<String, String> copy = new TreeMap<>(values);
     copy.put(name, value);
-    return new GroupSettings(copy);
+    return new GroupSettings(copy, filter);
   }
 
   private static long millis(Duration duration) {
@@ -244,6 +257,11 @@ public final class GroupSettings {
     return number(MAX_RUNNING).filter(jobs -> jobs > 0).map(Long::intValue);
   }
 
+  /** Returns the filter, if it is set. */
+  public Optional<String> filter() {
+    return Optional.ofNullable(filter);
+  }
+
   /** Returns whether these settings limit the rate or the running jobs. */
   public boolean hasLimits() {
     return rateLimit().isPresent() || maxRunning().isPresent();
@@ -259,7 +277,7 @@ public final class GroupSettings {
    * Returns the settings as decimal numbers under the names {@code ack_deadline_ms}, {@code
    * max_retries}, {@code retry_backoff_ms}, {@code retry_backoff_max_ms}, {@code max_lost_workers}
    * and {@code keep_leases} (0 or 1). The limits are {@code rate_limit}, {@code rate_period_ms} and
-   * {@code max_running}. An empty value stands for the broker's default.
+   * {@code max_running}. An empty value stands for the broker's default. The filter is left out.
    */
   public Map<String, String> toMap() {
     return Collections.unmodifiableMap(values);
@@ -267,16 +285,16 @@ public final class GroupSettings {
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof GroupSettings settings && values.equals(settings.values);
+    return other instanceof GroupSettings settings && values.equals(settings.values) && Objects.equals(filter, settings.filter);
   }
 
   @Override
   public int hashCode() {
-    return values.hashCode();
+    return Objects.hash(values, filter);
   }
 
   @Override
   public String toString() {
-    return "GroupSettings" + values;
+    return "GroupSettings" + values + (filter == null ? "" : " filter=" + filter);
   }
 }

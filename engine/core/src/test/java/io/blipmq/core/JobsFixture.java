@@ -1,5 +1,6 @@
 package io.blipmq.core;
 
+import io.blipmq.api.GroupSettings;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Confirmation;
@@ -81,6 +82,10 @@ public abstract class JobsFixture {
         });
     done.join();
     engine.settle();
+  }
+
+  protected void useFilter(String text) {
+    run(() -> engine.broker.admin().alterGroup("t", "g", GroupSettings.unchanged().withFilter(text)));
   }
 
   protected void purge() {

@@ -90,7 +90,7 @@ final class DocumentationSystemTest {
             .isEqualTo(Files.readString(EXAMPLES.resolve(example + ".txt")));
       }
       assertThat(daemon.errors()).isEmpty();
-      assertThat(daemon.output()).doesNotContain("not_a_wildcard", "group_filter_replaced");
+      assertThat(daemon.output()).doesNotContain("not_a_wildcard");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.blipmq.cli.admin;
 
+import io.blipmq.api.internal.Printable;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.GroupSettings;
@@ -22,11 +23,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code blipmq groups settings}: shows and changes a group's deadline and retries. */
+/** {@code blipmq groups settings}: shows and changes a group's deadline, retries and filter. */
 @Command(
     sortOptions = false,
     name = "settings",
-    description = "Shows or changes a group's ack deadline and retry settings.",
+    description = "Shows or changes a group's ack deadline, retry settings and filter.",
     footer = {
       "",
       "Changes are stored with the group and apply to all its consumers immediately.",
@@ -101,6 +102,13 @@ public final class GroupSettingsCommand implements Callable<Integer> {
   private @Nullable Integer maxRunning;
 
   @Option(
+      names = "--filter",
+      paramLabel = "EXPRESSION",
+      description =
+          "Skip the messages that do not match, including those that wait. '' removes the filter.")
+  private @Nullable String filter;
+
+  @Option(
       names = "--preset",
       paramLabel = "jobs",
       description =
@@ -113,7 +121,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
 
   @Option(
       names = "--reset",
-      description = "Reset the settings that you do not specify to the broker's defaults.")
+      description = "Reset the settings that you do not specify to the broker's defaults, except the filter.")
   private boolean reset;
 
   public GroupSettingsCommand(Blipmq blipmq) {
@@ -141,7 +149,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** Creates a missing group. Joining an existing, idle group would replace its filter. */
+  /** Creates a missing group. Joining an idle group would reset its capacity and policy. */
   private void createIfMissing(BlipMQ broker) {
     try {
       broker.topics().groupSettings(group.pattern(), group.name());
@@ -167,6 +175,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
       base.put("rate_period_ms", Long.toString(ratePeriod.toMillis()));
     }
     GroupSettings changes = GroupSettings.of(base);
+    changes = filter == null ? changes : changes.withFilter(filter);
     changes = maxRunning == null ? changes : changes.withMaxRunning(maxRunning);
     changes = maxBackoff == null ? changes : changes.withRetryBackoffMax(maxBackoff);
     changes = keepLeases == null ? changes : changes.withKeepLeases(keepLeases);
@@ -187,6 +196,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
             json.name(name).value(Long.parseLong(value));
           }
         });
+    settings.filter().ifPresent(text -> json.name("filter").value(text));
     return json;
   }
 
@@ -204,6 +214,7 @@ public final class GroupSettingsCommand implements Callable<Integer> {
         .ifPresent(
             count -> words.put("rate limit", count + " in " + Units.text(settings.ratePeriod())));
     settings.maxRunning().ifPresent(count -> words.put("max running", count));
+    settings.filter().ifPresent(text -> words.put("filter", Printable.of(text)));
     return words.entrySet().stream()
         .map(each -> "%-20s%16s\n".formatted(indent + each.getKey(), each.getValue()))
         .collect(Collectors.joining());

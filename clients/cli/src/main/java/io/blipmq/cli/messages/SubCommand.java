@@ -170,9 +170,6 @@ public final class SubCommand implements Callable<Integer> {
     long printed;
     try (BlipMQ broker = blipmq.connect(RECONNECT_LIMIT);
         Consumer consumer = subscribe(broker, options)) {
-      if (group != null && !filter.isEmpty() && !blipmq.json()) {
-        FilterNotice.of(broker, pattern, group).ifPresent(blipmq::hint);
-      }
       printed = print(consumer, options);
       if (printed < count && !shell.interruption().requested() && !blipmq.isConnected()) {
         blipmq.warn("the wait ended while the broker was unreachable; it may have more messages");

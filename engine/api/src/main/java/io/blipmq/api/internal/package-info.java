@@ -6,7 +6,7 @@
  *   text       Printable, ShellCommand, SavedText, Plural
  *   TLS        PemFiles ──▶ KeyEncodings, Renewing
  *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
- *   brokers    Providers, BrokerFeatures, BrokerTables, FilterConflicts, RetainedSource
+ *   brokers    Providers, BrokerFeatures, BrokerTables, RetainedSource
  *   bridges    BridgeHost, BridgeClient, Patterns
  *   jobs       IdMarks; CronExpression ──▶ CronDays ──▶ CronField
  *   consumers  WorkTracker ──▶ CancelSignals; UncaughtExceptions

@@ -1,5 +1,6 @@
 package io.blipmq.core.delivery;
 
+import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Position;
 import io.blipmq.api.SubscribeOptions;
@@ -38,25 +39,21 @@ final class Consumers {
   }
 
   ConsumerState attach(
-      SubscribeOptions options, SubscriptionSettings wanted, Runnable signal, boolean restored) {
+      SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
     MessageFilter parsed = MessageFilter.parse(options.filter());
     ConsumerState consumer = new ConsumerState(subscription, options, signal);
     lock.run(() -> {
       if (subscription.ended != null) {
         throw subscription.ended;
       }
+      refuseOtherFilter(parsed);
       refuseOtherOrder(consumer);
       subscription.services().budget().take(Subscription.CONSUMER_BYTES);
       subscription.services().pages().countConsumers(1);
       if (consumers.isEmpty()) {
         subscription.useDefaults(wanted);
       }
-      if (restored) {
-        subscription.filter.restored(consumers.isEmpty());
-      } else {
-        subscription.filter.request(parsed, consumers.isEmpty(), subscription.services().nanos());
-        subscription.journal().attached(options);
-      }
+      subscription.journal().attached(options);
       consumers.add(consumer);
       TailMemberships tails = subscription.tails;
       if (tails != null) {
@@ -69,6 +66,21 @@ final class Consumers {
       }
     });
     return consumer;
+  }
+
+  /** Another filter would make the group skip the messages that its other consumers expect. */
+  private void refuseOtherFilter(MessageFilter requested) {
+    MessageFilter own = subscription.filter.current();
+    if (!requested.isEmpty() && !requested.isSameAs(own)) {
+      ShellCommand change =
+          ShellCommand.of("blipmq groups settings")
+              .argument(subscription.pattern())
+              .option("--group", subscription.name());
+      throw new BlipException.Conflict(
+          ("group %s has %s, but the consumer asks for %s; use one group for each filter, or change"
+                  + " the filter for the whole group: %s --filter FILTER")
+              .formatted(subscription.name(), own.describe(), requested.describe(), change));
+    }
   }
 
   /** Priorities and chosen partitions need cursors that deliver independently. */
@@ -89,12 +101,6 @@ final class Consumers {
   private static boolean picksCursors(ConsumerState consumer) {
     return Stream.concat(Stream.of(consumer.poller), consumer.role.pollers().stream())
         .anyMatch(poller -> poller.hasPartitionFilter() || !poller.priority.isEmpty());
-  }
-
-  /** Attaches the consumer of a lease owner, which asks for the stored filter unless restored. */
-  ConsumerState attachOwner(SubscriptionSettings wanted, boolean restored) {
-    var options = SubscribeOptions.unnamed().withFilter(subscription.identity().filter());
-    return attach(options, wanted, () -> {}, restored);
   }
 
   /** Detaches a consumer, and returns its unsettled messages to the subscription. */

@@ -2,20 +2,11 @@ package io.blipmq.core.delivery;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.port.Outcome;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The filter that a subscription applies: the declared one, or that of its first consumer. Guarded
- * by the subscription's lock.
- */
+/** The filter that a subscription applies to all its consumers. Guarded by its lock. */
 final class GroupFilter {
   private MessageFilter current;
-  private MessageFilter.@Nullable Mismatch mismatch;
-
-  /** Whether the only consumers are restored lease owners, whose filters were not stored. */
-  private boolean unclaimed;
-
   private long skipped;
 
   GroupFilter(MessageFilter stored) {
@@ -24,11 +15,6 @@ final class GroupFilter {
 
   MessageFilter current() {
     return current;
-  }
-
-  /** Returns the latest request for a different filter. */
-  Optional<MessageFilter.Mismatch> mismatch() {
-    return Optional.ofNullable(mismatch);
   }
 
   boolean test(Message message) {
@@ -51,27 +37,5 @@ final class GroupFilter {
   /** Replaces the filter, whoever is attached. */
   void declare(MessageFilter declared) {
     current = declared;
-    mismatch = null;
-  }
-
-  /** Notes a new consumer's filter, which applies if it is the {@code first} consumer. */
-  void request(MessageFilter requested, boolean first, long nowNanos) {
-    boolean applies = first || (unclaimed && !requested.isEmpty());
-    unclaimed = false;
-    if (!requested.isSameAs(current)) {
-      mismatch =
-          new MessageFilter.Mismatch(current.describe(), requested.describe(), applies, nowNanos);
-      current = applies ? requested : current;
-    }
-  }
-
-  /** Notes that a lease owner from before a restart has attached. */
-  void restored(boolean first) {
-    unclaimed |= first;
-  }
-
-  /** Notes that a lease owner takes new messages, and so relies on the filter. */
-  void claim() {
-    unclaimed = false;
   }
 }

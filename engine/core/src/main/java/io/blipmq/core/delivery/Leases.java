@@ -276,7 +276,6 @@ public final class Leases {
     LeaseOwner owner = owners.get(name);
     if (owner != null) {
       if (!restored) {
-        subscription.filter.claim();
         owner.consumer.unclaimed = false;
       }
       return owner;
@@ -285,7 +284,7 @@ public final class Leases {
       detachIdle();
       crowded = Math.max(MAX_IDLE_OWNERS, 2 * owners.size());
     }
-    ConsumerState consumer = subscription.consumers.attachOwner(defaults.get(), restored);
+    ConsumerState consumer = subscription.attach(SubscribeOptions.unnamed(), defaults.get(), () -> {});
     consumer.peer(terms::peer);
     consumer.unclaimed = restored;
     return add(name, consumer);

@@ -30,16 +30,6 @@ public final class MessageFilter implements Predicate<Message> {
   private final List<Condition> conditions;
   private final @Nullable RequiredPrefix requiredPrefix;
 
-  /**
-   * A consumer's request for a filter that its group did not have.
-   *
-   * @param present describes the filter that the group had
-   * @param requested describes the consumer's filter
-   * @param replaced whether the group was idle, and so took the consumer's filter
-   * @param nanos when the consumer attached
-   */
-  public record Mismatch(String present, String requested, boolean replaced, long nanos) {}
-
   private MessageFilter(List<Condition> conditions) {
     this.conditions = conditions;
     this.requiredPrefix =

@@ -109,8 +109,8 @@ public final class RemovalQueue extends Timeout {
   }
 
   /**
-   * Overflows if a poll has delivered a delayed change that is out of date. Such a message is
-   * retained when it is published, so it can follow its successor. Call it after each poll, outside
+   * Overflows if a poll has delivered a delayed change that is out of date. A journal can hold such a
+   * message, which follows its successor. Call it after each poll, outside
    * the subscription's lock.
    */
   public void checkDelayed(BiPredicate<String, Message> isCurrent) {

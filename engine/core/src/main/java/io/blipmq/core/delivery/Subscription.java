@@ -15,7 +15,6 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -78,6 +77,10 @@ public final class Subscription {
   @Nullable TailMemberships tails;
 
   private volatile boolean sharesTails;
+
+  /** Whether the drop policies spare QoS 1 messages even without a journal. */
+  private volatile boolean keepsQos1;
+
   private final Function<String, List<Partition>> topics;
 
   private List<Integer> partitions = List.of();
@@ -173,7 +176,7 @@ public final class Subscription {
     return settings;
   }
 
-  /** Returns the settings that were set on this subscription, without the defaults. */
+  /** Returns the settings that were set on this subscription, without the defaults and the filter. */
   public GroupSettings ownSettings() {
     return own;
   }
@@ -181,7 +184,8 @@ public final class Subscription {
   /** Returns this subscription's own settings, with the broker's defaults for the rest. */
   public GroupSettings settingsInForce() {
     SubscriptionSettings now = settings;
-    return own.withAckDeadline(now.ackDeadline())
+    String text = identity.filter();
+    return (text.isEmpty() ? own : own.withFilter(text)).withAckDeadline(now.ackDeadline())
         .withMaxRetries(now.maxRetries())
         .withRetryBackoff(now.retryBackoff())
         .withMaxLostWorkers(now.maxLostWorkers());
@@ -209,6 +213,15 @@ public final class Subscription {
 
   SubscriptionSettings defaults() {
     return defaults;
+  }
+
+  /** Sets whether the drop policies spare QoS 1 messages even without a journal. */
+  public void keepQos1(boolean keep) {
+    keepsQos1 = keep;
+  }
+
+  public boolean keepsQos1() {
+    return keepsQos1;
   }
 
   /** Applies the settings of the first consumer. The lock is held. */
@@ -240,11 +253,13 @@ public final class Subscription {
   // ---- consumers
 
   /**
-   * Attaches a consumer. If it is the only one, its settings and filter apply to the subscription.
+   * Attaches a consumer. If it is the only one, its settings apply to the subscription.
+   *
+   * @throws BlipException.Conflict if it has a filter other than the subscription's
    */
   public ConsumerState attach(
       SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
-    return consumers.attach(options, wanted, signal, false);
+    return consumers.attach(options, wanted, signal);
   }
 
   /** Replaces the stored filter; it applies at once to the messages that were never delivered. */
@@ -254,26 +269,6 @@ public final class Subscription {
       identity = new Identity(serial(), pattern(), identity.group(), text);
       filter.declare(parsed);
     });
-  }
-
-  /** Throws {@link BlipException.Conflict} unless the group stores and would apply this filter. */
-  public void requireFilter(String text) {
-    MessageFilter requested = MessageFilter.parse(text);
-    MessageFilter stored = MessageFilter.parse(identity.filter());
-    MessageFilter present =
-        lock.call(() ->
-            consumers.all().isEmpty() || !requested.isSameAs(stored) ? stored : filter.current());
-    if (!requested.isSameAs(present)) {
-      throw new BlipException.Conflict(
-          "group %s has %s, but the request has %s; use one group for each filter"
-              .formatted(name(), present.describe(), requested.describe()));
-    }
-  }
-
-  /** Returns the latest request for a different filter, unless it is older than {@code within}. */
-  public Optional<MessageFilter.Mismatch> filterMismatch(Duration within) {
-    return lock.call(filter::mismatch)
-        .filter(found -> services.nanos() - found.nanos() < within.toNanos());
   }
 
   /** Returns the cursor for a partition, or null. Requires the lock. */

@@ -19,7 +19,6 @@ import java.util.stream.Stream;
 record GroupExplainer(EngineView engine, Subscription subscription) {
   private static final int MAX_CONSUMERS = 10;
   private static final int MAX_LETTER_TOPICS = 10;
-  private static final Duration MISMATCH_SHOWN = Duration.ofHours(1);
 
   /**
    * Returns the findings: the main cause, a limit, the dead letters, and each consumer's activity.
@@ -34,7 +33,6 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
           .filter(limit -> !limit.code().equals(found.getFirst().code()))
           .ifPresent(limit -> found.add(withoutLinkToThisReport(limit)));
     }
-    subscription.filterMismatch(MISMATCH_SHOWN).map(this::filterConflict).ifPresent(found::add);
     filter().ifPresent(found::add);
     letters()
         .limit(MAX_LETTER_TOPICS)
@@ -113,22 +111,6 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
                     ? ""
                     : "If the group needs them, correct the filter and seek back. Filters are"
                         + " case-sensitive, and header names from HTTP requests are lowercase.")));
-  }
-
-  private Finding filterConflict(MessageFilter.Mismatch mismatch) {
-    return about(
-        new Finding(
-            "group-filter-conflict",
-            Severity.WARNING,
-            Names.of(subscription) + " is used with different filters",
-            "The group had %s when a consumer asked for %s. %s"
-                .formatted(
-                    mismatch.present(),
-                    mismatch.requested(),
-                    mismatch.replaced()
-                        ? "The group was idle, so the request took effect."
-                        : "The group had other consumers, so the request was ignored."),
-            "Use one group for each filter: a group skips the messages that do not match."));
   }
 
   private Finding upToDate() {

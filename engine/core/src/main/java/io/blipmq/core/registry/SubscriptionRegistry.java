@@ -271,7 +271,8 @@ public final class SubscriptionRegistry {
 
   /** Changes a subscription's settings, and records them in the journal if they differ. */
   public void alter(Subscription subscription, GroupSettings changes) {
-    GroupSettings altered = subscription.ownSettings().with(changes);
+    changes.filter().ifPresent(filter -> declareFilter(subscription, filter));
+    GroupSettings altered = subscription.ownSettings().with(GroupSettings.of(changes.toMap()));
     if (!altered.equals(subscription.ownSettings())) {
       var record = new LogRecord.SubscriptionAltered(subscription.id(), altered.toMap());
       if (changes.hasLimits()
@@ -295,10 +296,9 @@ public final class SubscriptionRegistry {
    *
    * @throws BlipException.QueueFull if there is no memory for it
    */
-  public void declareFilter(Subscription group, String filter) {
+  private void declareFilter(Subscription group, String filter) {
     String before = group.identity().filter();
     if (filter.equals(before)) {
-      group.declareFilter(filter);
       return;
     }
     log.ifPresent(RetryingLog::refuseIfOwed);

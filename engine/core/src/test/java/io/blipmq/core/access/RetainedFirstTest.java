@@ -1,5 +1,6 @@
 package io.blipmq.core.access;
 
+import io.blipmq.core.embedded.EmbeddedBroker;
 import static io.blipmq.api.SubscribeOptions.unnamed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,9 +10,6 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.Engine;
 import io.blipmq.core.delivery.Disposition;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -180,20 +178,20 @@ final class RetainedFirstTest {
   }
 
   @Test
-  void aDelayedValueIsWarnedOfOnce() {
-    var printed = new ByteArrayOutputStream();
-    PrintStream before = System.err;
-    System.setErr(new PrintStream(printed, true, StandardCharsets.UTF_8));
-    try {
-      set("prompt", "1");
-      for (String topic : List.of("f/a", "f/b")) {
-        engine.publish(topic, Message.builder("1").retained().delayMillis(1_000).build());
-      }
-    } finally {
-      System.setErr(before);
-    }
-    assertThat(printed.toString(StandardCharsets.UTF_8))
-        .containsOnlyOnce("event=retained_message_delayed")
-        .contains("f/a");
+  void aDelayedValueIsRefusedAndTheOldOneStays() {
+    set("a", "old");
+    var delayed = Message.builder("next").retained().delayMillis(1_000).build();
+    assertThatThrownBy(() -> new EmbeddedBroker(engine.broker).topic("f/a").publish(delayed))
+        .isInstanceOf(BlipException.InvalidRequest.class)
+        .hasMessageContaining("cannot be delayed");
+    assertThat(engine.broker.retained().value("f/a").confirmed().text()).isEqualTo("old");
+  }
+
+  @Test
+  void theValueOfADeletedTopicIsGoneAfterARestart() {
+    set("a", "old");
+    engine.broker.admin().delete("f/a");
+    engine.settle();
+    assertThat(engine.restart().broker.retained().value("f/a").confirmed()).isNull();
   }
 }

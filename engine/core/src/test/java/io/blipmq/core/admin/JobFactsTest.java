@@ -64,13 +64,13 @@ class JobFactsTest extends JobsFixture {
 
   @Test
   void aFilteredJobIsDroppedUntilASeekBringsItBack() {
-    worker.close();
-    worker = engine.reader("t", GROUP.withFilter("key == 'eu'"));
+    useFilter("key == 'eu'");
     String us = enqueue(job("us").key("us"));
     String eu = enqueue(job("eu").key("eu"));
     worker.ack(take());
     engine = engine.restart();
-    worker = engine.reader("t", GROUP.withFilter("key == 'us'"));
+    useFilter("key == 'us'");
+    worker = engine.reader("t", GROUP);
     assertThat(states(us, eu)).containsExactly(State.DROPPED, State.DONE);
     seek(new StartPosition.Earliest());
     worker.ack(take());
@@ -80,8 +80,7 @@ class JobFactsTest extends JobsFixture {
 
   @Test
   void explainDoesNotBlameTheRateLimitForFilteredJobs() {
-    worker.close();
-    worker = engine.reader("t", GROUP.withFilter("key == 'eu'"));
+    useFilter("key == 'eu'");
     GroupSettings limit = GroupSettings.unchanged().withRateLimit(1, Duration.ofSeconds(10));
     run(() -> engine.broker.admin().alterGroup("t", "g", limit));
     enqueue(job("first").key("eu"));

@@ -139,6 +139,7 @@ final class EndedJobsTest extends JobsFixture {
     String behind = enqueue(job("behind").key("k"));
     assertThat(receive()).isEmpty();
     worker.close();
+    useFilter(FILTERED.filter());
     if (restarts) {
       restart(FILTERED);
     } else {

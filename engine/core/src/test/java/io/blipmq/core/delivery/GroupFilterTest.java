@@ -1,5 +1,7 @@
 package io.blipmq.core.delivery;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,7 +15,6 @@ import io.blipmq.core.access.Completion;
 import io.blipmq.core.access.Fetch;
 import io.blipmq.core.access.Receipts;
 import io.blipmq.core.admin.LocalCaller;
-import io.blipmq.core.explain.Finding;
 import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,9 +55,9 @@ final class GroupFilterTest extends BacklogFixture {
     return taken.stream().map(lease -> lease.message().text()).toList();
   }
 
-  private List<String> receive(String filter, boolean strict) {
+  private List<String> receive(String filter) {
     var options = SubscribeOptions.group("g").withFilter(filter);
-    Fetch fetch = access().fetch(receipts, "t", options, strict, "", () -> {});
+    Fetch fetch = access().fetch(receipts, "t", options, "", () -> {});
     List<String> texts = new ArrayList<>();
     for (int reads = 0; reads < 3; reads++) {
       fetch.take(10, lease -> texts.add(lease.message().text()));
@@ -72,13 +73,6 @@ final class GroupFilterTest extends BacklogFixture {
     receipts = new Receipts(1_000);
   }
 
-  private List<String> conflicts() {
-    return engine.broker.explainer().group("t", "g").findings().stream()
-        .filter(finding -> finding.code().equals("group-filter-conflict"))
-        .map(Finding::why)
-        .toList();
-  }
-
   @Test
   void popsUseAChangedFilterAtOnceAndAfterACrash() {
     put(EU);
@@ -87,7 +81,6 @@ final class GroupFilterTest extends BacklogFixture {
     put(US);
     publishBoth(2);
     assertThat(pop()).containsExactly("us2");
-    assertThat(conflicts()).isEmpty();
     crash();
     publishBoth(3);
     assertThat(pop()).containsExactly("us3");
@@ -125,52 +118,38 @@ final class GroupFilterTest extends BacklogFixture {
     assertThat(pop()).containsExactly("eu1");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", EU})
+  void anotherFilterIsRefusedAndSkipsNothing(String own) {
+    put(own);
+    publishBoth(1);
+    assertThatThrownBy(() -> receive(US))
+        .isInstanceOf(BlipException.Conflict.class)
+        .hasMessageContainingAll(own, US, "blipmq groups settings t --group g --filter");
+    assertThatThrownBy(() -> engine.reader("t", GROUP.withFilter(US).withMaxRetries(0)))
+        .isInstanceOf(BlipException.Conflict.class);
+    assertThat(engine.broker.admin().groupSettings("t", "g").maxRetries()).contains(32);
+    assertThat(receive(own.replace(" ", ""))).startsWith("eu1").hasSize(own.isEmpty() ? 2 : 1);
+  }
+
   @Test
-  void aRestoredLeaseDoesNotBringBackAnEarlierFilter() {
+  void aConsumerWithoutAFilterTakesItsGroupsEvenAfterACrash() {
+    engine.reader("t", GROUP.withFilter(EU)).close();
+    publishBoth(1);
+    crash();
+    assertThat(receive("")).containsExactly("eu1");
+  }
+
+  @Test
+  void aRestoredLeaseLetsNobodyReplaceTheFilter() {
     put(EU);
     publishBoth(1);
-    assertThat(receive(US, false)).containsExactly("us1");
+    assertThat(receive(EU)).containsExactly("eu1");
     crash();
-    var terms = new Leases.Terms("lists", Duration.ZERO, _ -> {});
     var group = access().findGroup("t", "g").orElseThrow();
-    group.leases(terms);
+    group.leases(new Leases.Terms("lists", Duration.ZERO, _ -> {}));
     engine.settle();
     assertThat(group.hasConsumers()).as("the lease is restored").isTrue();
-    publishBoth(2);
-    assertThat(receive(US, false)).containsExactly("us2");
-  }
-
-  @Test
-  void aStrictRequestForAnotherFilterIsRefusedAndSkipsNothing() {
-    put(EU);
-    publishBoth(1);
-    assertThatThrownBy(() -> receive(US, true))
-        .isInstanceOf(BlipException.Conflict.class)
-        .hasMessageContainingAll(EU, US);
-    assertThat(receive("key^='eu'", true)).containsExactly("eu1");
-  }
-
-  @Test
-  void aStrictRequestIsRefusedWhileAConsumerOverridesTheStoredFilter() {
-    put(EU);
-    var other = engine.reader("t", GROUP.withFilter(US));
-    assertThatThrownBy(() -> receive(EU, true)).isInstanceOf(BlipException.Conflict.class);
-    other.close();
-    publishBoth(1);
-    assertThat(receive(EU, true)).containsExactly("eu1");
-  }
-
-  @Test
-  void explainReportsConflictingFiltersForAnHour() {
-    var first = engine.reader("t", GROUP.withFilter(EU));
-    receive(EU, false);
-    assertThat(conflicts()).isEmpty();
-    receive(US, false);
-    assertThat(conflicts()).singleElement().asString().contains(EU, US, "was ignored");
-    first.close();
-    receive("", false);
-    assertThat(conflicts()).singleElement().asString().contains(EU, "no filter", "took effect");
-    engine.advance(Duration.ofHours(1));
-    assertThat(conflicts()).isEmpty();
+    assertThatThrownBy(() -> receive(US)).isInstanceOf(BlipException.Conflict.class);
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.core.embedded;
 
+import io.blipmq.api.internal.BrokerTables;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,8 +27,8 @@ final class ValueCopyTest {
   private final Engine engine = Engine.inMemory();
   private final BlipMQ bus = new EmbeddedBroker(engine.broker);
 
-  private void set(String text, long delayMillis) {
-    engine.publish("t", Message.builder(text).retained().delayMillis(delayMillis).build());
+  private void set(String text) {
+    engine.publish("t", Message.builder(text).retained().build());
   }
 
   private List<String> readForSeconds(Consumer consumer, int seconds) throws InterruptedException {
@@ -50,22 +51,23 @@ final class ValueCopyTest {
     return consumer;
   }
 
-  @ParameterizedTest
-  @CsvSource({"old, new", "'', new", "old, ''"})
-  void aDelayedValueThatWasReplacedIsCorrected(String delayed, String newer) throws Exception {
+  @Test
+  void aDelayedChangeThatIsNotTheValueIsCorrected() throws Exception {
     Consumer copy = synced();
-    set(delayed, 2_000);
-    set(newer, 0);
-    assertThat(readForSeconds(copy, 5)).endsWith(newer);
+    var stored = Message.builder("old").header(BrokerTables.WAS_RETAINED, "1").delayMillis(2_000);
+    engine.publish("t", stored.build());
+    set("new");
+    assertThat(readForSeconds(copy, 5)).contains("old").endsWith("new");
   }
 
-  @ParameterizedTest
-  @CsvSource({"new", "''"})
-  void aDelayedValueThatIsCurrentComesOnce(String delayed) throws Exception {
-    set("old", 0);
-    Consumer copy = synced();
-    set(delayed, 2_000);
-    assertThat(readForSeconds(copy, 5)).containsExactly(delayed);
+  @Test
+  void deletingTheTopicClearsItsValue() throws Exception {
+    set("old");
+    Consumer copy = bus.subscribe("#", COPY);
+    assertThat(readForSeconds(copy, 1)).containsExactly("old");
+    bus.topics().delete("t");
+    assertThat(readForSeconds(copy, 1)).containsExactly("");
+    assertThat(readForSeconds(bus.subscribe("#", COPY), 1)).isEmpty();
   }
 
   private void deadLetter(Message.Builder value) throws InterruptedException {
@@ -79,7 +81,7 @@ final class ValueCopyTest {
   @CsvSource({"old, new", "'', new", "old, ''"})
   void aResentValueThatWasReplacedIsCorrected(String resent, String newer) throws Exception {
     deadLetter(Message.builder(resent));
-    set(newer, 0);
+    set(newer);
     Consumer copy = synced();
     Consumer plain = bus.subscribe("t", SubscribeOptions.unnamed().withRetained());
     readForSeconds(plain, 1);
@@ -91,7 +93,7 @@ final class ValueCopyTest {
   @Test
   void aResentValueIsNotRetriedAfterTheCurrentOne() throws Exception {
     deadLetter(Message.builder("old"));
-    set("new", 0);
+    set("new");
     Consumer copy = synced();
     engine.broker.admin().resendDeadLetters("t", "unnamed");
     assertThat(copy.receive().text()).isEqualTo("old");
@@ -103,7 +105,7 @@ final class ValueCopyTest {
     bus.topics().create("t", TopicOptions.defaults().withPartitions(3));
     Consumer copy = synced();
     List<String> values = List.of("1", "2", "3", "4", "5", "6", "7");
-    values.forEach(text -> set(text, 0));
+    values.forEach(text -> set(text));
     assertThat(readForSeconds(copy, 1)).isEqualTo(values);
   }
 

@@ -2,14 +2,10 @@ package io.blipmq.core.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.api.GroupSettings;
 import io.blipmq.core.Engine;
 import io.blipmq.core.JobsFixture;
-import io.blipmq.core.access.Completion;
-import io.blipmq.core.admin.LocalCaller;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** How a group's report counts the messages that the group will never receive. */
@@ -25,14 +21,6 @@ final class SkippedMessagesTest extends JobsFixture {
         .filter(one -> one.code().equals("group-filter"))
         .findFirst()
         .orElseThrow();
-  }
-
-  private void useFilter(String text) {
-    engine
-        .broker
-        .access(LocalCaller.BROKER)
-        .putGroup("t", GROUP, Optional.of(text), GroupSettings.unchanged(), Completion.of(_ -> {}));
-    engine.settle();
   }
 
   private void publishKeys(String... keys) {

@@ -95,6 +95,26 @@ public abstract class JobContract extends BrokerContract {
   }
 
   @Test
+  void aFilterBelongsToItsGroupUntilItIsAltered() throws InterruptedException {
+    String eu = "key == 'eu'";
+    String us = "key == 'us'";
+    blip.subscribe("t", GROUP.withFilter(eu)).close();
+    assertThatThrownBy(() -> blip.subscribe("t", GROUP.withFilter(us)))
+        .isInstanceOf(BlipException.Conflict.class);
+    blip.topics().alterGroup("t", "g", GroupSettings.defaults());
+    assertThat(blip.topics().groupSettings("t", "g").filter()).contains(eu);
+
+    blip.topics().alterGroup("t", "g", GroupSettings.unchanged().withFilter(us));
+    blip.topic("t").publish(Message.builder("skipped").key("eu").build());
+    blip.topic("t").publish(Message.builder("wanted").key("us").build());
+    try (Consumer one = blip.subscribe("t", GROUP)) {
+      assertThat(next(one).text()).isEqualTo("wanted");
+    }
+    blip.topics().alterGroup("t", "g", GroupSettings.unchanged().withFilter(""));
+    assertThat(blip.topics().groupSettings("t", "g").filter()).isEmpty();
+  }
+
+  @Test
   void onlyWhatIsInFlightCanBeExtended() throws InterruptedException {
     try (Consumer one = blip.subscribe("t", GROUP)) {
       blip.topic("t").publish("a");

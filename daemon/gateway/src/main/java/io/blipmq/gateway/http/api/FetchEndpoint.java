@@ -43,10 +43,9 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     this.max = max;
     String pattern = exchange.request().path("topic");
     String worker = FetchParameters.worker(exchange.request().query());
-    boolean strict = exchange.request().query().flag("strict_filter");
     this.fetch =
         Api.broker(exchange)
-            .fetch(receipts, pattern, options, strict, worker, () -> exchange.post(this));
+            .fetch(receipts, pattern, options, worker, () -> exchange.post(this));
   }
 
   static void begin(Exchange exchange, Receipts receipts, Duration maxWait) {

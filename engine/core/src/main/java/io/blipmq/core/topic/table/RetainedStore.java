@@ -5,8 +5,6 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
-import io.blipmq.api.internal.Printable;
-import io.blipmq.api.internal.Warnings;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.core.topic.PatternScan;
@@ -52,7 +50,6 @@ public final class RetainedStore implements TopicRules.Retainer {
 
   private final Table table;
   private final EngineClock clock;
-  private boolean warnedOfDelay;
 
   /**
    * For each topic with publishes in progress: the last confirmed message, followed by the later
@@ -134,22 +131,17 @@ public final class RetainedStore implements TopicRules.Retainer {
   @Override
   public synchronized PublishListener retain(
       String topic, Message message, PublishListener listener) {
+    if (message.isDelayed()) {
+      throw new BlipException.InvalidRequest(
+          "a retained message cannot be delayed, because it is its topic's value at once; delay an"
+              + " ordinary message, and let its consumer set the value");
+    }
     Message before = table.get(topic);
     if (message.size() == 0) {
       table.remove(topic, Table.NOBODY);
     } else {
       table.put(topic, message, Table.NOBODY);
       noteTtl(message);
-    }
-    if (message.isDelayed() && !warnedOfDelay) {
-      warnedOfDelay = true;
-      Warnings.warn(
-          RetainedStore.class,
-          "event=retained_message_delayed topic=\""
-              + Printable.of(topic)
-              + "\" it is the topic's value at once, but subscribers and bridges get it when it is"
-              + " due, even after a newer value; delay an ordinary message, and let its consumer"
-              + " set the value");
     }
     List<Message> candidates = unconfirmed.computeIfAbsent(topic, key -> new ArrayList<>(2));
     if (candidates.isEmpty()) {
@@ -450,5 +442,12 @@ public final class RetainedStore implements TopicRules.Retainer {
     table.remove(topic, stored);
     answered(topic);
     return true;
+  }
+
+  /** Removes a topic's value, confirmed or not; returns whether a subscriber may hold one. */
+  public synchronized boolean clear(String topic) {
+    Message value = table.get(topic);
+    boolean expired = !takeExpired(topic).isEmpty();
+    return (value != null && remove(topic, value, Table.NOBODY)) || expired;
   }
 }
