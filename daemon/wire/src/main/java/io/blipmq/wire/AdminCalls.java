@@ -58,8 +58,7 @@ import java.util.function.Supplier;
  * it on the broker. The subclass implements the operations of {@link Topics} that have their own
  * frames. Thread-safe.
  */
-public abstract class AdminCalls
-    implements Admin, RetainedSource<Message>, TopicPatch.Target {
+public abstract class AdminCalls implements Admin, RetainedSource<Message>, TopicPatch.Target {
   private static final String TOPIC = "topic";
   private static final String PATTERN = "pattern";
   private static final String GROUP = "group";
@@ -78,8 +77,8 @@ public abstract class AdminCalls
    * @throws BlipException.InvalidRequest if the operation or an argument is unknown
    */
   // style: the table of all operations
-  public static <A extends Admin & RetainedSource<Message> & TopicPatch.Target>
-      List<Tags> serve(A admin, Supplier<BackupSource> backups, String operation, Tags in) {
+  public static <A extends Admin & RetainedSource<Message> & TopicPatch.Target> List<Tags> serve(
+      A admin, Supplier<BackupSource> backups, String operation, Tags in) {
     in.knowing();
     return switch (operation) {
       case "topic.settings" -> List.of(Tags.of(admin.topicSettings(topic(in)).toMap()));
@@ -90,8 +89,7 @@ public abstract class AdminCalls
       case "topic.browse" -> rows(admin.browse(topic(in), browseOptions(in)));
       case "retained.list" -> page(retainedPage(admin, in), AdminTags::row);
       case "group.settings" -> List.of(settingsTags(admin.groupSettings(pattern(in), group(in))));
-      case "group.alter" ->
-          none(() -> admin.alterGroup(pattern(in), group(in), settings(in)));
+      case "group.alter" -> none(() -> admin.alterGroup(pattern(in), group(in), settings(in)));
       case "group.jobs" ->
           JobPageCodec.rows(admin.jobs(pattern(in), group(in), JobPageCodec.query(in)));
       case "group.pause" -> rows(admin.pause(pattern(in), group(in)));

@@ -1,22 +1,22 @@
 package io.blipmq.api;
 
-import java.util.Objects;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings stored with a group: its ack deadline, retry behavior, limits and filter. Instances are
- * immutable; the {@code with…} methods return modified copies.
+ * The settings stored with a group: its ack deadline, retry behavior, limits and filter. Instances
+ * are immutable; the {@code with…} methods return modified copies.
  *
  * <p>{@link Topics#alterGroup} changes only the settings that an instance contains. An instance
  * returned by {@link Topics#groupSettings} contains all settings, except that {@link
- * #retryBackoffMax} and {@link #keepLeases}, like the limits and the filter, are present only if the group sets
- * them.
+ * #retryBackoffMax} and {@link #keepLeases}, like the limits and the filter, are present only if
+ * the group sets them.
  */
 public final class GroupSettings {
   private static final String ACK_DEADLINE = "ack_deadline_ms";
@@ -59,7 +59,10 @@ public final class GroupSettings {
     return NONE;
   }
 
-  /** Returns settings that reset a group to the broker's defaults, except for its filter and the settings that you add. */
+  /**
+   * Returns settings that reset a group to the broker's defaults, except for its filter and the
+   * settings that you add.
+   */
   public static GroupSettings defaults() {
     GroupSettings all = NONE;
     for (String name : NAMES) {
@@ -285,7 +288,9 @@ public final class GroupSettings {
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof GroupSettings settings && values.equals(settings.values) && Objects.equals(filter, settings.filter);
+    return other instanceof GroupSettings settings
+        && values.equals(settings.values)
+        && Objects.equals(filter, settings.filter);
   }
 
   @Override

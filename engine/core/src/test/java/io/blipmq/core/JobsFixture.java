@@ -1,9 +1,9 @@
 package io.blipmq.core;
 
-import io.blipmq.api.GroupSettings;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.Confirmation;
+import io.blipmq.api.GroupSettings;
 import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.JobStatus.State;
@@ -85,7 +85,8 @@ public abstract class JobsFixture {
   }
 
   protected void useFilter(String text) {
-    run(() -> engine.broker.admin().alterGroup("t", "g", GroupSettings.unchanged().withFilter(text)));
+    run(() ->
+        engine.broker.admin().alterGroup("t", "g", GroupSettings.unchanged().withFilter(text)));
   }
 
   protected void purge() {

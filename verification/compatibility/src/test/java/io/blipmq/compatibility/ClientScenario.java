@@ -28,7 +28,6 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.Topics;
 import io.blipmq.api.WhenFull;
 import io.blipmq.api.internal.BridgeClient;
-import io.blipmq.api.internal.FilterConflicts;
 import io.blipmq.api.spi.TopicPatch;
 import java.time.Duration;
 import java.time.Instant;
@@ -69,7 +68,6 @@ final class ClientScenario {
       removeValues(client);
       mirror(client);
       boundPrefetch(client);
-      disagreeOnFilter(client);
     }
   }
 
@@ -284,17 +282,6 @@ final class ClientScenario {
         client.subscribe("videos", SubscribeOptions.unnamed().withBoundedPrefetch())) {
       client.publish("videos", message("clip").build());
       viewer.settle(new Settlement.Accept(List.of(expect("clip", viewer.receive())))).join();
-    }
-  }
-
-  /** Asks as {@code blipmq sub --group --filter} does. */
-  private static void disagreeOnFilter(BlipMQ client) {
-    client.topics().create("parcels", TopicOptions.defaults());
-    for (String filter : List.of("key == 'eu'", "key == 'us'")) {
-      client.subscribe("parcels", SubscribeOptions.group("packers").withFilter(filter)).close();
-    }
-    if (((FilterConflicts) client.admin()).filterConflict("parcels", "packers").isEmpty()) {
-      throw new AssertionError("expected a conflict");
     }
   }
 

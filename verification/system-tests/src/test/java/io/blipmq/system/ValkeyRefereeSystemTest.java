@@ -46,6 +46,7 @@ final class ValkeyRefereeSystemTest {
             Daemon.in(folder)
                 .with("FSYNC_POLICY", "none")
                 .with("BLIPMQ_REDIS_EXACT", "false")
+                .with("MAX_RETRIES", "3")
                 .start();
         Daemon exact =
             Daemon.in(Files.createDirectory(folder.resolve("exact")))

@@ -1,11 +1,11 @@
 package io.blipmq.cli.admin;
 
-import io.blipmq.api.internal.Printable;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.Printable;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.command.GroupOptions;
 import io.blipmq.cli.shell.ExitCode;
@@ -121,7 +121,8 @@ public final class GroupSettingsCommand implements Callable<Integer> {
 
   @Option(
       names = "--reset",
-      description = "Reset the settings that you do not specify to the broker's defaults, except the filter.")
+      description =
+          "Reset the settings that you do not specify to the broker's defaults, except the filter.")
   private boolean reset;
 
   public GroupSettingsCommand(Blipmq blipmq) {

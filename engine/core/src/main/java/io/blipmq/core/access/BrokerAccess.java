@@ -217,33 +217,27 @@ public final class BrokerAccess {
     var event = new AuditEvent(before == null ? "group.created" : "group.altered", pattern, detail);
     String stored = existing.map(group -> group.identity().filter()).orElse("");
     Optional<String> declared = filter.filter(text -> !text.isEmpty() || !hasSettings);
-    SubscribeOptions wanted = options.withFilter(declared.orElse(stored));
+    GroupSettings all = declared.map(changes::withFilter).orElse(changes);
     boolean changed =
-        before == null || !wanted.filter().equals(stored) || !before.with(changes).equals(before);
+        before == null
+            || !declared.orElse(stored).equals(stored)
+            || !before.with(changes).equals(before);
     RecordedListener listener = changed ? new Audited(caller, event, recorded) : recorded;
     if (before != null && hasSettings && declared.isEmpty()) {
       admin.alterGroup(pattern, name, changes);
       registry.afterRecorded(pattern, name, listener);
       return;
     }
-    // A group's first consumer creates it and sets its filter.
+    // A group's first consumer creates it with its filter.
+    SubscribeOptions first = options.withFilter(before == null ? declared.orElse("") : "");
     ConsumerState consumer =
-        attacher.attach(TopicName.checkPattern(pattern), options.group(), wanted, () -> {});
+        attacher.attach(TopicName.checkPattern(pattern), options.group(), first, () -> {});
     try {
-      declared.ifPresent(text -> declareFilter(pattern, name, text));
-      admin.alterGroup(pattern, name, changes);
+      admin.alterGroup(pattern, name, all);
       registry.afterRecorded(consumer, listener);
     } finally {
       registry.unsubscribe(consumer);
     }
-  }
-
-  private void declareFilter(String pattern, String name, String filter) {
-    registry.locked(() -> {
-      var groups = registry.subscriptions();
-      groups.named(pattern, name).ifPresent(group -> groups.declareFilter(group, filter));
-      return filter;
-    });
   }
 
   /**
@@ -270,40 +264,17 @@ public final class BrokerAccess {
    * @param ready runs when a take may find messages or the group has ended; runs on any thread, and
    *     must not block
    * @throws BlipException.QueueFull if too many requests have unsettled messages
+   * @throws BlipException.Conflict if the request has a filter other than its group's
    */
   public Fetch fetch(
-      Receipts receipts, String pattern, SubscribeOptions options, String worker, Runnable ready) {
-    return fetch(receipts, pattern, options, false, worker, ready);
-  }
-
-  /**
-   * Begins a request that may insist on its filter.
-   *
-   * @throws BlipException.Conflict if {@code strictFilter} is set and the group has another filter
-   */
-  public Fetch fetch(
-      Receipts receipts,
-      String pattern,
-      SubscribeOptions asked,
-      boolean strictFilter,
-      String worker,
-      Runnable ready) {
+      Receipts receipts, String pattern, SubscribeOptions asked, String worker, Runnable ready) {
     SubscribeOptions options = attacher.permitted(pattern, asked);
     if (options.group().isPresent()) {
       receipts.refuseIfFull();
       receipts.open(registry);
     }
     Supplier<ConsumerState> attach =
-        () -> {
-          if (strictFilter) {
-            options
-                .group()
-                .flatMap(name -> registry.subscriptions().named(pattern, name))
-                .ifPresent(group -> group.requireFilter(options.filter()));
-          }
-          return attacher.attach(
-              TopicName.checkPattern(pattern), options.group(), options, () -> {});
-        };
+        () -> attacher.attach(TopicName.checkPattern(pattern), options.group(), options, () -> {});
     ConsumerState consumer = check.attach(pattern, options, () -> registry.locked(attach));
     return new Fetch(registry, receipts, consumer, options, worker, ready);
   }

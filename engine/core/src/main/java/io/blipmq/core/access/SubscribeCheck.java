@@ -6,9 +6,7 @@ import io.blipmq.api.internal.MistakeLog;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.api.internal.WildcardHint;
 import io.blipmq.core.delivery.ConsumerState;
-import io.blipmq.core.delivery.MessageFilter;
 import io.blipmq.core.delivery.Subscription;
-import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.function.Supplier;
@@ -34,29 +32,11 @@ public record SubscribeCheck(Registry registry, MistakeLog log) {
               + " short history; subscribe the group before you publish or enqueue, or use a"
               + " journal");
     }
-    if (group.named() && hasReplacedFilter(group, options.filter())) {
-      log.warn(
-          "event=group_filter_replaced",
-          pattern,
-          group.name(),
-          "a consumer has replaced the filter of the whole group, which now settles every message"
-              + " that does not match; use one group for each filter, and seek back if the group"
-              + " needs those messages");
-    }
     return consumer;
   }
 
   void checkWildcards(String pattern) {
     log.checkWildcards(pattern, WildcardHint.TOPIC);
-  }
-
-  private static boolean hasReplacedFilter(Subscription group, String requested) {
-    if (requested.isEmpty() || requested.equals(group.identity().filter())) {
-      return false;
-    }
-    MessageFilter current = new SubscriptionReport(group).filter();
-    return current.isSameAs(MessageFilter.parse(requested))
-        && !current.isSameAs(MessageFilter.parse(group.identity().filter()));
   }
 
   /** Counts the messages that are gone for a topic's first reader, if that is a group. */

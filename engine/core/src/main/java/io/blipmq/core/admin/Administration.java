@@ -27,7 +27,6 @@ import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackupDownload;
 import io.blipmq.api.internal.BridgeHost;
-import io.blipmq.api.internal.FilterConflicts;
 import io.blipmq.api.internal.MessageAges;
 import io.blipmq.api.internal.RetainedSource;
 import io.blipmq.api.spi.TopicPatch;
@@ -71,12 +70,7 @@ import org.jspecify.annotations.Nullable;
  * class. Immutable; for threads that may wait, unless it is {@linkplain #deferring deferring}.
  */
 public final class Administration
-    implements Admin,
-        RetainedSource<Message>,
-        MessageAges,
-        BridgeHost<Message>,
-        TopicPatch.Target,
-        FilterConflicts {
+    implements Admin, RetainedSource<Message>, MessageAges, BridgeHost<Message>, TopicPatch.Target {
   /** The most entries on one page of a list. */
   private static final int MAX_PAGE = 2_000;
 
@@ -216,6 +210,10 @@ public final class Administration
   public void delete(String name) {
     beginChange();
     refuseOwnMessages(name);
+    // The value goes first, so that the confirmation of the deletion covers it.
+    if (registry.topics().entry(name) != null && registry.tables().retained().clear(name)) {
+      ClientAdministration.rescan(registry, name);
+    }
     List<Subscription> ended =
         registry.locked(() -> {
           BrokerTopic topic = registry.topics().require(name);
@@ -365,18 +363,6 @@ public final class Administration
   }
 
   @Override
-  public Optional<String> filterConflict(String pattern, String group) {
-    if (!caller.mayWatch()) {
-      caller.checkSubscribe(pattern);
-    }
-    LogThread.checkMayWait();
-    return shared.explainer().group(pattern, group).findings().stream()
-        .filter(finding -> finding.code().equals("group-filter-conflict"))
-        .findFirst()
-        .map(finding -> finding.why());
-  }
-
-  @Override
   public JobPage jobs(String topicOrPattern, String group, JobQuery query) {
     if (!caller.mayWatch()) {
       caller.checkSubscribe(topicOrPattern);
@@ -420,15 +406,18 @@ public final class Administration
         registry.locked(() -> {
           Subscription found = group(topicOrPattern, group);
           GroupSettings before = found.ownSettings();
+          Subscription.Identity identity = found.identity();
           registry.subscriptions().alter(found, changes);
-          return !before.equals(found.ownSettings());
+          return !before.equals(found.ownSettings()) || !identity.equals(found.identity());
         });
     groupChanged(
         changed,
         "group.altered",
         topicOrPattern,
         group,
-        Map.of("settings", changes.toMap().toString()));
+        Map.of(
+            "settings",
+            changes.toMap() + changes.filter().map(text -> " filter=" + text).orElse("")));
   }
 
   @Override

@@ -1,9 +1,9 @@
 package io.blipmq.core.delivery;
 
-import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Position;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.ShellCommand;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.runtime.DeferringLock;
 import java.util.ArrayList;
@@ -38,8 +38,7 @@ final class Consumers {
     return consumers;
   }
 
-  ConsumerState attach(
-      SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
+  ConsumerState attach(SubscribeOptions options, SubscriptionSettings wanted, Runnable signal) {
     MessageFilter parsed = MessageFilter.parse(options.filter());
     ConsumerState consumer = new ConsumerState(subscription, options, signal);
     lock.run(() -> {

@@ -284,7 +284,8 @@ public final class Leases {
       detachIdle();
       crowded = Math.max(MAX_IDLE_OWNERS, 2 * owners.size());
     }
-    ConsumerState consumer = subscription.attach(SubscribeOptions.unnamed(), defaults.get(), () -> {});
+    ConsumerState consumer =
+        subscription.attach(SubscribeOptions.unnamed(), defaults.get(), () -> {});
     consumer.peer(terms::peer);
     consumer.unclaimed = restored;
     return add(name, consumer);

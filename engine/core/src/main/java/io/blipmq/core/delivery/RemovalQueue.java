@@ -109,9 +109,9 @@ public final class RemovalQueue extends Timeout {
   }
 
   /**
-   * Overflows if a poll has delivered a delayed change that is out of date. A journal can hold such a
-   * message, which follows its successor. Call it after each poll, outside
-   * the subscription's lock.
+   * Overflows if a poll has delivered a delayed change that is out of date. A journal can hold such
+   * a message, which follows its successor. Call it after each poll, outside the subscription's
+   * lock.
    */
   public void checkDelayed(BiPredicate<String, Message> isCurrent) {
     for (Map.Entry<String, Message> change : delayed.entrySet()) {

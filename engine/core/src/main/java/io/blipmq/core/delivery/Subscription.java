@@ -176,7 +176,9 @@ public final class Subscription {
     return settings;
   }
 
-  /** Returns the settings that were set on this subscription, without the defaults and the filter. */
+  /**
+   * Returns the settings that were set on this subscription, without the defaults and the filter.
+   */
   public GroupSettings ownSettings() {
     return own;
   }
@@ -185,7 +187,8 @@ public final class Subscription {
   public GroupSettings settingsInForce() {
     SubscriptionSettings now = settings;
     String text = identity.filter();
-    return (text.isEmpty() ? own : own.withFilter(text)).withAckDeadline(now.ackDeadline())
+    return (text.isEmpty() ? own : own.withFilter(text))
+        .withAckDeadline(now.ackDeadline())
         .withMaxRetries(now.maxRetries())
         .withRetryBackoff(now.retryBackoff())
         .withMaxLostWorkers(now.maxLostWorkers());

@@ -1,6 +1,5 @@
 package io.blipmq.core.access;
 
-import io.blipmq.core.embedded.EmbeddedBroker;
 import static io.blipmq.api.SubscribeOptions.unnamed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +9,7 @@ import io.blipmq.api.Message;
 import io.blipmq.api.StartPosition;
 import io.blipmq.core.Engine;
 import io.blipmq.core.delivery.Disposition;
+import io.blipmq.core.embedded.EmbeddedBroker;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.blipmq.core.embedded;
 
-import io.blipmq.api.internal.BrokerTables;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +10,7 @@ import io.blipmq.api.Delivery;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
+import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.core.Engine;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -44,8 +44,7 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     String pattern = exchange.request().path("topic");
     String worker = FetchParameters.worker(exchange.request().query());
     this.fetch =
-        Api.broker(exchange)
-            .fetch(receipts, pattern, options, worker, () -> exchange.post(this));
+        Api.broker(exchange).fetch(receipts, pattern, options, worker, () -> exchange.post(this));
   }
 
   static void begin(Exchange exchange, Receipts receipts, Duration maxWait) {
