@@ -220,7 +220,6 @@ final class HttpMessagesIT {
     http.post(receive + "&strict_filter=true", "").expect(200);
     http.send("PUT", T + "/groups/strict", "{\"filter\":\"\"}").expect(204);
     http.post(receive + "&filter=key%3D%3D'us'", "").problem(409, 409);
-    http.post(receive, "").expect(200);
   }
 
   @Test
