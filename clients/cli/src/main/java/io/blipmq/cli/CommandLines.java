@@ -123,7 +123,7 @@ final class CommandLines {
                 .map(expanded -> build(shell, connector, daemon, files, expanded).execute(expanded))
                 .orElseGet(() -> usage(error, arguments, blipmq)))
         .setExecutionStrategy(parsed -> {
-          ArgumentCheck.run(parsed, blipmq);
+          ArgumentCheck.run(blipmq);
           return new CommandLine.RunLast().execute(parsed);
         })
         .setExecutionExceptionHandler((error, _, _) -> failure(error, blipmq));

@@ -65,7 +65,7 @@ final class FirstCommandsIT {
 
     served.stopListening();
 
-    assertThat(exit.join()).isZero();
+    assertThat(exit.join()).isEqualTo(ExitCode.UNREACHABLE);
     assertThat(run.errText()).contains("the wait ended while the broker was unreachable");
   }
 

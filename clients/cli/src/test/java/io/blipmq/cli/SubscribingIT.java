@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.cli.shell.ExitCode;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -65,7 +66,7 @@ final class SubscribingIT {
     broker.publish("news/a", "kept");
     served.listenAgain();
 
-    assertThat(exit.join()).isZero();
+    assertThat(exit.join()).isEqualTo(ExitCode.FAILED);
     assertThat(sub.outText()).isEqualTo("kept\n");
     assertThat(sub.errText()).containsOnlyOnce("\nblipmq: messages were missed: ");
   }

@@ -34,7 +34,6 @@ public final class TopicFlags {
   @Option(
       names = "--retain-age",
       paramLabel = "DURATION",
-      converter = Converters.Millis.class,
       description = "Keep messages this long: 30s, 5m, 12h, 7d.")
   private @Nullable Duration age;
 
@@ -49,7 +48,6 @@ public final class TopicFlags {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      converter = Converters.Millis.class,
       description = "Time to live for messages that do not set one. 0: the broker's default.")
   private @Nullable Duration ttl;
 
@@ -78,7 +76,7 @@ public final class TopicFlags {
       var flag = OptionSpec.builder("--" + name.replaceFirst("_ms$", "").replace('_', '-'));
       flag.description(setting.help()).arity("1");
       if (name.endsWith("_ms")) {
-        flag.type(Duration.class).paramLabel("DURATION").converters(new Converters.Millis());
+        flag.type(Duration.class).paramLabel("DURATION");
       } else if (name.endsWith("_bytes")) {
         flag.type(Long.class).paramLabel("SIZE").converters(new Converters.Bytes());
       } else {

@@ -110,7 +110,6 @@ public final class Blipmq implements Runnable {
       names = "--connect-timeout",
       scope = ScopeType.INHERIT,
       paramLabel = "DURATION",
-      converter = Converters.Seconds.class,
       defaultValue = "5s", // long enough for a starting broker, short enough for a person
       description = "How long to try to reach the broker. Default: ${DEFAULT-VALUE}.")
   private Duration connectTimeout = Duration.ZERO;

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.Stack;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -31,21 +32,22 @@ public final class Converters {
     command.registerConverter(StartPosition.class, text -> convert(text, Converters::position));
   }
 
-  /** Reads a duration of an option that has always taken a plain number as seconds. */
-  public static final class Seconds implements ITypeConverter<Duration> {
-    @Override
-    public Duration convert(String text) {
-      return text.matches("\\+?(\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?")
-          ? Duration.ofNanos(Math.round(Double.parseDouble(text) * 1e9))
-          : Converters.convert(text, Units::duration);
-    }
-  }
+  /**
+   * Reads a plain number as milliseconds in the TTL of a message that is published now. A number
+   * below 1,000 still needs its unit, because it is more likely to mean seconds.
+   */
+  public static final class MessageTtl implements IParameterPreprocessor {
+    private static final Set<String> PUBLISHING = Set.of("pub", "pubfile", "request");
 
-  /** Reads a duration of an option that has always taken a plain number as milliseconds. */
-  public static final class Millis implements ITypeConverter<Duration> {
     @Override
-    public Duration convert(String text) {
-      return Converters.convert(orIn("ms", "_ms", text), Units::duration);
+    public boolean preprocess(
+        Stack<String> arguments, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+      if (PUBLISHING.contains(command.name())
+          && !arguments.isEmpty()
+          && arguments.peek().matches("[1-9]\\d{3,}")) {
+        arguments.push(arguments.pop() + "ms");
+      }
+      return false;
     }
   }
 
@@ -53,7 +55,7 @@ public final class Converters {
   public static final class Bytes implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {
-      return Converters.convert(orIn("B", "_bytes", text), Units::bytes);
+      return Converters.convert(orInBytes(text), Units::bytes);
     }
   }
 
@@ -111,9 +113,9 @@ public final class Converters {
     }
   }
 
-  private static String orIn(String unit, String suffix, String text) {
-    String number = Units.inUnitOf(suffix, text);
-    return text.matches("[^a-zA-Z]+") && number.matches("\\d+") ? number + unit : text;
+  private static String orInBytes(String text) {
+    String number = Units.inUnitOf("_bytes", text);
+    return text.matches("[^a-zA-Z]+") && number.matches("\\d+") ? number + "B" : text;
   }
 
   /** Reads a start position; a time without a zone is local. */

@@ -62,7 +62,6 @@ public final class JobCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
-      converter = Converters.Seconds.class,
       description = "Wait up to this long for the job to end.")
   private @Nullable Duration wait;
 

@@ -31,7 +31,7 @@ public final class MessageFields {
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
-      converter = Converters.Millis.class,
+      preprocessor = Converters.MessageTtl.class,
       description = "Time to live: 30s, 5m, 12h, 7d. An expired message is not delivered.")
   private Duration ttl = Duration.ZERO;
 

@@ -39,7 +39,6 @@ final class MessageOptions {
   @Option(
       names = "--delay",
       paramLabel = "DURATION",
-      converter = Converters.Millis.class,
       description = "Delay delivery by this long: 500ms, 30s, 5m.")
   private Duration delay = Duration.ZERO;
 
@@ -70,7 +69,6 @@ final class MessageOptions {
   @Option(
       names = "--timeout",
       paramLabel = "DURATION",
-      converter = Converters.Seconds.class,
       defaultValue = "30s",
       description = "How long to wait for the confirmation. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ZERO;

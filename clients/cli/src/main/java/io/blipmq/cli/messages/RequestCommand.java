@@ -8,7 +8,6 @@ import io.blipmq.api.Requester;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.Blipmq;
-import io.blipmq.cli.command.Converters;
 import io.blipmq.cli.shell.CommandException;
 import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.wire.JsonWriter;
@@ -50,7 +49,6 @@ public final class RequestCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "DURATION",
-      converter = Converters.Seconds.class,
       defaultValue = "5s",
       description = "How long to wait for the reply. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ZERO;

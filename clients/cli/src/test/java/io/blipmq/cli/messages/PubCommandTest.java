@@ -44,7 +44,7 @@ final class PubCommandTest {
             "a/b",
             "grün",
             "--ttl",
-            "5",
+            "5ms",
             "--qos",
             "0",
             "--key",
