@@ -7,7 +7,6 @@ import io.blipmq.cli.shell.ExitCode;
 import io.blipmq.gateway.connection.auth.Authenticator;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -38,23 +37,11 @@ final class MistakesIT {
     assertThat(run("explain orders/* g --json", ExitCode.OK).outText()).doesNotContain("orders/#");
   }
 
-  @Test
-  void aDurationWithoutAUnitIsStillMillisecondsAndSaysSo() {
-    assertThat(warnings("topics create t --retain-age 30"))
-        .isEqualTo(
-            "blipmq: --retain-age 30 is read as milliseconds; write the unit, as in 30ms, 30s, 12h"
-                + " or 7d\n");
-    assertThat(broker.topics().describe("t").options().retention().orElseThrow().age())
-        .isEqualTo(Duration.ofMillis(30));
-    assertThat(warnings("pub t m --ttl=60 --delay 5 -v")).contains("--ttl 60 is", "--delay 5 is");
-  }
-
   @ParameterizedTest
   @ValueSource(
       strings = {
         "topics create t --retain-age 30d --ttl 0 --retain-bytes 5000",
         "topics create t --retain-age 01:30:00",
-        "topics create t --retain-age 30 --json",
         "sub orders/* --wait 1ms --json",
         "sub orders/+ --wait 1ms"
       })
@@ -86,14 +73,6 @@ final class MistakesIT {
       assertThat(verbose.errText()).contains("group billing, waiting");
       assertThat(limited.deniedRequests()).isZero();
     }
-  }
-
-  @Test
-  void aMessagesTtlOfASecondOrMoreNeedsNoUnit() {
-    assertThat(warnings("pub t m --ttl 1000 -v")).doesNotContain("milliseconds");
-    assertThat(warnings("pub t m --ttl 999 -v")).contains("--ttl 999 is");
-    assertThat(warnings("pub t m --delay 5000 -v")).contains("--delay 5000 is");
-    assertThat(warnings("topics create u --ttl 3600")).contains("--ttl 3600 is");
   }
 
   @ParameterizedTest

@@ -100,7 +100,6 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--duration",
       paramLabel = "DURATION",
-      converter = Converters.Seconds.class,
       description = "Stop after this time, for example 30s.")
   private Duration duration = Duration.ZERO;
 
@@ -136,7 +135,6 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--warmup",
       paramLabel = "DURATION",
-      converter = Converters.Seconds.class,
       defaultValue = "1s",
       description = "Publish for this long before measuring. Default: ${DEFAULT-VALUE}.")
   private Duration warmup = Duration.ZERO;

@@ -3,6 +3,7 @@ package io.blipmq.cli.messages;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.Gap;
 import io.blipmq.api.QoS;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
@@ -63,7 +64,6 @@ import picocli.CommandLine.Spec;
       "  blipmq sub pictures --from earliest --count 1 --format raw > copy.jpg"
     })
 public final class SubCommand implements Callable<Integer> {
-  private static final Duration RECONNECT_LIMIT = Duration.ofMinutes(5);
   private static final Duration FOR_EVER = Duration.ofDays(365);
 
   private final Blipmq blipmq;
@@ -85,7 +85,6 @@ public final class SubCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "DURATION",
-      converter = Converters.Seconds.class,
       description = "Stop when no message has arrived for this long, for example 5s.")
   private Duration idleTimeout = Blipmq.UNLIMITED;
 
@@ -157,6 +156,8 @@ public final class SubCommand implements Callable<Integer> {
   @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
   private CommandSpec spec;
 
+  private volatile boolean hasMissed;
+
   public SubCommand(Blipmq blipmq) {
     this.blipmq = blipmq;
   }
@@ -168,11 +169,13 @@ public final class SubCommand implements Callable<Integer> {
     SubscribeOptions options = options();
     blipmq.checkWildcards(pattern);
     long printed;
-    try (BlipMQ broker = blipmq.connect(RECONNECT_LIMIT);
+    try (BlipMQ broker = blipmq.connect(Blipmq.UNLIMITED);
         Consumer consumer = subscribe(broker, options)) {
       printed = print(consumer, options);
       if (printed < count && !shell.interruption().requested() && !blipmq.isConnected()) {
-        blipmq.warn("the wait ended while the broker was unreachable; it may have more messages");
+        throw new CommandException(
+            ExitCode.UNREACHABLE,
+            "the wait ended while the broker was unreachable; it may have more messages");
       }
     } catch (BlipException e) {
       if (shell.interruption().requested()) {
@@ -206,8 +209,7 @@ public final class SubCommand implements Callable<Integer> {
   }
 
   private Consumer subscribe(BlipMQ broker, SubscribeOptions options) {
-    SubscribeOptions warning =
-        group == null ? options.withGapListener(gap -> blipmq.warn(gap.toString())) : options;
+    SubscribeOptions warning = group == null ? options.withGapListener(this::missed) : options;
     if (!blipmq.talkative()) {
       return broker.subscribe(pattern, warning);
     }
@@ -215,6 +217,13 @@ public final class SubCommand implements Callable<Integer> {
     Consumer consumer = broker.subscribe(pattern, warning);
     blipmq.tell("connected to " + blipmq.connectedTo() + ": " + notice);
     return consumer;
+  }
+
+  private void missed(Gap gap) {
+    if (gap.isCertain()) {
+      hasMissed = true;
+    }
+    blipmq.warn(gap.toString());
   }
 
   /** Paces only a member of a group without {@code --count}, which already limits what it takes. */
@@ -227,7 +236,8 @@ public final class SubCommand implements Callable<Integer> {
   private int end(long printed) {
     Interruption interruption = blipmq.shell().interruption();
     if (count == Long.MAX_VALUE || printed == count || interruption.withoutReader()) {
-      return ExitCode.OK;
+      boolean stopped = interruption.requested() || interruption.withoutReader();
+      return hasMissed && !stopped ? ExitCode.FAILED : ExitCode.OK;
     }
     String got =
         String.format(Locale.ROOT, "received %d of %s", printed, Plural.plain(count, "message"));
