@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /**
  * The console's logins: a browser presents an API key, and gets a cookie. The cookie stands for the
@@ -37,6 +38,7 @@ final class BrowserSessions implements Authenticator {
   private final Authenticator keys;
   private final boolean readOnly;
   private final boolean payloads;
+  private final LongSupplier nanos;
   private final SecureRandom random = new SecureRandom();
 
   private final Map<String, Session> sessions =
@@ -47,10 +49,11 @@ final class BrowserSessions implements Authenticator {
         }
       };
 
-  /** A session's principal, and its start according to {@link System#nanoTime}. */
+  /** A session's principal, and its start on the monotonic clock. */
   private record Session(String principal, long begunNanos) {}
 
-  BrowserSessions(Authenticator keys, boolean readOnly, boolean payloads) {
+  BrowserSessions(Authenticator keys, boolean readOnly, boolean payloads, LongSupplier nanos) {
+    this.nanos = nanos;
     this.keys = keys;
     this.readOnly = readOnly;
     this.payloads = payloads;
@@ -77,7 +80,7 @@ final class BrowserSessions implements Authenticator {
 
   private synchronized Optional<Session> session(String cookie) {
     return Optional.ofNullable(sessions.get(cookie))
-        .filter(session -> System.nanoTime() - session.begunNanos() < LIFE.toNanos());
+        .filter(session -> nanos.getAsLong() - session.begunNanos() < LIFE.toNanos());
   }
 
   private Principal restricted(Principal principal) {
@@ -154,7 +157,8 @@ final class BrowserSessions implements Authenticator {
                 LoginCookie.set(exchange.request().headers(), cookie, LIFE)));
   }
 
-  private synchronized void begin(String cookie, String principal) {
+  /** Begins the session that a cookie stands for. */
+  synchronized void begin(String cookie, String principal) {
     List<String> own =
         sessions.entrySet().stream()
             .filter(each -> each.getValue().principal().equals(principal))
@@ -163,7 +167,7 @@ final class BrowserSessions implements Authenticator {
     if (own.size() >= MAX_SESSIONS_PER_KEY) {
       sessions.remove(own.getFirst());
     }
-    sessions.put(cookie, new Session(principal, System.nanoTime()));
+    sessions.put(cookie, new Session(principal, nanos.getAsLong()));
   }
 
   /** Returns the principal's name and permissions, and the token that the page must send. */

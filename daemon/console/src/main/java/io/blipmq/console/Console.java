@@ -22,7 +22,7 @@ public final class Console {
    * @param payloads whether the payloads of messages can be seen
    */
   public Console(Authenticator keys, boolean readOnly, boolean payloads) {
-    sessions = new BrowserSessions(keys, readOnly, payloads);
+    sessions = new BrowserSessions(keys, readOnly, payloads, System::nanoTime);
   }
 
   /** Returns an authenticator that accepts API keys and the console's cookies. */

@@ -96,7 +96,7 @@ final class ConsoleFleetSystemTest {
   void searchesIgnoreCaseAndTakePatterns() throws Exception {
     window.go("topics?search=Sensor-4711").see("1 topic").see(SENSOR + 4711);
     window.go("topics?search=factory/%23").see("12 topics");
-    window.go("topics?search=factory%23").see("No topic matches");
+    window.go("topics?search=factory%23").see("No match");
     window.go("retained?filter=Sensor-471").see("2 messages");
     assertThat(window.shows("Clear all")).isFalse();
     window.go("retained?filter=factory/%23").see("12 messages");

@@ -81,7 +81,7 @@ final class ConsoleSystemTest {
     window.go("publish").see("Templates").press("flags/dark");
     browser.run("until('the box', () => document.querySelector('[name=retain]').checked)");
     window.fill("Payload", "").press("Publish").see("Offset 1").press("Remove the template");
-    window.go("retained?filter=flags%2F%23").see("No retained messages");
+    window.go("retained?filter=flags%2F%23").see("No match");
   }
 
   @Test
@@ -115,7 +115,7 @@ final class ConsoleSystemTest {
         .press("Figures")
         .see("No subscriptions")
         .press("Change")
-        .fill("Time to live", "60")
+        .fill("Time to live", "60s")
         .press("Save")
         .see("1 min")
         .checkAccess()
@@ -168,7 +168,7 @@ final class ConsoleSystemTest {
         .checkAccess()
         .go("topics/greetings?tab=messages")
         .fill("Text in", "how are")
-        .see("1 found among 3")
+        .see("1 found among all 3")
         .fill("Text in", "")
         .fill("From", "2026-01-31T10:00")
         .see("Offset 0")

@@ -7,7 +7,9 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
+import org.awaitility.Awaitility;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -25,6 +27,26 @@ final class ConsoleWindow {
           .filter(each => ['serious', 'critical'].includes(each.impact))
           .map(each => each.id + ': ' + each.nodes.map(node => node.html).join(' '))
           .join('\\n'))\
+      """;
+
+  private static final String DOUBLE_CLICK =
+      """
+      (async (label, result) => {
+        const send = fetch;
+        let changes = 0;
+        window.fetch = (url, options) => (changes += options?.method ? 1 : 0, send(url, options));
+        const button = () => until(label, () =>
+          [...document.querySelectorAll('main button')].find(one => words(one) === label && !one.disabled));
+        const click = (target, detail) =>
+          target.dispatchEvent(new MouseEvent('click', { bubbles: true, cancelable: true, detail }));
+        const first = await button();
+        click(first, 1);
+        click(first, 1);
+        await see(result);
+        click(await button(), 2);
+        await new Promise(requestAnimationFrame);
+        return changes;
+      })(%s, %s)\
       """;
 
   private final Browser browser;
@@ -62,6 +84,23 @@ final class ConsoleWindow {
   ConsoleWindow press(String what) throws IOException, InterruptedException {
     browser.run("press(" + text(what) + ")");
     return this;
+  }
+
+  /**
+   * Clicks a button twice at once, and again as the slow second half of a double click, once the
+   * page shows the result. Returns how many changes the page has sent.
+   */
+  int changesOfDoubleClick(String button, String result) throws IOException, InterruptedException {
+    return Integer.parseInt(browser.run(DOUBLE_CLICK.formatted(text(button), text(result))));
+  }
+
+  /** Waits until the page has loaded itself again. */
+  ConsoleWindow reloaded() throws IOException, InterruptedException {
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptionsInstanceOf(AssertionError.class)
+        .until(() -> browser.run("typeof see + document.readyState").equals("undefinedcomplete"));
+    return arrived();
   }
 
   ConsoleWindow fill(String label, String value) throws IOException, InterruptedException {

@@ -24,6 +24,9 @@ export class ApiError extends Error {
   }
 }
 
+/** @param {RequestInit} request */
+const unanswered = request => new ApiError(0, `The broker is not responding${request.method ? ', so this may or may not have been done' : ''}.`);
+
 /**
  * @param {string} url
  * @param {RequestInit} options
@@ -36,9 +39,10 @@ async function send(url, options) {
     if (/** @type {Error} */ (e).name === 'AbortError') {
       throw e;
     }
-    throw new ApiError(0, 'The broker is not responding.');
+    throw unanswered(options);
   }
-  const body = response.status === 204 ? {} : await response.json();
+  // A proxy answers for a broker that is down, but not with JSON.
+  const body = response.status === 204 ? {} : await response.json().catch(() => Promise.reject(unanswered(options)));
   if (!response.ok) {
     if (response.status === 401 && url.startsWith(API)) {
       loggedOut();
@@ -69,8 +73,11 @@ export const url = (path, parameters = {}) => API + protectDots(protectSlashes(p
 /** @param {string} path @param {Record<string, any>} [parameters] @param {AbortSignal} [signal] */
 export const get = (path, parameters = {}, signal = undefined) => send(url(path, parameters), { signal });
 
+/** The changes that wait for their answers. @type {Map<string, Promise<any>>} */
+const pending = new Map();
+
 /**
- * Changes something.
+ * Changes something. A change that is still on its way is not sent again.
  * @param {string} method
  * @param {string} path
  * @param {any} [body] sent as JSON, unless it is a text
@@ -78,11 +85,13 @@ export const get = (path, parameters = {}, signal = undefined) => send(url(path,
  * @param {Record<string, string>} [headers]
  */
 export function change(method, path, body = undefined, parameters = {}, headers = {}) {
-  return send(url(path, parameters), {
-    method,
-    headers: { 'X-CSRF-Token': token, ...headers },
-    body: body === undefined || typeof body === 'string' ? body : JSON.stringify(body),
-  });
+  const address = url(path, parameters);
+  const text = body === undefined || typeof body === 'string' ? body : JSON.stringify(body);
+  const key = `${method} ${address} ${text}`;
+  const answer = pending.get(key)
+    ?? send(address, { method, headers: { 'X-CSRF-Token': token, ...headers }, body: text }).finally(() => pending.delete(key));
+  pending.set(key, answer);
+  return answer;
 }
 
 /**
@@ -108,6 +117,10 @@ export async function moved() {
     return false;
   }
 }
+
+/** Whether the page could be loaded again now. */
+export const isReachable = () =>
+  fetch(document.baseURI, { redirect: 'manual' }).then(page => page.ok || page.type === 'opaqueredirect', () => false);
 
 /** Exchanges a key for a cookie. @param {string} key */
 export async function login(key) {

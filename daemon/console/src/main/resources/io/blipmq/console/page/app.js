@@ -1,10 +1,13 @@
 // The program: which screen there is, when it is drawn, and what all screens can ask for.
 import { html, render } from './lit-html.js';
 import * as api from './api.js';
+import { ignoreRepeats } from './clicks.js';
+import { problems } from './findings.js';
 import { frame, mayOpen } from './frame.js';
 import { shortcut } from './jump.js';
 import { Live } from './live.js';
 import { login } from './login.js';
+import unavailable from './screens/unavailable.js';
 
 /**
  * A screen that is open.
@@ -51,6 +54,12 @@ let opening = 0;
 let screen;
 let loggedIn = false;
 let starting = false;
+/** Whether a login has ended by itself. */
+let expired = false;
+/** Whether the screen was opened while the broker did not answer, and so lacks its data. */
+let incomplete = false;
+/** How many findings the live figures had last, including those that are no problems. */
+let reported = 0;
 
 export const app = {
   /** What the whole broker does, once a second. @type {any} */
@@ -70,6 +79,10 @@ export const app = {
   findings: 0,
   live: new Live(figures => {
     app.broker = figures.broker;
+    if (figures.findings !== reported) {
+      reported = figures.findings;
+      api.get('/explain').then(report => (app.findings = problems(report.findings)), () => (reported = -1));
+    }
     screen?.live?.(figures);
     app.draw();
   }, () => app.draw()),
@@ -110,7 +123,7 @@ export const app = {
   /** Says something for a while. @param {string} text @param {boolean} [error] */
   say(text, error = false) {
     const note = { text, error };
-    app.notes = [...app.notes.slice(-2), note];
+    app.notes = [...app.notes.filter(each => each.text !== text).slice(-2), note];
     app.draw();
     setTimeout(() => app.hush(note), error ? 12_000 : 4_000);
   },
@@ -141,11 +154,19 @@ export const app = {
   async logout() {
     await app.attempt(api.logout());
     await start();
+    expired = false;
+    app.draw();
   },
 };
 
 function show() {
-  render(loggedIn ? frame(app, place, screen) : starting ? '' : login(app, entered), root);
+  render(loggedIn ? frame(app, place, screen) : starting ? '' : login(app, entered, expired), root);
+}
+
+function leave() {
+  document.querySelectorAll('dialog').forEach(dialog => dialog.close());
+  screen?.close?.();
+  screen = undefined;
 }
 
 /** Opens the screen of the address, unless it is open. A later call cancels one that is still loading. */
@@ -169,22 +190,15 @@ async function navigate() {
   const [name, ...names] = path.split('/').map(decodeURIComponent);
   const wanted = screens[/** @type {keyof typeof screens} */ (names.length > 0 ? `${name}/one` : name)] ?? 'missing';
   const file = mayOpen(app, wanted) ? wanted : 'limited';
-  let module;
-  try {
-    module = await import(`./screens/${file}.js`);
-  } catch {
-    // The broker has another version now, and this page's files are gone.
-    location.reload();
-    return;
-  }
+  const open = await import(`./screens/${file}.js`).then(module => module.default, () => unavailable);
   if (turn !== opening) {
     return;
   }
-  document.querySelectorAll('dialog').forEach(dialog => dialog.close());
-  screen?.close?.();
+  leave();
   place = here;
+  incomplete = !app.live.connected;
   app.query = parameters;
-  screen = /** @type {Screen} */ (module.default(app, ...names));
+  screen = /** @type {Screen} */ (open(app, ...names));
   document.title = `${screen.title} – BlipMQ`;
   if (app.may.watch) {
     app.live.watch(screen.watch?.() ?? { limit: 1 });
@@ -193,9 +207,15 @@ async function navigate() {
   document.querySelector('main')?.scrollTo(0, 0);
 }
 
-async function entered() {
+/** @param {boolean} [keep] whether the screen stays as it is, with its dialog and what has been typed */
+async function entered(keep = false) {
   loggedIn = true;
-  place = '';
+  app.live.connected = true;
+  if (keep && app.may.watch) {
+    app.live.start();
+  } else {
+    place = '';
+  }
   app.may = { watch: api.me.watch, manage: api.me.manage, change: api.me.manage && api.me.changes, publish: api.me.changes };
   [app.about, app.cluster] = app.may.watch
     ? await Promise.all([app.attempt(api.get('/broker')), api.get('/cluster').catch(() => undefined)]) : [];
@@ -213,10 +233,16 @@ async function start() {
   starting = true;
   app.live.stop();
   try {
-    loggedIn = await api.resume(start);
+    const { token } = api.me;
+    const resumed = await api.resume(start);
     starting = false;
-    if (loggedIn) {
-      await entered();
+    if (resumed) {
+      await entered(api.me.token === token && !incomplete);
+    } else {
+      expired ||= loggedIn;
+      loggedIn = false;
+      app.live.connected = true;
+      leave();
     }
   } catch (e) {
     starting = false;
@@ -236,6 +262,7 @@ async function start() {
 }
 
 app.live.lost = start;
+ignoreRepeats();
 addEventListener('hashchange', navigate);
 addEventListener('keydown', event => shortcut(app, event));
 render(html``, root);

@@ -4,6 +4,8 @@ import { html, render } from './lit-html.js';
 /** What a form answers that can be sent again. */
 export const STAY = Symbol('stay');
 
+let opened = 0;
+
 /**
  * Opens a dialog around a form, and closes it when the form has been sent and has done its work.
  * @param {object} dialog
@@ -14,13 +16,15 @@ export const STAY = Symbol('stay');
  * @param {boolean} [dialog.danger]
  * @param {boolean} [dialog.wide]
  * @param {boolean} [dialog.only] there is nothing to cancel
+ * @param {() => void} [dialog.closed]
  * @param {() => boolean} [dialog.ready] whether the button can be pressed
  * @param {(data: FormData) => Promise<unknown>} dialog.submit may throw: the dialog says why and stays, as it does with {@link STAY}
  */
-export function ask({ title, body, button, dismiss = 'Cancel', danger = false, wide = false, only = false, ready = () => true, submit }) {
+export function ask({ title, body, button, dismiss = 'Cancel', danger = false, wide = false, only = false, ready = () => true, submit, closed }) {
   const element = document.createElement('dialog');
   element.className = wide ? 'wide' : '';
-  element.setAttribute('aria-labelledby', 'dialog-title');
+  const id = `dialog-${++opened}`;
+  element.setAttribute('aria-labelledby', id);
   let failure = '';
   let busy = false;
 
@@ -46,7 +50,7 @@ export function ask({ title, body, button, dismiss = 'Cancel', danger = false, w
 
   function draw() {
     render(html`<form @submit=${send} @input=${() => setTimeout(draw)}>
-      <h2 id="dialog-title">${title}</h2>
+      <h2 id=${id}>${title}</h2>
       ${body()}
       ${failure ? html`<p class="error-text" role="alert">${failure}</p>` : ''}
       <div class="buttons">
@@ -56,7 +60,10 @@ export function ask({ title, body, button, dismiss = 'Cancel', danger = false, w
     </form>`, element);
   }
 
-  element.addEventListener('close', () => element.remove());
+  element.addEventListener('close', () => {
+    element.remove();
+    closed?.();
+  });
   document.body.append(element);
   draw();
   element.showModal();
@@ -68,31 +75,73 @@ export const tell = (title, body) =>
   ask({ title, button: 'Close', only: true, wide: true, body: () => body, submit: async () => {} });
 
 /**
- * Asks before something is destroyed.
- * @template T
+ * Returns a topic's name as it is meant. Spaces around it are legal, but nobody sees them, so this asks.
+ * @param {string} typed
+ * @returns {Promise<string | undefined>} nothing if the question is canceled
+ */
+export async function topicName(typed) {
+  return typed === typed.trim() ? typed : new Promise(resolve => ask({
+    title: 'Which topic do you mean?',
+    button: 'Continue',
+    body: () => html`<p>The name begins or ends with a space, which makes it another topic.</p>
+      <fieldset class="options"><legend class="hidden">Topic</legend>
+        <label class="check"><input type="radio" name="topic" value=${typed.trim()} checked> “${typed.trim()}”, without the space</label>
+        <label class="check"><input type="radio" name="topic" value=${typed}> “${typed}”, as typed</label>
+      </fieldset>`,
+    submit: async data => resolve(String(data.get('topic'))),
+    closed: () => resolve(undefined),
+  }));
+}
+
+/**
+ * Asks before something is destroyed. If the preview has `at_most`, the action sends it along. The
+ * broker then refuses to delete more messages, and the question is asked again with a new preview.
+ * @template {Record<string, any>} T
  * @param {object} question
  * @param {string} question.title
- * @param {string} question.name what has to be typed
+ * @param {string} [question.name] what has to be typed; none for an action that destroys nothing
  * @param {string} question.button
  * @param {() => Promise<T>} question.preview what would happen
  * @param {(preview: T) => unknown} question.describe
  * @param {(preview: T) => Promise<unknown>} question.act does what the preview has shown, and no more
  */
-export function confirm({ title, name, button, preview, describe, act }) {
+export function confirm({ title, name = '', button, preview, describe, act }) {
   /** @type {T | undefined} */
   let shown;
   let typed = '';
   let failure = '';
+  let grown = false;
+
+  const look = () => preview().then(result => (shown = result), e => (failure = e.message)).finally(draw);
+
+  /** @param {FormData} data */
+  async function submit(data) {
+    const found = /** @type {T} */ (shown);
+    try {
+      return await act(data.has('unbounded') ? { ...found, at_most: undefined } : found);
+    } catch (e) {
+      if (/** @type {{ status?: number }} */ (e).status !== 409 || found.at_most === undefined) {
+        throw e;
+      }
+      shown = undefined;
+      await look();
+      grown = true;
+      return STAY;
+    }
+  }
+
   const draw = ask({
     title,
     button,
-    danger: true,
+    danger: name !== '',
     ready: () => shown !== undefined && typed === name,
     body: () => html`
+      ${grown ? html`<p class="notice warning" role="alert"><span><b>Nothing was deleted,</b> because there are more messages now. Check the new figures.</span></p>` : ''}
       <div aria-live="polite">${shown === undefined ? failure || 'Checking what would happen …' : describe(shown)}</div>
-      <label>Type <code>${name}</code> to confirm
-        <input autocomplete="off" spellcheck="false" autofocus @input=${(/** @type {InputEvent} */ e) => (typed = /** @type {HTMLInputElement} */ (e.target).value)}></label>`,
-    submit: () => act(/** @type {T} */ (shown)),
+      ${grown ? html`<label class="check"><input type="checkbox" name="unbounded"> Also delete those that are added until I confirm</label>` : ''}
+      ${name ? html`<label>Type <code>${name}</code> to confirm
+        <input autocomplete="off" spellcheck="false" autofocus @input=${(/** @type {InputEvent} */ e) => (typed = /** @type {HTMLInputElement} */ (e.target).value)}></label>` : ''}`,
+    submit,
   });
-  preview().then(result => (shown = result), e => (failure = e.message)).finally(draw);
+  look();
 }

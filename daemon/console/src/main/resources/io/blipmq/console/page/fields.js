@@ -3,6 +3,9 @@ import { html } from './lit-html.js';
 
 let typing = 0;
 
+/** What stands in place of a list that a search has emptied. @param {string} [text] */
+export const noMatch = text => html`<strong>No match</strong>Nothing here matches ${text ? `“${text}”` : 'the search'}.`;
+
 /**
  * A field whose text is a parameter of the address.
  * @param {import('./app.js').app} app

@@ -1,7 +1,9 @@
 // What is wrong, why, and what to do about it, as the broker explains it.
 import { html } from './lit-html.js';
 import * as api from './api.js';
-import { confirm, tell } from './dialog.js';
+import { tell } from './dialog.js';
+import { deleteGroup, letterActions } from './group-dialogs.js';
+import { subjectAddress, topicAddress } from './group-table.js';
 
 /** @param {any} finding */
 export const isDeadWebhook = finding => finding.code === 'webhook-fails';
@@ -24,6 +26,9 @@ export function merged(all) {
   });
 }
 
+/** How many things need attention. @param {any[]} all */
+export const problems = all => merged(all).filter(each => each.severity !== 'info').length;
+
 /**
  * @param {import('./app.js').app} app
  * @param {any[]} all
@@ -35,15 +40,16 @@ export const findings = (app, all, changed) => all.length === 0 ? '' : html`<ul 
     <p>${[finding, ...(finding.effects ?? [])].map(each => each.why).join(' ')}</p>
     ${finding.remedy ? html`<p class="remedy">${finding.remedy}</p>` : ''}
     <div class="filters">
-      ${finding.group ? look(api.path('groups', finding.topic, finding.group), 'group')
-        : finding.topic ? look(api.path('topics', finding.topic), 'topic') : ''}
+      ${finding.topic || finding.group ? look(finding) : ''}
       ${[finding, ...(finding.effects ?? [])].map(each => each.actions.map((/** @type {any} */ action) => act(app, each, action, changed)))}
     </div>
   </li>`)}</ul>`;
 
-/** Links to the subject of a finding, unless it is already open. @param {string} path @param {string} kind */
-const look = (path, kind) =>
-  location.hash.split('?')[0] === `#${path}` ? '' : html`<a class="button small" href=${`#${path}`}>View ${kind}</a>`;
+/** Links to the subject of a finding, unless it is already open. @param {any} finding */
+function look({ topic, group }) {
+  const address = subjectAddress(topic, group);
+  return location.hash.split('?')[0] === address ? '' : html`<a class="button small" href=${address}>View ${!topic ? 'sessions' : group ? 'group' : 'topic'}</a>`;
+}
 
 /**
  * Has the broker explain something, in a dialog.
@@ -60,25 +66,21 @@ export async function explain(app, title, question) {
 
 /** @param {import('./app.js').app} app @param {any} finding @param {any} action @param {() => void} changed */
 function act(app, finding, action, changed) {
-  if (action.method === 'GET') {
-    const topic = action.path.match(/\/topics\/([^/?]+)\/messages/)?.[1];
-    const letters = topic?.startsWith('%24dlq') && finding.group;
-    return topic ? html`<a class="button small" href=${letters ? `#${api.path('dead-letters', finding.topic, finding.group)}` : `#/topics/${topic.replace(/^\+/, '')}?tab=messages`}>${action.label}</a>` : '';
+  const [path, query] = action.path.replace(/^\/api\/v1/, '').split('?');
+  // The API puts a plus before the names . and ..
+  const [, kind, topic, part, group, ...rest] = path.split('/').map((/** @type {string} */ name) => decodeURIComponent(name.replace(/^\+/, '')));
+  if (kind === 'topics' && part === 'messages') {
+    const letters = topic.startsWith('$dlq/') && finding.group;
+    return html`<a class="button small" href=${letters ? subjectAddress(finding.topic, finding.group, 'dead-letters') : topicAddress(topic)}>${action.label}</a>`;
   }
-  if (!app.may.change) {
-    return '';
-  }
-  const path = action.path.replace(/^\/api\/v1/, '');
-  return html`<button class="small" @click=${() => confirm({
-    title: action.label,
-    name: finding.group ?? finding.topic ?? 'yes',
-    button: action.label,
-    preview: async () => action,
-    describe: () => html`<p>${finding.why}</p><p class="hint">Equivalent command: <code>${action.command}</code></p>`,
-    act: async () => {
-      await api.change(action.method, path);
-      app.say('Done.');
-      changed();
-    },
-  })}>${action.label}</button>`;
+  const { resend, resendOne } = letterActions(app, topic, group, changed);
+  /** The group's own pages have the same actions. @type {Record<string, () => unknown>} */
+  const actions = {
+    'DELETE ': () => deleteGroup(app, topic, group, send => send().then(changed)),
+    'POST resend': () => resend({}),
+    'POST dead-letters/resend': () => resendOne(String(new URLSearchParams(query).get('letter'))),
+    'POST resume': () => app.attempt(api.change('POST', path).then(() => app.say(`${group} was resumed.`)).then(changed)),
+  };
+  const run = part === 'groups' && app.may.change && actions[`${action.method} ${rest.join('/')}`];
+  return run ? html`<button class="small" @click=${run}>${action.label}</button>` : '';
 }

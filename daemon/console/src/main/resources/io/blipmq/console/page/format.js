@@ -33,20 +33,20 @@ export function bytes(value) {
   return `${unit === 0 || value >= 100 ? Math.round(value) : value.toFixed(1).replace('.0', '')} ${units[unit]}`;
 }
 
-/** 14 min @param {number | undefined | null} millis */
+/** @type {[number, string][]} */
+const UNITS = [[86_400_000, 'd'], [3_600_000, 'h'], [60_000, 'min'], [1000, 's']];
+
+/** 2.5 s, 14 min, 1 d 23 h @param {number | undefined | null} millis */
 export function duration(millis) {
   if (millis === undefined || millis === null) {
     return '–';
   }
-  const steps = /** @type {[number, string][]} */ ([[1000, 'ms'], [60, 's'], [60, 'min'], [24, 'h'], [Infinity, 'd']]);
-  let value = millis;
-  for (const [size, unit] of steps) {
-    if (value < size) {
-      return `${value < 10 && unit === 's' ? value.toFixed(1).replace('.0', '') : Math.floor(value)} ${unit}`;
-    }
-    value /= size;
+  if (millis < 10_000) {
+    return millis < 1000 ? `${Math.floor(millis)} ms` : `${(millis / 1000).toFixed(1).replace('.0', '')} s`;
   }
-  return '';
+  const [[size, unit], smaller] = UNITS.filter(([size]) => millis >= size);
+  const rest = smaller ? Math.floor((millis % size) / smaller[0]) : 0;
+  return `${Math.floor(millis / size)} ${unit}${rest > 0 ? ` ${rest} ${smaller[1]}` : ''}`;
 }
 
 /** 90s: a duration for a field, which the API reads back without loss. @param {number} millis */
@@ -69,3 +69,9 @@ export function ago(time) {
   const seconds = Math.floor(Math.abs(millis) / 1000) * 1000;
   return seconds === 0 ? 'now' : millis < 0 ? `in ${duration(seconds)}` : `${duration(seconds)} ago`;
 }
+
+/** What has been loaded counts as current for this long. */
+const CURRENT_MILLIS = 15_000;
+
+/** as of 10:02:31; nothing for a recent time @param {number} loaded milliseconds since 1970 */
+export const asOf = loaded => (Date.now() - loaded < CURRENT_MILLIS ? '' : `as of ${time(loaded)}`);

@@ -1,6 +1,7 @@
 // What stands around each screen: where one can go, and notes.
 import { html } from './lit-html.js';
 import { me } from './api.js';
+import { ago, time } from './format.js';
 import { icon, logo } from './icons.js';
 import { jump } from './jump.js';
 
@@ -34,7 +35,7 @@ export const menu = [
 
 /** Whether the key has the permission that a screen needs. @param {App} app @param {string} screen */
 export const mayOpen = (app, screen) =>
-  ['keys', 'settings', 'audit'].includes(screen) ? app.may.manage : app.may.watch || ['topic', 'publish'].includes(screen);
+  ['keys', 'settings', 'audit'].includes(screen) ? app.may.manage : screen === 'publish' ? app.may.publish : app.may.watch || screen === 'topic';
 
 /** Whether the menu leads there: a single node has no cluster. @param {App} app @param {string} path */
 export const isThere = (app, path) => (path === '' || mayOpen(app, path)) && (path !== 'cluster' || app.cluster?.node !== undefined);
@@ -67,10 +68,18 @@ export function frame(app, place, screen) {
       </footer>
     </div>
     <main id="main" tabindex="-1" @click=${() => app.menu && toggle(app)}>
-      ${app.live.connected ? '' : html`<p class="notice error" role="alert"><span><b>The broker is not responding.</b> These are the last figures it sent. This page will reconnect automatically.</span></p>`}
+      ${staleness(app)}
       ${screen ? screen.view() : ''}
     </main>
   </div>${notes(app)}`;
+}
+
+/** Says how old the figures are, unless they are live. @param {App} app */
+function staleness({ live }) {
+  if (!live.connected) {
+    return html`<p class="notice error" role="alert"><span><b>The broker is not responding.</b> These figures are from ${time(live.at)}. This page will reconnect automatically.</span></p>`;
+  }
+  return live.pace > 0 ? '' : html`<p class="notice"><span><b>Frozen since ${time(live.at)}</b> (${ago(live.at)}). Choose Live to update the figures.</span></p>`;
 }
 
 /** How many things there are that somebody should look at. @param {App} app @param {string} path */

@@ -142,9 +142,9 @@ export class GroupJobs {
         ${choice(this.app, 'status', 'Status', [['all', 'All'], ['running', capitalized(running)], ['retrying', capitalized(retrying)], ['scheduled', capitalized(scheduled)]])}
         <span class="space"></span>
         ${next || this.#trail.length > 0 ? html`<span class="filters">
-          <button class="small" ?disabled=${this.#trail.length === 0} @click=${() => this.turn(this.#trail.slice(0, -1))}>Previous</button>
+          <button class="small" data-repeats ?disabled=${this.#trail.length === 0} @click=${() => this.turn(this.#trail.slice(0, -1))}>Previous</button>
           <span class="muted">Page ${this.#trail.length + 1}</span>
-          <button class="small" ?disabled=${!next} @click=${() => next && this.turn([...this.#trail, next])}>Next</button></span>` : ''}
+          <button class="small" data-repeats ?disabled=${!next} @click=${() => next && this.turn([...this.#trail, next])}>Next</button></span>` : ''}
       </div>
       ${this.#failure ? html`<p class="body error-text" role="alert">${this.#failure}</p>` : ''}
       ${this.#page ? table({

@@ -21,13 +21,24 @@ const state = group =>
 
 /** The number of dead letters that are neither resent nor discarded, as a link to them. @param {string} topic @param {any} group */
 export const deadLetters = (topic, group) => group.pending_dead_letters > 0
-  ? html`<a href=${isPattern(topic) ? '#/dead-letters' : `#${api.path('dead-letters', topic, group.group)}`}>${compact(group.pending_dead_letters)}</a>` : compact(group.pending_dead_letters);
+  ? html`<a href=${subjectAddress(topic, group.group, 'dead-letters')}>${compact(group.pending_dead_letters)}</a>` : compact(group.pending_dead_letters);
 
 /** @param {any} group */
-export const address = group => `#${api.path('groups', group.pattern, group.group)}`;
+export const address = group => subjectAddress(group.pattern, group.group);
 
 /** The page of a topic, or the list of a pattern's topics. @param {string} topic */
 export const topicAddress = topic => (isPattern(topic) ? `#/topics?search=${encodeURIComponent(topic)}` : `#${api.path('topics', topic)}`);
+
+/**
+ * The page of what a finding or a segment names. An MQTT session is a group without a topic.
+ * @param {string | undefined} topic
+ * @param {string | undefined} group
+ * @param {string} [screen] `groups` or `dead-letters`
+ */
+export const subjectAddress = (topic, group, screen = 'groups') =>
+  !topic ? '#/sessions'
+  : !group || (screen === 'groups' && group.startsWith('#')) ? topicAddress(topic)
+  : screen === 'dead-letters' && isPattern(topic) ? '#/dead-letters' : `#${api.path(screen, topic, group)}`;
 
 /** @type {import('./table.js').Column<any>} */
 export const topicColumn = { title: 'Topic', by: group => group.topic, cell: group => html`<a class="quiet" href=${topicAddress(group.topic)}>${group.topic}</a>` };

@@ -28,21 +28,25 @@ export function jump(app) {
   let found = screens;
   let at = 0;
   let turn = 0;
+  let nothing = 'No match';
 
   /** @param {string} text */
   async function look(text) {
     const mine = ++turn;
     at = 0;
     found = screens.filter(each => each.name.toLowerCase().includes(text.toLowerCase()));
+    nothing = 'Searching …';
     draw();
     if (text === '') {
       return;
     }
-    const [topics, groups] = await Promise.all([
-      suggestTopics(text, 8).catch(() => []),
-      api.get('/groups', { totals: true, prefix: text, limit: 8 }).catch(() => ({ groups: [] })),
-    ]);
+    let failure = '';
+    const [topics, groups] = await Promise.all([suggestTopics(text, 8), api.get('/groups', { totals: true, search: text, limit: 8 })]).catch(e => {
+      failure = e.message;
+      return /** @type {[string[], any]} */ ([[], { groups: [] }]);
+    });
     if (mine === turn) {
+      nothing = failure || 'No match';
       found = found.concat(
         topics.map(topic => ({ name: topic, kind: 'topic', hash: api.path('topics', topic) })),
         groups.groups.map((/** @type {any} */ { topic, group }) => ({ name: `${group} of ${topic}`, kind: 'group', hash: api.path('groups', topic, group) })));
@@ -52,8 +56,8 @@ export function jump(app) {
 
   /** @param {number} i */
   function choose(i) {
-    element.close();
     if (found[i]) {
+      element.close();
       app.go(found[i].hash);
     }
   }
@@ -77,7 +81,7 @@ export function jump(app) {
       @keydown=${key} @input=${(/** @type {any} */ e) => look(e.target.value.trim())}>
     <ul id="jump-list" role="listbox" aria-label="Found">${found.map((each, i) => html`
       <li id=${`jump-${i}`} role="option" aria-selected=${i === at} @click=${() => choose(i)}>${each.name} <span class="muted">${each.kind}</span></li>`)}
-      ${found.length === 0 ? html`<li role="option" aria-selected="false" class="muted">No matches</li>` : ''}</ul>`, element);
+      ${found.length === 0 ? html`<li role="option" aria-selected="false" class="muted">${nothing}</li>` : ''}</ul>`, element);
 
   element.addEventListener('close', () => element.remove());
   element.addEventListener('click', event => event.target === element && element.close());

@@ -2,7 +2,8 @@
 // another order, and what is new, comes when somebody asks for it.
 import { html } from './lit-html.js';
 import * as api from './api.js';
-import { count } from './format.js';
+import { noMatch } from './fields.js';
+import { asOf, count } from './format.js';
 import { Scroll, table } from './table.js';
 
 const PAGE = 200;
@@ -23,6 +24,11 @@ export class Listing {
   /** Where the next look at the figures begins. @type {string | undefined} */
   #look;
   #looked = 0;
+  /** The keys that the looks have found since the last one at the beginning of the list. @type {Set<string>} */
+  #seen = new Set();
+  /** When that round of looks began, and the last complete one, in milliseconds since 1970. */
+  #roundAt = Date.now();
+  #currentAt = Date.now();
   #turn = 0;
 
   /**
@@ -37,8 +43,9 @@ export class Listing {
    * @param {() => Record<string, any>} [list.parameters]
    * @param {() => boolean} [list.whole] whether all of it is needed at once, and not page by page
    * @param {(row: T) => boolean} [list.shows] which rows are listed
+   * @param {() => string | null | undefined} [list.search] the text that somebody has searched for
    */
-  constructor(app, { path, member, thing, key, columns, order, parameters = () => ({}), whole = () => false, shows = () => true }) {
+  constructor(app, { path, member, thing, key, columns, order, parameters = () => ({}), whole = () => false, shows = () => true, search = () => '' }) {
     this.app = app;
     this.path = path;
     this.member = member;
@@ -49,8 +56,14 @@ export class Listing {
     this.parameters = parameters;
     this.whole = whole;
     this.shows = shows;
+    this.search = search;
     this.scroll = new Scroll(app);
     this.reload();
+  }
+
+  /** The members of a screen that keep its list sorted, searched and current. */
+  get updates() {
+    return { changed: this.reload, live: () => this.tick() };
   }
 
   /** Whether there is nothing behind the last row. */
@@ -70,6 +83,7 @@ export class Listing {
     this.#next = '';
     this.#look = undefined;
     this.#fresh = 0;
+    this.#currentAt = Date.now();
     this.rows = [];
     this.loading = false;
     this.#failed = false;
@@ -113,33 +127,38 @@ export class Listing {
     this.#looked = performance.now();
     const turn = this.#turn;
     const after = this.#look;
+    if (after === undefined) {
+      this.#seen = new Set();
+      this.#roundAt = Date.now();
+    }
     try {
       const page = await api.get(this.path, { ...this.parameters(), after, limit: MOST });
       if (turn === this.#turn) {
-        this.#look = page.next;
-        this.#merge(page[this.member].filter(this.shows), after === undefined && page.next === undefined);
+        this.#merge(page[this.member].filter(this.shows), page.next);
       }
     } catch {
-      // The rows keep the figures that they have.
+      // The rows keep their figures, and the total shows how old they are.
     }
   }
 
-  /** @param {T[]} found @param {boolean} all whether there are no others */
-  #merge(found, all) {
+  /** Takes one page of a round, which ends with the last row that is loaded. @param {T[]} found @param {string | undefined} next */
+  #merge(found, next) {
     const now = new Map(found.map(row => [this.key(row), row]));
-    this.rows = this.rows.map(row => {
-      const key = this.key(row);
-      const known = now.get(key);
-      now.delete(key);
-      return known ?? (all ? { ...row, gone: true } : row);
-    });
-    this.#fresh = all && this.ended ? now.size : 0;
+    now.forEach((_, key) => this.#seen.add(key));
+    const last = this.rows.findLast(row => !row.gone);
+    const done = next === undefined || (!this.ended && (!last || this.#seen.has(this.key(last))));
+    this.rows = this.rows.map(row => now.get(this.key(row)) ?? (done && !this.#seen.has(this.key(row)) ? { ...row, gone: true } : row));
+    this.#look = done ? undefined : next;
+    if (done) {
+      this.#currentAt = this.#roundAt;
+      this.#fresh = this.ended ? this.#seen.size - this.rows.filter(row => !row.gone).length : 0;
+    }
     this.app.draw();
   }
 
   /** How many there are, and whether there are new ones. */
-  total = () => html`<span class="muted" role="status">${
-    this.loading && this.rows.length === 0 ? 'Loading …' : `${count(this.rows.length, this.thing)}${this.ended ? '' : ' loaded'}`}</span>
+  total = () => html`<span class="muted" role="status">${this.rows.length === 0 && (this.loading || this.#failed) ? (this.loading ? 'Loading …' : '')
+    : `${count(this.rows.filter(row => !row.gone).length, this.thing)}${this.ended ? '' : ' loaded'} ${asOf(this.#currentAt)}`.trim()}</span>
     ${this.#fresh > 0 ? html`<button class="small" @click=${this.reload}>Show ${this.#fresh} new</button>` : ''}`;
 
   /**
@@ -157,7 +176,7 @@ export class Listing {
     sort: column => this.app.set({ order: column.title }),
     empty: this.loading ? '' : this.#failed
       ? html`<strong>This could not be loaded</strong><button @click=${this.reload}>Try again</button>`
-      : empty,
+      : this.search() ? noMatch(this.search() ?? '') : empty,
   })}`;
 }
 

@@ -3,6 +3,7 @@ import * as api from './api.js';
 
 /** Figures come every second. A stream that is silent for this long leads to a broker that hangs or is cut off. */
 const SILENCE_MILLIS = 8_000;
+const RETRY_MILLIS = 1_000;
 
 export class Live {
   /** @type {Record<string, any>} */
@@ -16,17 +17,23 @@ export class Live {
   pace = 1;
   /** Whether the broker answers. */
   connected = true;
+  /** When the page last took figures, in milliseconds since 1970. */
+  at = Date.now();
 
-  /** @param {(figures: any) => void} take @param {() => void} disconnected */
-  constructor(take, disconnected) {
+  /** @param {(figures: any) => void} take @param {() => void} changed called if only their age or the connection has changed */
+  constructor(take, changed) {
     this.take = take;
-    this.disconnected = disconnected;
+    this.changed = changed;
     document.addEventListener('visibilitychange', this.#open);
   }
 
   /** Has the figures of these topics, too. @param {Record<string, any>} wanted as `/live` takes it */
   watch(wanted) {
     this.#wanted = wanted;
+    this.start();
+  }
+
+  start() {
     this.#running = true;
     this.#taken = 0;
     this.#open();
@@ -40,14 +47,14 @@ export class Live {
   /** @param {number} seconds */
   setPace(seconds) {
     this.pace = seconds;
-    this.#open();
+    this.#taken = 0;
   }
 
   #open = () => {
     this.#stream?.close();
     this.#stream = undefined;
     clearTimeout(this.#silence);
-    if (!this.#running || this.pace === 0 || document.hidden) {
+    if (!this.#running || document.hidden) {
       return;
     }
     const stream = new EventSource(api.url('/live', this.#wanted));
@@ -55,18 +62,22 @@ export class Live {
     this.#expect();
     stream.onmessage = event => {
       this.#expect();
+      this.connected = true;
+      // A frozen page keeps listening, so that it notices an outage.
       // Some milliseconds early is not a second too early.
-      if (performance.now() - this.#taken > this.pace * 1000 - 300) {
+      if (this.pace > 0 && (this.#taken === 0 || performance.now() - this.#taken > this.pace * 1000 - 300)) {
         this.#taken = performance.now();
-        this.connected = true;
+        this.at = Date.now();
         this.take(JSON.parse(event.data));
+      } else {
+        this.changed();
       }
     };
     stream.onerror = () => {
       this.#disconnect();
-      if (stream.readyState === EventSource.CLOSED) {
-        this.lost();
-      }
+      stream.close();
+      clearTimeout(this.#silence);
+      this.#silence = setTimeout(this.lost, RETRY_MILLIS);
     };
   };
 
@@ -80,9 +91,9 @@ export class Live {
 
   #disconnect() {
     this.connected = false;
-    this.disconnected();
+    this.changed();
   }
 
-  /** The broker has refused the stream: perhaps it has restarted, and the login is over. */
+  /** The stream has ended: perhaps the broker has restarted, or the login is over. */
   lost = () => {};
 }

@@ -10,8 +10,9 @@ let busy = false;
  * Asks for an API key.
  * @param {typeof import('./app.js').app} app
  * @param {() => void} entered
+ * @param {boolean} expired whether a login has ended by itself
  */
-export function login(app, entered) {
+export function login(app, entered, expired) {
   /** @param {SubmitEvent} event */
   async function submit(event) {
     event.preventDefault();
@@ -33,6 +34,8 @@ export function login(app, entered) {
   return html`<main class="login">
     <form class="card" @submit=${submit}>
       <h1 class="brand">${logo}<span>BlipMQ <small>${location.host}</small></span></h1>
+      ${app.live.connected ? '' : html`<p class="notice error" role="alert">The broker is not responding.</p>`}
+      ${expired ? html`<p class="notice" role="status">Your login has ended. Log in again to continue.</p>` : ''}
       <input class="hidden" name="username" value="API key" autocomplete="username" tabindex="-1" aria-hidden="true">
       <label>API key
         <input name="key" type="password" autocomplete="current-password" required autofocus

@@ -2,6 +2,7 @@
 import { html } from './lit-html.js';
 import * as api from './api.js';
 import { curlCommand, publishCommand } from './commands.js';
+import { tell } from './dialog.js';
 import { explain } from './findings.js';
 import { bytes, time } from './format.js';
 import { icon } from './icons.js';
@@ -28,11 +29,11 @@ export function messageView(app, message, actions) {
         <button type="button" aria-pressed=${value === as} @click=${() => app.set({ as: value })}>${name}</button>`)}</span>`}
       ${payload(message, as)}
       <div class="filters">
-        ${actions?.(message) ?? (app.may.publish ? html`<button class="small" @click=${() => again(app, message)}>Publish again</button>` : '')}
+        ${actions?.(message) ?? (app.may.publish && !message.topic.startsWith('$') ? html`<button class="small" @click=${() => again(app, message)}>Publish again</button>` : '')}
         ${app.may.watch && !message.topic.startsWith('$') ? html`<button class="small" @click=${() => explain(app, `Offset ${message.offset} of ${message.topic}`,
           { topic: message.topic, partition: message.partition, offset: message.offset })}>Who received it?</button>` : ''}
         ${message.topic.startsWith('$') ? '' : html`<a class="button small" href=${jobLink(message.topic, `${message.partition}:${message.offset}`)}>Status and result</a>`}
-        ${commands(app, message)}
+        ${commands(app, copyOf(message))}
       </div>
     </div>
   </section>`;
@@ -56,9 +57,15 @@ function why(headers) {
   return html`<p class="notice warning"><span><b>${cause}${attempts ? ` on attempt ${attempts}` : ''}.</b> ${headers['blip-dead-detail'] ?? ''}</span></p>`;
 }
 
+/** The headers that belong to one publish. With them, a copy would be taken for the original, or miss a group or a bridge. */
+const OF_THE_ORIGINAL = /^blip-(dedup-id|deliver-at|job-id|job-nonce|only-for|bridges|dead-.*)$/;
+
+/** @param {any} message */
+const copyOf = message => ({ ...message, headers: Object.fromEntries(Object.entries(message.headers ?? {}).filter(([name]) => !OF_THE_ORIGINAL.test(name))) });
+
 /** Fills the form with it. @param {App} app @param {any} message */
 export function again(app, message) {
-  app.draft = message;
+  app.draft = copyOf(message);
   app.go('/publish');
 }
 
@@ -68,7 +75,7 @@ export async function copy(app, text, what) {
   if (navigator.clipboard) {
     await app.attempt(navigator.clipboard.writeText(text).then(() => app.say(`${what} was copied.`)));
   } else {
-    app.say(text);
+    tell(`${what}, to copy by hand`, html`<pre class="payload" tabindex="0">${text}</pre>`);
   }
 }
 

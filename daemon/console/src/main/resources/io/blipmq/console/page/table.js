@@ -65,13 +65,13 @@ export class Scroll {
  * @param {unknown} [table.empty]
  */
 export function table({ label, columns, rows, key, scroll, more, sorted, sort, selected, choose, empty }) {
-  if (rows.length === 0 && empty) {
-    return html`<div class=${scroll ? 'card empty' : 'empty'}>${empty}</div>`;
-  }
   const first = scroll ? Math.max(0, Math.floor(scroll.top / ROW) - MARGIN) : 0;
   const last = scroll ? Math.min(rows.length, Math.ceil((scroll.top + scroll.height) / ROW) + MARGIN) : rows.length;
   if (more && last >= rows.length - MARGIN) {
     queueMicrotask(more);
+  }
+  if (rows.length === 0 && empty) {
+    return html`<div class=${scroll ? 'card empty' : 'empty'}>${empty}</div>`;
   }
   /** @param {KeyboardEvent} event */
   function step(event) {
@@ -92,7 +92,7 @@ export function table({ label, columns, rows, key, scroll, more, sorted, sort, s
         ${gap(first)}
         ${repeat(rows.slice(first, last), key, (row, i) => html`<tr class=${`${choose ? 'choosable' : ''} ${row.gone ? 'gone' : ''}`}
             aria-rowindex=${first + i + 2} aria-selected=${selected?.(row) ?? false} @click=${() => choose && reveal(() => choose(row))}>
-          ${columns.map(column => html`<td class=${style(column)}>${column.cell(row)}</td>`)}</tr>`)}
+          ${columns.map((column, at) => html`<td class=${style(column)}>${at === 0 && row.gone ? html`<span class="tag">gone</span> ` : ''}${column.cell(row)}</td>`)}</tr>`)}
         ${gap(rows.length - last)}
       </tbody>
     </table>

@@ -1,20 +1,21 @@
 // What can be done to a topic.
 import { html } from './lit-html.js';
 import * as api from './api.js';
-import { ask, confirm } from './dialog.js';
+import { STAY, ask, confirm, topicName } from './dialog.js';
 import { bytes, count } from './format.js';
+import { SIZES, durationText, sizeText, unitInput, withUnit } from './units.js';
 
 /** @typedef {import('./app.js').app} App */
 
 /** What is in a field of a form, as the API takes it. @param {FormData} data @param {string} name */
 const figure = (data, name) => Number(data.get(name) || 0);
 
-/** The values that the form starts with. @param {any} topic @returns {Record<string, number | string>} */
+/** The values that the form starts with. @param {any} topic @returns {Record<string, string>} */
 const shown = topic => ({
-  messages: topic.retention?.messages || '',
-  mib: Math.round((topic.retention?.bytes ?? 0) / 1048576) || '',
-  hours: (topic.retention?.age_ms ?? 0) / 3_600_000 || '',
-  ttl: (topic.default_ttl_ms ?? 0) / 1000 || '',
+  messages: String(topic.retention?.messages || ''),
+  size: sizeText(topic.retention?.bytes),
+  age: durationText(topic.retention?.age_ms),
+  ttl: durationText(topic.default_ttl_ms),
   when_full: topic.when_full ?? 'evict_oldest',
 });
 
@@ -22,12 +23,9 @@ const shown = topic => ({
 const options = topic => html`<div class="fields">
   <label>Keep at most <small>messages</small>
     <input name="messages" type="number" min="0" value=${shown(topic).messages} placeholder="no limit"></label>
-  <label>At most <small>MiB</small>
-    <input name="mib" type="number" min="0" value=${shown(topic).mib} placeholder="no limit"></label>
-  <label>For at most <small>hours</small>
-    <input name="hours" type="number" min="0" step="any" value=${shown(topic).hours} placeholder="no limit"></label>
-  <label>Time to live <small>seconds</small>
-    <input name="ttl" type="number" min="0" value=${shown(topic).ttl} placeholder="forever"></label>
+  <label>At most <small>such as 512MiB</small>${unitInput('size', shown(topic).size, 'no limit', SIZES)}</label>
+  <label>For at most <small>such as 12h or 7d</small>${unitInput('age', shown(topic).age, 'no limit')}</label>
+  <label>Time to live <small>such as 30s or 1h</small>${unitInput('ttl', shown(topic).ttl, 'the broker’s default')}</label>
   <label class="wide">When full
     <select name="when_full">
       ${[['evict_oldest', 'drop the oldest messages'], ['block', 'make publishers wait'], ['fail', 'refuse new messages']].map(([value, text]) => html`
@@ -42,17 +40,17 @@ const options = topic => html`<div class="fields">
  * @param {any} [retention] the current one, which the API replaces as a whole
  */
 function body(data, topic, retention) {
-  const edited = (/** @type {string} */ name) => data.get(name) !== String(shown(topic)[name]);
+  const edited = (/** @type {string} */ name) => data.get(name) !== shown(topic)[name];
   const changes = {
     ...(edited('messages') && { messages: figure(data, 'messages') }),
-    ...(edited('mib') && { bytes: figure(data, 'mib') * 1048576 }),
-    ...(edited('hours') && { age_ms: Math.round(figure(data, 'hours') * 3_600_000) }),
+    ...(edited('size') && { bytes: withUnit(data, 'size', SIZES) }),
+    ...(edited('age') && { age_ms: withUnit(data, 'age') }),
   };
   const limits = { ...retention, ...changes };
   return {
-    ...(Object.keys(changes).length > 0 && { retention: Object.values(limits).some(limit => Number(limit) > 0) ? limits : null }),
+    ...(Object.keys(changes).length > 0 && { retention: Object.values(limits).some(limit => /[1-9]/.test(String(limit))) ? limits : null }),
     ...(edited('when_full') && { when_full: data.get('when_full') }),
-    ...(edited('ttl') && { default_ttl_ms: figure(data, 'ttl') * 1000 }),
+    ...(edited('ttl') && { default_ttl_ms: withUnit(data, 'ttl') }),
   };
 }
 
@@ -67,7 +65,10 @@ export function createTopic(app) {
         <input name="partitions" type="number" min="1" value="1"></label>
       ${options({})}`,
     submit: async data => {
-      const name = String(data.get('name'));
+      const name = await topicName(String(data.get('name')));
+      if (name === undefined) {
+        return STAY;
+      }
       await api.change('PUT', api.path('topics', name), { partitions: figure(data, 'partitions') || 1, ...body(data, {}) });
       app.go(api.path('topics', name));
     },
@@ -76,32 +77,52 @@ export function createTopic(app) {
 
 /** @param {App} app @param {any} topic @param {() => void} changed */
 export function changeTopic(app, topic, changed) {
+  const path = api.path('topics', topic.topic);
+
+  /** @param {object} changes @param {number} [at_most] how many messages they may delete */
+  async function save(changes, at_most) {
+    await api.change('PATCH', path, changes, { at_most });
+    app.say(`The options of ${topic.topic} were saved.`);
+    changed();
+  }
+
   ask({
     title: `Change ${topic.topic}`,
     button: 'Save',
     body: () => options(topic),
     submit: async data => {
-      const path = api.path('topics', topic.topic);
-      await api.change('PATCH', path, body(data, topic, (await api.get(path)).retention));
-      app.say(`The options of ${topic.topic} were saved.`);
-      changed();
+      const changes = body(data, topic, (await api.get(path)).retention);
+      const preview = () => api.change('POST', `${path}/preview`, changes);
+      if ((await preview()).messages === 0) {
+        return save(changes, 0);
+      }
+      confirm({
+        title: `Lower the limits of ${topic.topic}`,
+        name: topic.topic,
+        button: 'Save and delete',
+        preview,
+        describe: found => html`<p>This deletes <b>${count(found.messages, 'message')}</b> now, even if a group has not read them.</p>`,
+        act: found => save(changes, found.at_most),
+      });
     },
   });
 }
 
-/** @param {App} app @param {string} topic */
-export function purgeTopic(app, topic) {
+/** @param {App} app @param {string} topic @param {() => void} purged */
+export function purgeTopic(app, topic, purged) {
   const path = api.path('topics', topic, 'purge');
+  const delayed = (/** @type {any} */ purge) => (purge.delayed > 0 ? `The topic keeps ${count(purge.delayed, 'delayed message')}.` : '');
   confirm({
     title: `Purge ${topic}`,
     name: topic,
     button: 'Purge',
     preview: () => api.change('POST', path, undefined, { dry_run: true }),
     describe: found => html`<p>This deletes <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)}), for every group.
-      Messages published from now on are not affected.</p>`,
+      Messages published from now on are not affected. ${delayed(found)}</p>`,
     act: async found => {
       const done = await api.change('POST', path, { up_to: found.up_to });
-      app.say(`${count(done.messages, 'message')} deleted from ${topic}.`);
+      app.say(`${count(done.messages, 'message')} deleted from ${topic}. ${delayed(done)}`);
+      purged();
     },
   });
 }
@@ -117,8 +138,8 @@ export function deleteTopic(app, topic) {
     describe: found => html`<p>This deletes the topic with <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)})
       ${found.groups.length > 0 ? html` and ${found.groups.length === 1 ? 'its group' : 'its groups'} <b>${found.groups.join(', ')}</b>${found.more_groups ? ` and ${found.more_groups} more` : ''}` : ''}.
       ${found.delayed > 0 ? html`${count(found.delayed, 'delayed message')} will not be delivered.` : ''}</p>`,
-    act: async () => {
-      await api.change('DELETE', path);
+    act: async ({ at_most }) => {
+      await api.change('DELETE', path, undefined, { at_most });
       app.say(`${topic} was deleted.`);
       app.go('/topics');
     },

@@ -1,9 +1,9 @@
 // Who has changed what, and when.
 import { html } from '../lit-html.js';
-import * as api from '../api.js';
 import { field } from '../fields.js';
-import { time } from '../format.js';
+import { count, time } from '../format.js';
 import { head } from '../frame.js';
+import { MessagePages } from '../pages.js';
 import { Scroll, table } from '../table.js';
 
 const TOPIC = '$SYS/audit';
@@ -12,37 +12,19 @@ const PAGE = 200;
 /** @param {import('../app.js').app} app */
 export default function audit(app) {
   const scroll = new Scroll(app);
-  /** @type {any[]} */
-  let events = [];
-  let before = '';
-  let ended = false;
-  let loading = false;
+  const load = () => new MessagePages(app, TOPIC, { search: { text: app.query.get('text') }, size: PAGE });
+  let pages = load();
 
-  async function more() {
-    if (loading || ended) {
-      return;
-    }
-    loading = true;
-    const page = await app.attempt(
-      api.get(api.path('topics', TOPIC, 'messages'), { before, max: PAGE, text: app.query.get('text') }));
-    loading = false;
-    ended = !page || page.before === before || page.searched === 0;
-    before = page?.before ?? before;
-    events = events.concat((page?.messages ?? []).reverse().map((/** @type {any} */ message) => ({ offset: message.offset, ...JSON.parse(message.payload) })));
+  function reload() {
+    pages = load();
     app.draw();
   }
 
-  function reload() {
-    events = [];
-    before = '';
-    ended = false;
-    more();
-  }
-
-  more();
+  /** @param {any} message */
+  const event = message => (message.event ??= { offset: message.offset, ...JSON.parse(message.payload) });
 
   function save() {
-    const lines = events.map(({ offset, ...event }) => JSON.stringify(event)).join('\n');
+    const lines = pages.messages.map(message => message.payload).join('\n');
     const link = document.createElement('a');
     link.href = URL.createObjectURL(new Blob([lines], { type: 'application/x-ndjson' }));
     link.download = 'blipmq-audit.jsonl';
@@ -54,15 +36,16 @@ export default function audit(app) {
     title: 'Audit',
     changed: reload,
     view: () => html`
-      ${head(app, 'Audit', { actions: events.length > 0 ? html`<button @click=${save}>Save as JSON</button>` : '' })}
-      <div class="filters" role="search">${field(app, 'text', 'Key, action or name')}</div>
+      ${head(app, 'Audit', { actions: html`<button @click=${reload}>Refresh</button>
+        ${pages.messages.length > 0 ? html`<button @click=${save}>Save ${count(pages.messages.length, 'change')} as JSON</button>` : ''}` })}
+      <div class="filters" role="search">${app.about?.payloads === false ? '' : field(app, 'text', 'Key, action or name')} ${pages.status()}</div>
       ${table({
         label: 'Changes',
-        rows: events,
+        rows: pages.messages.map(event),
         key: event => String(event.offset),
         scroll,
-        more,
-        empty: loading ? '' : html`<strong>No changes yet</strong>Every change is recorded here, whichever client or protocol makes it.`,
+        more: pages.older,
+        empty: pages.empty(html`<strong>No changes yet</strong>Every change is recorded here, whichever client or protocol makes it.`),
         columns: [
           { title: 'When', cell: event => time(event.at) },
           { title: 'Who', cell: event => html`<b>${event.principal}</b> <span class="muted">${event.peer}</span>` },

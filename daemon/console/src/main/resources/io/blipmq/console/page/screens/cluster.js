@@ -2,7 +2,7 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { ask } from '../dialog.js';
-import { bytes, count, duration, number } from '../format.js';
+import { asOf, bytes, count, duration, number } from '../format.js';
 import { head } from '../frame.js';
 import { icon } from '../icons.js';
 import { copy } from '../message.js';
@@ -17,10 +17,11 @@ const SKEW_MILLIS = 1_000;
 export default function cluster(app) {
   let now = app.cluster;
   let looked = 0;
+  let loaded = Date.now();
 
   async function look() {
     looked = performance.now();
-    now = await api.get('/cluster').catch(() => now);
+    [now, loaded] = await api.get('/cluster').then(found => [found, Date.now()], () => [now, loaded]);
     app.draw();
   }
   look();
@@ -32,7 +33,7 @@ export default function cluster(app) {
     body: () => html`<p>Clients, including this page, will disconnect from ${now.leader} and reconnect to ${node.name} automatically.</p>`,
     submit: async () => {
       await api.change('POST', '/cluster/leader', { node: node.name });
-      app.say(`${node.name} is taking over.`);
+      app.say(`${node.name} was asked to take over. The list shows when it leads.`);
     },
   });
 
@@ -66,7 +67,7 @@ export default function cluster(app) {
       }
     },
     view: () => html`
-      ${head(app, 'Cluster')}
+      ${head(app, 'Cluster', { actions: now?.node ? html`<span class="muted">${asOf(loaded)}</span>` : '' })}
       ${!now?.node ? html`<div class="card empty"><strong>This broker is a single node</strong>A cluster of three nodes survives the loss of a machine.
         To try it: <code>blipmq cluster demo</code></div>` : html`
         ${app.live.connected ? health(now, now.nodes.filter((/** @type {any} */ each) => each.state !== 'ok').length) : ''}

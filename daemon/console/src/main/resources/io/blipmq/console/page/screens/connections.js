@@ -43,8 +43,7 @@ export default function connections(app) {
 
   return {
     title: 'Connections',
-    changed: list.reload,
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'Connections')}
       <div class="filters">${list.total()}</div>

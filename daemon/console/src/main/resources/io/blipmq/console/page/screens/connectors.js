@@ -26,7 +26,7 @@ export default function connectors(app) {
 
   return {
     title: 'Connectors',
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'Connectors')}
       <div class="filters">${list.total()}</div>

@@ -22,7 +22,7 @@ export default function deadLetters(app) {
   });
   return {
     title: 'Dead letters',
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'Dead letters')}
       <div class="filters">${list.total()}</div>

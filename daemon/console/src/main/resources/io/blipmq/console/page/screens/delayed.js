@@ -51,7 +51,7 @@ export default function delayed(app) {
 
   return {
     title: 'Delayed',
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'Delayed')}
       <div class="filters">${list.total()}</div>

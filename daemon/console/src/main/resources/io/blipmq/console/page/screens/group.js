@@ -2,15 +2,17 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { Chart } from '../chart.js';
-import { ask, confirm } from '../dialog.js';
+import { ask } from '../dialog.js';
 import { findings, isDeadWebhook, merged } from '../findings.js';
 import { compact, count, duration, exact, number, time } from '../format.js';
 import { head } from '../frame.js';
 import { GroupAttempts } from '../group-attempts.js';
+import { deleteGroup, existing, totals } from '../group-dialogs.js';
 import { GroupJobs } from '../group-jobs.js';
 import { address, deadLetters, topicAddress } from '../group-table.js';
 import { capitalized, isForJobs, wordsOf } from '../group-words.js';
 import { isPattern } from '../topic-search.js';
+import { unitInput, withUnit } from '../units.js';
 
 const EXPLAIN_MILLIS = 5_000;
 
@@ -53,15 +55,13 @@ export default function group(app, pattern, name) {
   let reasons;
   let totalsDue = 0;
 
-  const totals = async () => (await api.get('/groups', { totals: true, pattern, group: name })).groups[0];
-
   /** Totals cost the broker work for each topic, so a slow answer delays the next request. */
   async function pollTotals() {
     const began = performance.now();
     if (began >= totalsDue) {
       totalsDue = Infinity;
       // The frame shows when the broker is offline.
-      await totals().then(found => !closed && show(found, true), () => {});
+      await totals(pattern, name).then(found => !closed && show(found, true), () => {});
       totalsDue = began + 5 * (performance.now() - began);
       app.draw();
     }
@@ -77,14 +77,15 @@ export default function group(app, pattern, name) {
       const letterTopic = `$dlq/${now.most_dead_letters_from ?? pattern}/${name}`;
       polls = Promise.all([polls, jobs.tick(), attempts.tick(now.pending_dead_letters, letterTopic)]).then(() => {});
     }
-    if (now && !deleting && reasons && performance.now() - explained > EXPLAIN_MILLIS) {
+    if (now && !deleting && explained && performance.now() - explained > EXPLAIN_MILLIS) {
       explain();
     }
   }
 
   async function explain() {
     explained = performance.now();
-    reasons = await app.attempt(api.get('/explain', { topic: pattern, group: name }));
+    // The page says by itself that the group is gone, or the broker offline.
+    reasons = await api.get('/explain', { topic: pattern, group: name }).catch(() => undefined);
     app.draw();
   }
 
@@ -96,28 +97,16 @@ export default function group(app, pattern, name) {
     }
   }
 
-  function remove() {
-    confirm({
-      title: `Delete the group ${name}`,
-      name,
-      button: 'Delete',
-      preview: async () => (await totals()) ?? Promise.reject(new Error('The group no longer exists.')),
-      describe: group => html`<p>The group’s position will be lost, and its backlog of <b>${count(group.lag, 'message')}</b> will not be delivered.
-        ${isPattern(pattern) ? html`It reads <b>${count(group.topics, 'topic')}</b> of <code>${pattern}</code>.` : ''}
-        ${group.consumers > 0 ? html`It has ${count(group.consumers, 'consumer')} right now.` : ''}</p>`,
-      act: async () => {
-        // A poll that arrived after the deletion would be refused.
-        deleting = true;
-        await polls;
-        await api.change('DELETE', path).catch(error => {
-          deleting = false;
-          throw error;
-        });
-        app.say(`The group ${name} was deleted.`);
-        app.go('/groups');
-      },
+  const remove = () => deleteGroup(app, pattern, name, async send => {
+    // A poll that arrived after the deletion would be refused.
+    deleting = true;
+    await polls;
+    await send().catch(error => {
+      deleting = false;
+      throw error;
     });
-  }
+    app.go('/groups');
+  });
 
   function begin() {
     jobs.turn();
@@ -147,8 +136,10 @@ export default function group(app, pattern, name) {
           return location.replace(address(named[0]));
         }
         show(found, subscriptions.length === figures.subscriptions);
+      } else {
+        show(undefined, true);
       }
-      if (!explained) {
+      if (!explained && !missing) {
         begin();
       }
     },
@@ -167,7 +158,7 @@ export default function group(app, pattern, name) {
           <button @click=${() => seek(app, path, name)}>Move …</button>
           <button class="danger" @click=${remove}>Delete</button>` : '',
       })}
-      ${missing ? html`<p class="notice">The group ${name} of ${pattern} no longer exists.</p>` : ''}
+      ${missing ? html`<p class="notice">The group ${name} of ${pattern} no longer exists.</p>` : html`
       ${reasons?.findings.some(isDeadWebhook) ? '' : attempts.failuresView(words(), jobs.summary)}
       ${now ? html`
         <dl class="figures">
@@ -202,7 +193,7 @@ export default function group(app, pattern, name) {
           ['Expired', number(now.expired)],
           ['Dropped', number(now.dropped)],
         ].map(([title, value]) => html`<dt>${title}</dt><dd>${value}</dd>`)}</dl>
-      </section>` : ''}`,
+      </section>` : ''}`}`,
   };
 }
 
@@ -218,15 +209,15 @@ function configure(app, path, group) {
     title: `Settings of ${group.group}`,
     button: 'Save',
     body: () => html`<div class="fields">${settings(words).map(([member, title, hint, unset = 'default']) => html`<label>${title} <small>${hint}</small>
-        <input name=${member} type=${member.endsWith('_ms') ? 'text' : 'number'} min="0" value=${shown(group, member)} placeholder=${unset} autocomplete="off"
-          pattern=".*[A-Za-z].*" title=${member.endsWith('_ms') ? 'A duration with its unit, such as 30s or 5m' : ''}></label>`)}
+        ${member.endsWith('_ms') ? unitInput(member, shown(group, member), unset)
+          : html`<input name=${member} type="number" min="0" value=${shown(group, member)} placeholder=${unset} autocomplete="off">`}</label>`)}
         <label class="check wide"><input type="checkbox" name="keep_leases" ?checked=${group.keep_leases}> Keep ${words.running} with their ${words.consumer}s through a restart</label>
         <label class="check wide"><input type="checkbox" name="preset"> Apply the preset for jobs, which does that and retries for about a day</label></div>
       <p class="hint">Changes apply to all consumers immediately. Leave a field empty to use the broker’s default. A consumer that subscribes with its own values overwrites these.</p>`,
     submit: async data => {
       const changes = settings(words).map(([member]) => [member, String(data.get(member)).trim()])
         .filter(([member, text]) => text !== shown(group, member))
-        .map(([member, text]) => [member, text === '' ? null : member.endsWith('_ms') ? text : Number(text)]);
+        .map(([member, text]) => [member, text === '' ? null : member.endsWith('_ms') ? withUnit(data, member) : Number(text)]);
       if (data.has('keep_leases') !== (group.keep_leases ?? false)) {
         changes.push(['keep_leases', data.has('keep_leases')]);
       }
@@ -234,6 +225,8 @@ function configure(app, path, group) {
         changes.push(['preset', 'jobs']);
       }
       if (changes.length > 0) {
+        // The request would create a group that has been deleted meanwhile.
+        await existing(group.pattern, group.group);
         await api.change('PUT', path, Object.fromEntries(changes));
         app.say(`The settings of ${group.group} were saved.`);
       }

@@ -14,15 +14,15 @@ export default function groups(app) {
     key: group => `${group.topic} ${group.group}`,
     columns: [groupColumns[0], topicColumn, ...groupColumns.slice(1)],
     order: 'Lag',
-    parameters: () => ({ totals: true, prefix: app.query.get('prefix') }),
+    parameters: () => ({ totals: true, prefix: app.query.get('prefix'), search: app.query.get('search') }),
+    search: () => app.query.get('search') ?? app.query.get('prefix'),
   });
   return {
     title: 'Groups',
-    changed: list.reload,
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'Groups')}
-      <div class="filters" role="search">${field(app, 'prefix', 'Topic prefix')} ${list.total()}</div>
+      <div class="filters" role="search">${field(app, 'search', 'Part of a name')} ${field(app, 'prefix', 'Topic prefix')} ${list.total()}</div>
       ${list.view(html`<strong>No groups</strong>A group shares the messages of a topic among its consumers, and remembers its position.
         <br><code>blipmq sub orders --group billing</code>`)}`,
   };

@@ -1,8 +1,9 @@
 // The journal on the disk: its files, and who still needs each of them.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
-import { bytes, count } from '../format.js';
+import { asOf, bytes, count } from '../format.js';
 import { head } from '../frame.js';
+import { subjectAddress } from '../group-table.js';
 import { icon } from '../icons.js';
 import { copy } from '../message.js';
 import { Scroll, table } from '../table.js';
@@ -12,6 +13,7 @@ export default function journal(app) {
   const scroll = new Scroll(app);
   /** @type {any} */
   let now;
+  let loaded = Date.now();
 
   const load = async () => {
     const first = await app.attempt(api.get('/journal', { limit: 1000 }));
@@ -19,7 +21,9 @@ export default function journal(app) {
       page = await app.attempt(api.get('/journal', { limit: 1000, after: page.next }));
       first.segments.push(...(page?.segments ?? []));
     }
-    now = first;
+    if (first) {
+      [now, loaded] = [first, Date.now()];
+    }
   };
   load();
 
@@ -29,7 +33,7 @@ export default function journal(app) {
   return {
     title: 'Journal',
     view: () => html`
-      ${head(app, 'Journal', { actions: html`<button @click=${load}>Refresh</button>` })}
+      ${head(app, 'Journal', { actions: html`<span class="muted">${asOf(loaded)}</span> <button @click=${load}>Refresh</button>` })}
       ${now ? html`
         <dl class="figures">
           ${[
@@ -51,7 +55,7 @@ export default function journal(app) {
             { title: 'File', cell: segment => html`<span class="mono">${segment.file}</span> ${segment.active ? html`<span class="tag ok">active</span>` : ''}` },
             { title: 'Size', right: true, cell: segment => bytes(segment.bytes) },
             { title: 'Held by', wide: true, cell: segment => segment.held_by.length === 0 ? html`<span class="muted">nothing</span>`
-              : segment.held_by.map((/** @type {any} */ each) => html`<a class="tag" href=${`#${each.group ? api.path('groups', each.topic, each.group) : api.path('topics', each.topic)}`}>${each.group || each.topic}</a> `) },
+              : segment.held_by.map((/** @type {any} */ each) => html`<a class="tag" href=${subjectAddress(each.topic, each.group)}>${each.group || each.topic}</a> `) },
           ],
         })}
         <dl class="facts">

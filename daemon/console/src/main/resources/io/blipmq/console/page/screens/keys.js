@@ -19,7 +19,7 @@ export default function keys(app) {
       { title: 'Reads', cell: row => (tags(row.subscribe)) },
       { title: 'Broker', cell: row => (row.manage ? 'manages' : row.watch ? 'watches' : '–') },
       { title: '', right: true, cell: row => html`<button class="small" @click=${() => check(row)}>Check access</button>
-        ${row.configured || !app.may.change ? '' : html`<button class="small danger" @click=${() => revoke(row)}>Revoke</button>`}` },
+        ${row.configured || row.gone || !app.may.change ? '' : html`<button class="small danger" @click=${() => revoke(row)}>Revoke</button>`}` },
     ],
   });
 
@@ -94,6 +94,7 @@ export default function keys(app) {
 
   return {
     title: 'Keys',
+    ...list.updates,
     view: () => html`
       ${head(app, 'Keys', { actions: app.may.change && app.about?.keys_required ? html`<button class="primary" @click=${add}>New key</button>` : '' })}
       <div class="filters">${list.total()}</div>

@@ -1,14 +1,14 @@
 // The dead letters of a group. They can be sent back, edited first, or thrown away.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
-import { ask, confirm } from '../dialog.js';
-import { count, time } from '../format.js';
+import { time } from '../format.js';
 import { head } from '../frame.js';
+import { letterActions } from '../group-dialogs.js';
 import { again } from '../message.js';
 import { messageBrowser, payloadColumn, place } from '../messages.js';
 
-/** Headers that tell how a letter has died; a copy does not need them. */
-const OF_LETTERS = 'blip-dead-';
+/** The API takes no more dead letters by their offsets. */
+const MAX_LISTED = 10_000;
 
 /** What the worker said when it failed. @param {any} message */
 const detail = message => message.headers?.['blip-dead-detail'] ?? '';
@@ -17,47 +17,23 @@ const detail = message => message.headers?.['blip-dead-detail'] ?? '';
 export default function letters(app, topic, group) {
   /** @type {Set<string>} */
   const marked = new Set();
-  const path = api.path('topics', topic, 'groups', group, 'dead-letters');
-
-  /** Those that are marked; without any, all that match the filter. */
-  function meant() {
-    const filter = app.query.get('filter');
-    return marked.size > 0 ? { letters: [...marked] } : filter ? { filter } : undefined;
-  }
-
-  const which = () => (marked.size > 0 ? `${marked.size} selected` : app.query.get('filter') ? 'all that match' : 'all');
-
-  /** @param {string} what @param {any} [wanted] */
-  async function change(what, wanted = meant()) {
-    const done = await api.change('POST', `${path}/${what}`, wanted);
-    app.say(`${count(done.count, 'message')} ${what === 'resend' ? 'resent' : 'discarded'}.`);
+  const actions = letterActions(app, topic, group, () => {
     marked.clear();
     browser.again();
-  }
-
-  /** @param {string} what */
-  const preview = what => api.change('POST', `${path}/${what}`, meant(), { dry_run: true });
-
-  async function resend() {
-    const found = await app.attempt(preview('resend'));
-    if (found) {
-      ask({
-        title: `Resend ${count(found.count, 'message')} to ${group}?`,
-        button: 'Resend',
-        body: () => html`<p>The group will receive ${found.count === 1 ? 'it' : 'them'} again, as if for the first time.</p>`,
-        submit: () => change('resend'),
-      });
-    }
-  }
-
-  const discard = () => confirm({
-    title: `Discard dead letters of ${group}`,
-    name: group,
-    button: 'Discard',
-    preview: () => preview('discard'),
-    describe: found => html`<p><b>${count(found.count, 'message')}</b> will be discarded permanently.</p>`,
-    act: () => change('discard'),
   });
+
+  /** Those that are marked; without any, those that the search has left. The API can select by a filter, but by no other search. */
+  function meant() {
+    const filter = app.query.get('filter');
+    if (marked.size > 0) {
+      return { words: `${marked.size} selected`, selection: { letters: [...marked] } };
+    }
+    if (['text', 'at', 'from', 'partition'].some(name => app.query.has(name))) {
+      const letters = browser.shown().slice(0, MAX_LISTED).map(place);
+      return { words: `${letters.length} shown`, selection: { letters } };
+    }
+    return filter ? { words: 'all that match', selection: { filter } } : { words: 'all', selection: {} };
+  }
 
   const browser = messageBrowser(app, `$dlq/${topic}/${group}`, {
     empty: html`<strong>No dead letters</strong>This group has no failed messages to resend or discard.`,
@@ -72,27 +48,25 @@ export default function letters(app, topic, group) {
       { ...payloadColumn, minor: true },
     ],
     actions: message => (app.may.change ? html`
-      <button class="small" @click=${() => app.attempt(change('resend', { letters: [place(message)] }))}>Resend</button>
-      <button class="small" @click=${() => again(app, original(message))}>Edit a copy</button>` : ''),
-  });
-
-  /** The message as it was published. @param {any} message */
-  const original = message => ({
-    ...message,
-    topic,
-    deadLetterOf: group,
-    headers: Object.fromEntries(Object.entries(message.headers ?? {}).filter(([name]) => !name.startsWith(OF_LETTERS))),
+      <button class="small" @click=${() => actions.resendOne(place(message))}>Resend</button>
+      <button class="small" @click=${() => again(app, { ...message, topic, deadLetterOf: group })}>Edit a copy</button>` : ''),
   });
 
   return {
     title: `Dead letters of ${group}`,
-    changed: browser.changed,
+    changed() {
+      const shown = browser.shown();
+      browser.changed();
+      if (browser.shown() !== shown) {
+        marked.clear();
+      }
+    },
     view: () => html`
       ${head(app, group, {
         crumb: html`<a href="#/dead-letters">Dead letters</a> of <a href=${`#${api.path('topics', topic)}`}>${topic}</a>`,
-        actions: app.may.change ? html`
-          <button class="primary" @click=${resend}>Resend ${which()}</button>
-          <button class="danger" @click=${discard}>Discard ${which()}</button>` : '',
+        actions: app.may.change && browser.shown().length > 0 ? html`
+          <button class="primary" @click=${() => actions.resend(meant().selection)}>Resend ${meant().words}</button>
+          <button class="danger" @click=${() => actions.discard(meant().selection)}>Discard ${meant().words}</button>` : '',
       })}
       ${browser.view()}`,
   };

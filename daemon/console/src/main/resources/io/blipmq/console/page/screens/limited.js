@@ -8,7 +8,8 @@ export default app => ({
   title: 'Overview',
   view: () => html`
     ${head(app, 'Overview')}
-    <p class="notice"><span><b>${api.me.name}</b> may not manage the broker, so ${app.may.watch ? 'this screen is not available' : 'statistics and lists are not available'}.
+    <p class="notice"><span>${!app.may.publish && location.hash.startsWith('#/publish') ? html`<b>This console is read-only,</b> so it cannot publish.`
+      : html`<b>${api.me.name}</b> may not manage the broker, so ${app.may.watch ? 'this screen is not available' : 'statistics and lists are not available'}.`}
       You can browse messages in the topics that this key may read.</span></p>
     <form class="filters" @submit=${(/** @type {SubmitEvent} */ event) => {
       event.preventDefault();

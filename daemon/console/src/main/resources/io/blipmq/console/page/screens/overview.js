@@ -4,7 +4,7 @@ import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { Chart } from '../chart.js';
 import { explain, findings, merged } from '../findings.js';
-import { bytes, compact, count, duration, number, rate } from '../format.js';
+import { asOf, bytes, compact, count, duration, number, rate } from '../format.js';
 import { head } from '../frame.js';
 import { groupsTable } from '../group-table.js';
 import { icon } from '../icons.js';
@@ -26,16 +26,28 @@ export default function overview(app) {
   /** @type {any[]} */
   let behind = [];
   let looked = 0;
+  let loaded = Date.now();
+  /** Whether the broker has no topic yet; unknown at first. @type {boolean | undefined} */
+  let unused;
 
   /** What costs the broker more than a look at counters is asked for less often. */
   async function look() {
     looked = performance.now();
-    const [explained, groups] = await Promise.all([
-      api.get('/explain').then(answer => ({ ...answer, findings: merged(answer.findings) })).catch(() => report),
-      api.get('/groups', { totals: true, sort: 'lag', limit: 5 }).catch(() => ({ groups: behind })),
-    ]);
-    report = explained;
-    behind = groups.groups.filter((/** @type {any} */ group) => group.lag > 0);
+    try {
+      const [explained, groups, about, topics] = await Promise.all([
+        api.get('/explain'),
+        api.get('/groups', { totals: true, sort: 'lag', limit: 5 }),
+        api.get('/broker'),
+        unused === false ? undefined : api.get('/topics', { limit: 1 }),
+      ]);
+      report = { ...explained, findings: merged(explained.findings) };
+      behind = groups.groups.filter((/** @type {any} */ group) => group.lag > 0);
+      app.about = { ...about, received: performance.now() };
+      unused = topics?.topics.length === 0;
+      loaded = Date.now();
+    } catch {
+      // The page keeps what it has, and shows how old that is.
+    }
     app.findings = report?.findings.filter((/** @type {any} */ each) => each.severity !== 'info').length ?? 0;
     app.draw();
   }
@@ -71,7 +83,9 @@ export default function overview(app) {
       const found = report?.findings ?? [];
       const all = app.query.has('findings');
       return html`${head(app, 'Overview')}
-        ${report && app.live.connected ? state(report) : ''}
+        ${report && app.live.connected ? state(report, asOf(loaded)) : ''}
+        ${unused ? html`<div class="card empty"><strong>No messages yet</strong>Send the first one with the command line${app.may.publish ? html`, or <a href="#/publish?topic=demo">publish it here</a>` : ''}.
+          <br><code>blipmq pub demo hello</code></div>` : ''}
         ${findings(app, all ? found : found.slice(0, FIRST_FINDINGS), look)}
         ${found.length > FIRST_FINDINGS ? html`<button class="more" aria-expanded=${all} @click=${() => app.set({ findings: all ? undefined : 'all' })}>
           ${all ? 'Show fewer findings' : `Show ${count(found.length - FIRST_FINDINGS, 'more finding')}`}</button>` : ''}
@@ -110,12 +124,12 @@ export default function overview(app) {
   };
 }
 
-/** In one line, what somebody who is woken up wants to know. @param {any} report */
-function state({ findings, checked }) {
+/** In one line, what somebody who is woken up wants to know. @param {any} report @param {string} age */
+function state({ findings, checked }, age) {
   const bad = findings.filter((/** @type {any} */ each) => each.severity !== 'info').length;
   return bad === 0
-    ? html`<p class="state ok" role="status">${icon('check')}<span><b>No problems found.</b> <span class="muted">${count(checked.length, 'check')} passed.</span></span></p>`
-    : html`<p class="state" role="status">${icon('dead')}<span><b>${count(bad, 'problem')} ${bad === 1 ? 'needs' : 'need'} attention</b></span></p>`;
+    ? html`<p class="state ok" role="status">${icon('check')}<span><b>No problems found.</b> <span class="muted">${count(checked.length, 'check')} passed${age && ` ${age}`}.</span></span></p>`
+    : html`<p class="state" role="status">${icon('dead')}<span><b>${count(bad, 'problem')} ${bad === 1 ? 'needs' : 'need'} attention</b> <span class="muted">${age}</span></span></p>`;
 }
 
 /**

@@ -1,9 +1,11 @@
 // Publishes a message, also one that was there before.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
+import { topicName } from '../dialog.js';
 import { head } from '../frame.js';
 import { icon } from '../icons.js';
 import { jobLink } from '../job.js';
+import { durationText, unitInput, withUnit } from '../units.js';
 import { repeat } from '../directives/repeat.js';
 
 const TEMPLATES = 'blipmq-templates';
@@ -16,6 +18,16 @@ const templates = () => JSON.parse(localStorage.getItem(TEMPLATES) ?? '[]');
 
 /** @param {any[]} all */
 const keep = all => localStorage.setItem(TEMPLATES, JSON.stringify(all.slice(0, 50)));
+
+/** What the broker has done with a message. @param {any} result */
+function outcome({ topic, partition, offset, duplicate, ids }) {
+  if (duplicate) {
+    return html`<span class="tag warning">duplicate</span> It was not stored: the topic has recently had a message with this deduplication id.`;
+  }
+  return html`<span class="tag ok">published</span> ${offset === undefined ? 'It will be delivered when it is due.' : html`
+    <a href=${`#${api.path('topics', topic)}?tab=messages&partition=${partition}&at=${offset}`}>Offset ${offset}</a> of partition ${partition}.`}
+    ${ids ? html`Its id is <a class="mono" href=${jobLink(topic, ids[0])}>${ids[0]}</a>` : ''}`;
+}
 
 /** @param {import('../app.js').app} app */
 export default function publish(app) {
@@ -47,14 +59,13 @@ export default function publish(app) {
     if (!app.may.watch) {
       return;
     }
-    topics = ((await api.get('/topics', { prefix, limit: 20 })).topics ?? []).map((/** @type {any} */ each) => each.topic);
+    topics = ((await api.get('/topics', { prefix, limit: 20 }).catch(() => ({}))).topics ?? []).map((/** @type {any} */ each) => each.topic);
     app.draw();
   }
 
   /** @param {HTMLFormElement} form */
   function read(form) {
     const data = new FormData(form);
-    const seconds = (/** @type {string} */ name) => Math.round(Number(data.get(name) || 0) * 1000);
     const given = headers.filter(header => header.name !== '').concat(data.has('retain') ? [{ name: RETAIN, value: '1' }] : []);
     return {
       topic: String(data.get('topic')),
@@ -64,27 +75,37 @@ export default function publish(app) {
         ...(data.get('key') ? { key: String(data.get('key')) } : {}),
         ...(given.length > 0 ? { headers: Object.fromEntries(given.map(header => [header.name, header.value])) } : {}),
         qos: data.get('qos') ? 1 : 0,
-        ttl_ms: seconds('ttl'),
-        delay_ms: seconds('delay'),
+        ttl_ms: withUnit(data, 'ttl'),
+        delay_ms: withUnit(data, 'delay'),
       },
     };
+  }
+
+  /** @param {HTMLFormElement} form */
+  async function send(form) {
+    const { topic: typed, message } = read(form);
+    const topic = await topicName(typed);
+    if (topic === undefined) {
+      return undefined;
+    }
+    /** @type {HTMLInputElement} */ (form.elements.namedItem('topic')).value = topic;
+    const answer = await api.change('POST', api.path('topics', topic, 'messages'), JSON.stringify(message) + '\n', { ids: true }, { 'Content-Type': 'application/x-ndjson' });
+    return { topic, ...answer.results[0] };
   }
 
   /** @param {SubmitEvent} event */
   async function submit(event) {
     event.preventDefault();
-    const { topic, message } = read(/** @type {HTMLFormElement} */ (event.target));
-    busy = true;
-    app.draw();
-    const answer = await app.attempt(
-      api.change('POST', api.path('topics', topic, 'messages'), JSON.stringify(message) + '\n', { ids: true }, { 'Content-Type': 'application/x-ndjson' }));
-    busy = false;
-    done = answer && { topic, ...answer.results[0] };
-    app.draw();
+    if (!busy) {
+      [busy, done] = [true, undefined];
+      app.draw();
+      done = await app.attempt(send(/** @type {HTMLFormElement} */ (event.target)));
+      busy = false;
+    }
   }
 
   /** @param {Event} event */
-  function save(event) {
+  async function save(event) {
     const { topic, message } = read(/** @type {HTMLFormElement} */ (/** @type {HTMLButtonElement} */ (event.target).form));
     keep([{ topic, ...message }, ...templates()]);
     app.say('Saved as a template in this browser.');
@@ -108,19 +129,17 @@ export default function publish(app) {
     <label class="wide">Payload<textarea name="payload" rows="9" spellcheck="false" .value=${draft.payload ?? ''}></textarea></label>
     <label class="check wide"><input type="checkbox" name="base64" ?checked=${draft.encoding === 'base64'}> The payload is base64-encoded binary data</label>
     <label>Key<input name="key" autocomplete="off" value=${draft.key ?? ''}></label>
-    <label>Delay <small>seconds</small><input name="delay" type="number" min="0" step="any" value=${draft.delay_ms / 1000 || ''}></label>
-    <label>Time to live <small>seconds</small><input name="ttl" type="number" min="0" step="any" value=${draft.ttl_ms / 1000 || ''}></label>
+    <label>Delay <small>such as 30s or 2h</small>${unitInput('delay', durationText(draft.delay_ms), '')}</label>
+    <label>Time to live <small>such as 5m or 7d</small>${unitInput('ttl', durationText(draft.ttl_ms), '')}</label>
     <fieldset class="wide"><legend>Headers</legend>
       ${headers.map(line)}
-      <button type="button" class="small" @click=${() => { headers = [...headers, { name: '', value: '' }]; app.draw(); }}>Add a header</button></fieldset>
+      <button type="button" class="small" data-repeats @click=${() => { headers = [...headers, { name: '', value: '' }]; app.draw(); }}>Add a header</button></fieldset>
     <label class="check wide"><input type="checkbox" name="retain" ?checked=${RETAIN in (draft.headers ?? {})}> Retain: keep it as the topic’s current value; an empty payload clears the value</label>
     <label class="check wide"><input type="checkbox" name="qos" ?checked=${draft.qos !== 0}> QoS 1: confirm once the message is in the journal</label>
     <div class="wide filters">
       <button class="primary" ?disabled=${busy}>Publish</button>
-      <button type="button" @click=${save}>Save as template</button>
-      <span role="status">${done ? html`<span class="tag ok">published</span> ${done.offset === undefined ? 'It will be delivered when it is due.' : html`
-        <a href=${`#${api.path('topics', done.topic)}?tab=messages&at=${done.offset}`}>Offset ${done.offset}</a> of partition ${done.partition}.`}
-        ${done.ids ? html`Its id is <a class="mono" href=${jobLink(done.topic, done.ids[0])}>${done.ids[0]}</a>` : ''}` : ''}</span>
+      <button type="button" @click=${(/** @type {Event} */ e) => app.attempt(save(e))}>Save as template</button>
+      <span role="status">${done ? outcome(done) : ''}</span>
     </div>
   </div></form>`;
 

@@ -19,6 +19,7 @@ export default function retained(app) {
     key: row => row.topic,
     // A search leaves out the topics with $, as # does.
     parameters: () => (filter()?.startsWith('$') ? { filter: filter() } : { search: filter() }),
+    search: filter,
     columns: [
       { title: 'Topic', by: row => row.topic, cell: row => html`<span class="with-value"><a href=${`#${api.path('topics', row.topic)}`}>${row.topic}</a>
         <span class="mono">${summary(row)}</span></span>` },
@@ -37,8 +38,8 @@ export default function retained(app) {
     danger: true,
     body: () => html`<p>New consumers will not get it.</p><pre class="payload" tabindex="0">${summary(row)}</pre>`,
     submit: async () => {
-      await api.change('DELETE', api.path('retained', row.topic));
-      app.say(`The retained message of ${row.topic} was cleared.`);
+      const { messages } = await api.change('DELETE', '/retained', undefined, { filter: row.topic, up_to: row.created });
+      app.say(messages > 0 ? `The retained message of ${row.topic} was cleared.` : `Nothing was cleared: ${row.topic} no longer has this value.`, messages === 0);
       list.reload();
     },
   });
@@ -58,12 +59,11 @@ export default function retained(app) {
 
   return {
     title: 'Retained',
-    changed: list.reload,
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'Retained', { actions: app.may.change && list.rows.length > 0 && isPattern(filter() ?? '#') ? html`<button class="danger" @click=${clearAll}>Clear ${filter() ? 'all that match' : 'all'}</button>` : '' })}
       <div class="filters" role="search">${field(app, 'filter', 'Part of a name, or a pattern')}${list.total()}</div>
-      ${list.view(filter() ? html`<strong>No retained messages match “${filter()}”</strong>` : html`<strong>No retained messages</strong>A retained message is a topic’s current value, which new consumers can get first.
+      ${list.view(html`<strong>No retained messages</strong>A retained message is a topic’s current value, which new consumers can get first.
         <br><code>blipmq pub flags/dark on --retain</code>`)}`,
   };
 }

@@ -1,11 +1,12 @@
 // Recurring jobs: when each is due, and what it publishes.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
-import { ask, confirm } from '../dialog.js';
+import { STAY, ask, confirm, topicName } from '../dialog.js';
 import { ago, exact, time } from '../format.js';
 import { head } from '../frame.js';
 import { Listing } from '../listing.js';
 import { tagged } from '../table.js';
+import { unitInput, withUnit } from '../units.js';
 
 /** @param {typeof import('../app.js').app} app */
 export default function schedules(app) {
@@ -65,11 +66,17 @@ export default function schedules(app) {
         if (!row && list.rows.some(each => each.name === name && !each.gone)) {
           throw new Error(`A schedule named ${name} already exists. Change it, or choose another name.`);
         }
+        const catchUp = withUnit(data, 'catch_up');
+        const topic = data.get('topic') === row?.topic ? row.topic : await topicName(String(data.get('topic')));
+        if (topic === undefined) {
+          return STAY;
+        }
+        data.set('topic', topic);
         const path = api.path('schedules', name);
         // A field that was not edited keeps its current value, which another client may have changed.
         const now = row && await api.get(path);
-        /** @type {(field: string, shown: string | undefined, current: any) => any} */
-        const value = (field, shown, current) => (row && data.get(field) === shown ? current : data.get(field));
+        /** @type {(field: string, shown: string | undefined, current: any, typed?: any) => any} */
+        const value = (field, shown, current, typed = data.get(field)) => (row && data.get(field) === shown ? current : typed);
         // A text field rewrites line ends.
         const edited = data.get('payload') !== row?.message.payload.replace(/\r\n?/g, '\n');
         const payload = edited && { payload: data.get('payload'), encoding: row?.message.encoding };
@@ -77,10 +84,10 @@ export default function schedules(app) {
           cron: value('cron', row?.cron, now?.cron),
           zone: value('zone', row?.zone, now?.zone),
           topic: value('topic', row?.topic, now?.topic),
-          catch_up_ms: data.get('catch_up') ? value('catch_up', row && exact(row.catch_up_ms), now?.catch_up_ms) : undefined,
+          catch_up_ms: data.get('catch_up') ? value('catch_up', row && exact(row.catch_up_ms), now?.catch_up_ms, catchUp) : undefined,
           message: { ...now?.message, ...payload, key: value('key', row?.message.key ?? '', now?.message.key) || undefined },
         });
-        app.say(`${name} is next due ${ago(saved.next_due)}, at ${time(saved.next_due)}.`);
+        app.say(saved.paused ? `${name} was saved, and is still paused.` : `${name} is next due ${ago(saved.next_due)}, at ${time(saved.next_due)}.`);
         list.reload();
       },
     });
@@ -104,7 +111,7 @@ export default function schedules(app) {
 
   return {
     title: 'Schedules',
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'Schedules', { actions: app.may.change ? html`<button class="primary" @click=${() => edit()}>New schedule</button>` : '' })}
       <div class="filters">${list.total()}</div>
@@ -120,7 +127,7 @@ const fields = row => html`<div class="fields">
   <label>Time zone
     <input name="zone" required autocomplete="off" spellcheck="false" value=${row?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone}></label>
   <label>Catch up <small>on runs missed within</small>
-    <input name="catch_up" placeholder="1h" pattern="0|.*[A-Za-z].*" title="A duration with its unit, such as 30m or 2h" autocomplete="off" value=${row ? exact(row.catch_up_ms) : ''}></label>
+    ${unitInput('catch_up', row ? exact(row.catch_up_ms) : '', '1h')}</label>
   <label>Topic<input name="topic" required autocomplete="off" spellcheck="false" value=${row?.topic ?? ''}></label>
   <label>Key<input name="key" autocomplete="off" value=${row?.message.key ?? ''}></label>
   <label class="wide">Payload ${row?.message.encoding === 'base64' ? html`<small>base64</small>` : ''}

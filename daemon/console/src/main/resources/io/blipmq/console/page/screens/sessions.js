@@ -30,11 +30,11 @@ export default function sessions(app) {
     title: `Drop the session of ${row.client}`,
     name: row.client,
     button: 'Drop',
-    preview: async () => row,
-    describe: () => html`<p><b>${count(row.queued, 'message')}</b> queued for this client will not be delivered,
+    preview: () => api.change('DELETE', api.path('sessions', row.client), undefined, { dry_run: true }),
+    describe: found => html`<p><b>${count(found.messages, 'message')}</b> queued for this client will not be delivered,
       and its subscriptions will end.${row.connected ? ' The client will be disconnected.' : ''}</p>`,
-    act: async () => {
-      await api.change('DELETE', api.path('sessions', row.client));
+    act: async ({ at_most }) => {
+      await api.change('DELETE', api.path('sessions', row.client), undefined, { at_most });
       app.say(`The session of ${row.client} was dropped.`);
       list.reload();
     },
@@ -42,7 +42,7 @@ export default function sessions(app) {
 
   return {
     title: 'MQTT sessions',
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'MQTT sessions')}
       <div class="filters">${list.total()}</div>

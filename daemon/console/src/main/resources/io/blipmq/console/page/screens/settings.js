@@ -1,7 +1,7 @@
 // Every setting in force, and where it comes from.
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
-import { choice, field } from '../fields.js';
+import { choice, field, noMatch } from '../fields.js';
 import { count } from '../format.js';
 import { head } from '../frame.js';
 import { Scroll, table } from '../table.js';
@@ -33,7 +33,7 @@ export default function settings(app) {
           rows: shown,
           key: setting => setting.key,
           scroll,
-          empty: all ? html`<strong>No such setting</strong>` : '',
+          empty: all ? noMatch(text) : '',
           columns: [
             { title: 'Setting', cell: setting => html`<b class="mono">${setting.key}</b>` },
             { title: 'Value', cell: setting => html`<span class="mono">${Array.isArray(setting.value) ? setting.value.join(', ') || '–' : String(setting.value ?? '–')}</span>` },

@@ -23,14 +23,14 @@ export default function topic(app, name) {
     { title: 'In', color: '--accent', text: rate },
     { title: 'Out', color: '--second', text: rate },
   ]);
-  /** @type {{ view: () => unknown, changed?: () => void, tick?: () => void } | undefined} */
+  /** @type {{ view: () => unknown, changed?: () => void, again?: () => void, tick?: (topic: any) => void } | undefined} */
   let part;
   let tab = '';
   let first = 'messages';
 
   async function load() {
     try {
-      now = { ...now, ...(await api.get(api.path('topics', name))) };
+      now = { ...(await api.get(api.path('topics', name))), groups: now?.groups };
     } catch (e) {
       missing = /** @type {Error} */ (e).message;
     }
@@ -67,7 +67,7 @@ export default function topic(app, name) {
       <dl class="figures">
         ${[
           now.list_length === undefined ? ['Messages', compact(now.depth)] : ['Redis list length', compact(now.list_length)],
-          ['Size', bytes(now.bytes)],
+          ['Size', bytes(now.stored_bytes)],
           ['Largest lag', compact(now.lag)],
           ['Delayed', compact(now.delayed)],
           ['Published', compact(now.published)],
@@ -80,7 +80,7 @@ export default function topic(app, name) {
       <section class="card" aria-label="Subscriptions">
         <div class="title"><h2>Subscriptions</h2><span class="space"></span>
           ${now.groups?.length < now.subscriptions ? html`<a href=${`#/groups?prefix=${encodeURIComponent(name)}`}>${number(now.groups.length)} of ${number(now.subscriptions)}; see all groups</a>` : ''}</div>
-        ${groupsTable(now.groups ?? [], html`<strong>No subscriptions</strong>A new group can read the stored messages by starting at the earliest.
+        ${now.groups && groupsTable(now.groups, html`<strong>No subscriptions</strong>A new group can read the stored messages by starting at the earliest.
           <br><code>${blipmq('sub', [name], [['--group', 'billing']])}</code>`)}
       </section>
       <div class="grid">
@@ -94,7 +94,7 @@ export default function topic(app, name) {
               { title: 'Partition', cell: each => each.index },
               { title: 'Offsets', right: true, cell: each => (each.depth === 0 ? 'empty' : `${number(each.first_offset)} – ${number(each.next_offset - 1)}`) },
               { title: 'Messages', right: true, cell: each => number(each.depth) },
-              { title: 'Size', right: true, minor: true, cell: each => bytes(each.bytes) },
+              { title: 'In memory', right: true, minor: true, cell: each => bytes(each.bytes) },
             ],
           })}
         </section>
@@ -111,11 +111,17 @@ export default function topic(app, name) {
     watch: () => ({ topic: name, limit: 1_000 }),
     /** @param {any} figures */
     live({ topic, subscriptions }) {
-      part?.tick?.();
-      if (topic) {
-        now = { ...now, list_length: undefined, ...topic, groups: subscriptions.map((/** @type {any} */ each) => ({ topic: name, ...each })) };
-        traffic.add([topic.publish_rate, topic.delivery_rate]);
+      if (!topic) {
+        missing = `The topic ${name} ${now ? 'does not exist any more' : 'does not exist'}.`;
+        return;
       }
+      if (missing) {
+        [missing, tab] = ['', ''];
+        choose();
+      }
+      part?.tick?.(topic);
+      now = { ...topic, groups: subscriptions.map((/** @type {any} */ each) => ({ topic: name, ...each })) };
+      traffic.add([topic.publish_rate, topic.delivery_rate]);
     },
     changed: choose,
     close: () => traffic.close(),
@@ -123,9 +129,9 @@ export default function topic(app, name) {
       ${head(app, name, {
         crumb: html`<a href="#/topics">Topics</a>`,
         actions: html`
-          ${app.may.publish ? html`<a class="button" href=${`#/publish?topic=${encodeURIComponent(name)}`}>Publish</a>` : ''}
-          ${app.may.change && !name.startsWith('$') ? html`
-            <button @click=${() => purgeTopic(app, name)}>Purge</button>
+          ${app.may.publish && !name.startsWith('$') ? html`<a class="button" href=${`#/publish?topic=${encodeURIComponent(name)}`}>Publish</a>` : ''}
+          ${app.may.change && !missing && !name.startsWith('$') ? html`
+            <button @click=${() => purgeTopic(app, name, () => part?.again?.())}>Purge</button>
             <button class="danger" @click=${() => deleteTopic(app, name)}>Delete</button>` : ''}`,
       })}
       <nav class="choice" aria-label="Parts">${Object.entries(tabs).filter(([value]) => value === 'messages' || value === 'job' || app.may.watch).map(([value, title]) => html`
@@ -147,6 +153,6 @@ function options(topic) {
   return [
     ['Keeps', limits.length > 0 ? `at most ${limits.join(', ')}` : retention ? 'everything' : 'messages that groups still need, plus some history'],
     ['When full', { evict_oldest: 'drops the oldest messages', block: 'makes publishers wait', fail: 'refuses new messages' }[/** @type {string} */ (topic.when_full)] ?? ''],
-    ['Time to live', topic.default_ttl_ms > 0 ? duration(topic.default_ttl_ms) : 'forever'],
+    ['Time to live', topic.default_ttl_ms > 0 ? duration(topic.default_ttl_ms) : 'the broker’s default'],
   ];
 }

@@ -31,7 +31,7 @@ export default function topics(app) {
     { title: 'Lag', right: true, by: topic => topic.lag, cell: topic => compact(topic.lag) },
     { title: 'Delayed', right: true, minor: true, by: topic => topic.delayed, cell: topic => compact(topic.delayed) },
     { title: 'Messages', right: true, minor: true, by: messages, cell: topic => compact(messages(topic)) },
-    { title: 'Size', right: true, minor: true, by: topic => topic.bytes, cell: topic => bytes(topic.bytes) },
+    { title: 'Size', right: true, minor: true, by: topic => topic.stored_bytes, cell: topic => bytes(topic.stored_bytes) },
     { title: 'Subscriptions', right: true, minor: true, by: topic => topic.subscriptions, cell: topic => number(topic.subscriptions) },
   ];
   /** @param {(topic: any) => unknown} cell */
@@ -45,6 +45,7 @@ export default function topics(app) {
     // Dead letters have their own screen.
     shows: topic => !topic.topic.startsWith('$dlq/') || search().startsWith('$') || Boolean(app.query.get('prefix')),
     parameters: () => ({ prefix: app.query.get('prefix'), ...searchFor(search()) }),
+    search: () => search() || app.query.get('prefix'),
     // A branch has the figures of all that is in it.
     whole: isTree,
   });
@@ -53,7 +54,7 @@ export default function topics(app) {
   function tree() {
     /** @type {Branch} */
     const root = { name: '', depth: -1, children: new Map() };
-    for (const topic of list.rows) {
+    for (const topic of list.rows.filter(row => !row.gone)) {
       let branch = root;
       let name = '';
       for (const part of topic.topic.split('/')) {
@@ -88,7 +89,7 @@ export default function topics(app) {
 
   /** @param {any} row */
   const branch = ({ part, branch: { name, depth, topic, children } }) => html`<span .style=${`padding-left:${depth * 20}px`}>
-    ${children.size > 0 ? html`<button class="plain twig" aria-expanded=${open.has(name)} aria-label=${`${name}/`}
+    ${children.size > 0 ? html`<button class="plain twig" data-repeats aria-expanded=${open.has(name)} aria-label=${`${name}/`}
       @click=${() => toggle(name)}>${icon('next')}</button>` : html`<span class="twig"></span>`}
     ${topic ? html`<a href=${`#${api.path('topics', name)}`}>${part || '(empty)'}</a>` : html`<button class="link quiet" @click=${() => toggle(name)}>${part || '(empty)'}</button>`}
     ${isList(topic) ? html`<span class="tag">Redis list</span>` : ''}
@@ -96,8 +97,7 @@ export default function topics(app) {
 
   return {
     title: 'Topics',
-    changed: list.reload,
-    live: () => list.tick(),
+    ...list.updates,
     view: () => html`
       ${head(app, 'Topics', { actions: app.may.change ? html`<button class="primary" @click=${() => createTopic(app)}>New topic</button>` : '' })}
       <div class="filters" role="search">
@@ -107,9 +107,7 @@ export default function topics(app) {
         ${list.total()}
       </div>
       ${list.view(
-        search() || app.query.get('prefix')
-          ? html`<strong>No topic matches “${search() || app.query.get('prefix')}”</strong>`
-          : html`<strong>No topics yet</strong>A topic is created when a client first publishes or subscribes to it.<br><code>blipmq pub demo hello</code>`,
+        html`<strong>No topics yet</strong>A topic is created when a client first publishes or subscribes to it.<br><code>blipmq pub demo hello</code>`,
         isTree() ? { rows: tree(), columns: columns(branch) } : {},
       )}`,
   };
@@ -121,6 +119,6 @@ const leaves = children => [...children.values()].reduce((all, child) => all + (
 /** The figures of a branch: those of all topics in it. @param {Branch} branch @returns {Record<string, number>} */
 function sum({ topic, children }) {
   const all = [topic && { ...topic, depth: messages(topic) }, ...[...children.values()].map(sum)].filter(Boolean);
-  return Object.fromEntries(['publish_rate', 'delivery_rate', 'lag', 'delayed', 'depth', 'bytes', 'subscriptions'].map(name => [
+  return Object.fromEntries(['publish_rate', 'delivery_rate', 'lag', 'delayed', 'depth', 'stored_bytes', 'subscriptions'].map(name => [
     name, all.reduce((total, one) => total + one[name], 0)]));
 }

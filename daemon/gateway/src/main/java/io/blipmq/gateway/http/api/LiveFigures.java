@@ -2,6 +2,7 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BrokerStats;
+import io.blipmq.api.TopicSettings;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BackgroundWork;
 import io.blipmq.api.spi.Logger;
@@ -179,7 +180,7 @@ final class LiveFigures {
   private static void writeTopic(JsonWriter json, Broker broker, Administration admin, View view) {
     try {
       TopicStats topic = admin.describe(view.topic());
-      TopicJson.write(json.name("topic"), broker, new TopicSummary(topic, 0));
+      TopicJson.write(json.name("topic"), broker, topic, TopicSettings.unchanged());
       Page.writeBounded(
           json,
           "subscriptions",

@@ -3,10 +3,12 @@ package io.blipmq.gateway.http.api;
 import io.blipmq.core.admin.Administration;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.http.Exchange;
+import io.blipmq.gateway.http.LoginCookie;
 import io.blipmq.gateway.http.Releasable;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,10 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
   private final LiveFigures.View view;
   private final LiveFigures figures;
   private final Administration admin;
+
+  /** The cookie of the console's login, with which the stream ends. */
+  private final Optional<String> login;
+
   private volatile @Nullable ByteBuffer last;
 
   LiveStream(Exchange exchange, LiveFigures.View view, LiveFigures figures) {
@@ -25,6 +31,11 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
     this.view = view;
     this.figures = figures;
     this.admin = Api.admin(exchange);
+    this.login = LoginCookie.of(exchange.request().headers()).filter(this::isLoggedIn);
+  }
+
+  private boolean isLoggedIn(String cookie) {
+    return exchange.services().authenticator().loggedIn(cookie).isPresent();
   }
 
   LiveFigures.View view() {
@@ -51,7 +62,9 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
   protected void read() {
     ByteBuffer event = last;
     last = null;
-    if (event != null && exchange.writable()) {
+    if (login.isPresent() && !isLoggedIn(login.get())) {
+      exchange.endStream();
+    } else if (event != null && exchange.writable()) {
       exchange.send(
           EventStream.assumesLatin1(exchange)
               ? Unpooled.wrappedBuffer(EventBuffer.escape(event.duplicate()))

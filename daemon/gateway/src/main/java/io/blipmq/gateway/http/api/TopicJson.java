@@ -37,13 +37,9 @@ final class TopicJson {
 
   private TopicJson() {}
 
-  /** Writes a topic with its options, where they are known, and its settings. */
-  static void write(
-      JsonWriter json,
-      Broker broker,
-      TopicStats topic,
-      @Nullable TopicOptions options,
-      TopicSettings settings) {
+  /** Writes a topic with its options and settings. The broker's own topics have none to show. */
+  static void write(JsonWriter json, Broker broker, TopicStats topic, TopicSettings settings) {
+    TopicOptions options = topic.name().startsWith("$") ? null : topic.options();
     write(json, broker, new TopicSummary(topic, 0), options, settings);
   }
 

@@ -84,12 +84,10 @@ final class TopicRequests {
 
   private static Response shown(Exchange exchange, Admin admin, String name) {
     TopicStats topic = admin.describe(name);
-    // The broker's own topics have no options to show.
-    TopicOptions options = name.startsWith("$") ? null : topic.options();
     TopicSettings settings =
-        options == null ? TopicSettings.unchanged() : admin.topicSettings(name);
+        name.startsWith("$") ? TopicSettings.unchanged() : admin.topicSettings(name);
     Broker broker = exchange.services().broker();
-    return Response.json(json -> TopicJson.write(json, broker, topic, options, settings));
+    return Response.json(json -> TopicJson.write(json, broker, topic, settings));
   }
 
   private static void change(Admin admin, String name, TopicSettings changes) {

@@ -1,0 +1,290 @@
+package io.blipmq.system;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Consumer;
+import io.blipmq.api.Message;
+import io.blipmq.api.Retention;
+import io.blipmq.api.TopicOptions;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An action of the console does what it has shown, once, and reports what the broker did. */
+@Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("slow")
+final class ConsoleActionsSystemTest {
+  private static final Duration LONG = Duration.ofSeconds(60);
+
+  @TempDir private static Path folder;
+
+  private static Browser browser;
+  private static Daemon daemon;
+  private static BlipMQ broker;
+
+  @BeforeAll
+  static void start() throws IOException, InterruptedException {
+    browser = Browser.open(folder);
+    daemon = Daemon.in(folder).start();
+    broker = daemon.client();
+    browser.watch();
+    browser.look(1280, 800, false);
+  }
+
+  @AfterAll
+  static void stop() {
+    browser.close();
+    broker.close();
+    daemon.close();
+  }
+
+  /** The browser also reports the requests that the broker refuses, which these tests provoke. */
+  @AfterEach
+  void noScriptHasFailed() throws IOException, InterruptedException {
+    assertThat(browser.complaints()).allMatch(one -> one.contains("\"source\":\"network\""));
+  }
+
+  private static ConsoleWindow console(String screen) throws IOException, InterruptedException {
+    return ConsoleWindow.open(browser, daemon.port()).go(screen);
+  }
+
+  private static void publish(String topic, int count, String text) {
+    broker.topic(topic).publishBatch(Collections.nCopies(count, Message.of(text))).join();
+  }
+
+  /** Makes dead letters of the group {@code workers}. */
+  private static void fail(String topic, int count, String text) throws InterruptedException {
+    long before = letters(topic);
+    try (Consumer workers = broker.subscribe(topic, "workers")) {
+      publish(topic, count, text);
+      for (int i = 0; i < count; i++) {
+        workers.reject(workers.receive(LONG).orElseThrow(), "broken");
+      }
+      await().atMost(LONG).until(() -> letters(topic) == before + count);
+    }
+  }
+
+  private static long letters(String topic) {
+    return broker.admin().deadLetters("", 100).stream()
+        .filter(one -> one.topic().equals(topic))
+        .mapToLong(one -> one.count())
+        .sum();
+  }
+
+  private static long depth(String topic) {
+    return broker.topics().describe(topic).partitions().stream()
+        .mapToLong(one -> one.depth())
+        .sum();
+  }
+
+  @Test
+  void aLowerRetentionCountsWhatItDeletes() throws Exception {
+    broker.subscribe("stock", "late").close();
+    publish("stock", 100, "hat");
+    ConsoleWindow window = console("topics/stock?tab=figures").press("Change");
+    window.fill("Keep at most", "10").press("Save").see("90 messages").checkAccess();
+    assertThat(depth("stock")).isEqualTo(100);
+    window.fill("Type stock", "stock").press("Save and delete").see("were saved");
+    assertThat(depth("stock")).isEqualTo(10);
+
+    window.press("Change").fill("For at most", "1ms").press("Save").see("deletes 10 messages");
+    window.press("Cancel").press("Change").fill("Time to live", "1ms").press("Save");
+    window.see("deletes 10 messages");
+  }
+
+  @Test
+  void discardingSparesTheDeadLettersThatCameLater() throws Exception {
+    fail("mail", 20, "early");
+    ConsoleWindow window = console("dead-letters/mail/workers").press("Discard all");
+    window.see("20 messages");
+    fail("mail", 7, "late");
+    window.fill("Type workers", "workers").press("Discard").see("20 messages discarded");
+    assertThat(letters("mail")).isEqualTo(7);
+  }
+
+  @Test
+  void aDeletionAsksAgainIfMoreHasArrived() throws Exception {
+    publish("drafts", 3, "a");
+    ConsoleWindow window = console("topics/drafts").press("Delete").see("3 messages");
+    publish("drafts", 5, "b");
+    window.fill("Type drafts", "drafts").press("Delete").see("Nothing was deleted");
+    window.see("8 messages").checkAccess();
+    assertThat(depth("drafts")).isEqualTo(8);
+
+    // Otherwise a busy topic could never be deleted.
+    publish("drafts", 1, "c");
+    window.press("Also delete").press("Delete").see("drafts was deleted");
+  }
+
+  @Test
+  void durationsTakeUnitsAndNeedThem() throws Exception {
+    publish("logs", 1, "a");
+    ConsoleWindow window = console("topics/logs?tab=figures").press("Change");
+    window.fill("For at most", "7").press("Save").see("needs a unit");
+    window.fill("For at most", "7d").fill("Time to live", "47h").press("Save").see("were saved");
+    TopicOptions options = broker.topics().describe("logs").options();
+    assertThat(options.retention()).contains(new Retention(0, 0, Duration.ofDays(7)));
+    assertThat(options.defaultTtl()).isEqualTo(Duration.ofHours(47));
+
+    window.go("publish?topic=logs").fill("Delay", "5").press("Publish").see("needs a unit");
+    window.fill("Delay", "30h").press("Publish").see("when it is due");
+    window.go("delayed").see("in 1 d 5 h");
+    broker.topics().delete("logs");
+  }
+
+  @Test
+  void aDoubleClickDeliversOneMessage() throws Exception {
+    for (String text : List.of("first", "second")) {
+      broker.topic("later").publish(Message.builder(text).delay(Duration.ofHours(1)).build());
+    }
+    assertThat(console("delayed").see("second").changesOfDoubleClick("Deliver now", "1 message"))
+        .isEqualTo(1);
+    broker.topics().delete("later");
+  }
+
+  @Test
+  void aDoubleClickResendsOneLetter() throws Exception {
+    fail("faxes", 2, "page");
+    ConsoleWindow window = console("dead-letters/faxes/workers").see("Edit a copy");
+    assertThat(window.changesOfDoubleClick("Resend", "Offset 0")).isEqualTo(1);
+  }
+
+  @Test
+  void aDoubleClickPublishesOnce() throws Exception {
+    ConsoleWindow window = console("publish?topic=once").see("Templates");
+    assertThat(window.changesOfDoubleClick("Publish", "Offset 0")).isEqualTo(1);
+  }
+
+  @Test
+  void aSearchLimitsWhichDeadLettersAreDiscarded() throws Exception {
+    fail("bills", 2, "apples");
+    fail("bills", 3, "pears");
+    ConsoleWindow window = console("dead-letters/bills/workers").see("pears");
+    browser.run("document.querySelector('[aria-label=\"Select 0:4\"]').click()");
+    window.see("Discard 1 selected").fill("Text in", "apples").see("2 found");
+    window.press("Discard").see("2 messages").fill("Type workers", "workers").press("Discard");
+    window.see("2 messages discarded").fill("Text in", "pears").see("3 found");
+  }
+
+  /** The broker reports a group without consumers only after a minute, so the page is given one. */
+  @Test
+  void theFindingOfAPatternGroupLeadsToItsTopicsAndItsBacklog() throws Exception {
+    broker.subscribe("parcels/#", "courier").close();
+    publish("parcels/1", 4, "box");
+    String finding =
+        """
+        {code: 'group-without-consumers', severity: 'warning', title: 'Nobody is there', why: '',
+         topic: 'parcels/#', group: 'courier', actions: [
+          {label: 'Read them', method: 'GET', path: '/api/v1/topics/parcels%2F%23/messages?from=earliest'},
+          {label: 'Delete the group', method: 'DELETE', path: '/api/v1/topics/parcels%2F%23/groups/courier'}]}
+        """;
+    ConsoleWindow window = console("settings").see("wal.fsync_policy");
+    browser.run(
+        """
+        { const send = fetch;
+          window.fetch = async (url, options) => url.endsWith('/explain')
+            ? Response.json({checked: [], findings: [%s]}) : send(url, options); }
+        """
+            .formatted(finding));
+    window.go("").press("Read them").see("1 topic").see("parcels/1");
+    window.go("").press("Delete the group").see("backlog of 4 messages");
+    publish("parcels/2", 1, "box");
+    window.fill("Type courier", "courier").press("Delete").see("backlog of 5 messages");
+    window.press("Delete").see("The group courier was deleted");
+  }
+
+  @Test
+  void aCopyIsStoredAndADuplicateIsCalledOne() throws Exception {
+    broker.topic("paid").publish(Message.builder("17 EUR").dedupId("bill-17").build());
+    ConsoleWindow window = console("topics/paid").press("Publish again").see("Templates");
+    window.press("Publish").see("Offset 1");
+    window.press("Add a header").fill("Name of header", Message.DEDUP_ID);
+    window.fill("Value of header", "bill-17").press("Publish").see("duplicate");
+    assertThat(window.shows("published")).isFalse();
+    assertThat(depth("paid")).isEqualTo(2);
+  }
+
+  @Test
+  void aSearchGoesOnToTheOldestMessage() throws Exception {
+    publish("haystack", 1, "a needle");
+    for (int i = 0; i < 27; i++) {
+      publish("haystack", 1_000, "hay");
+    }
+    ConsoleWindow window = console("topics/haystack?text=needle").see("a needle");
+    window.see("1 found among all 27,001");
+  }
+
+  @Test
+  void aSearchWithoutAMatchSaysSo() throws Exception {
+    fail("memos", 1, "memo");
+    ConsoleWindow window = console("dead-letters/memos/workers?text=zebra").see("No match");
+    window.go("groups?prefix=zebra").see("Topic").see("0 groups").see("No match");
+    window.go("audit?text=zebra").see("0 found").see("No match");
+  }
+
+  @Test
+  void theLinkOfAPublishLeadsToItsMessage() throws Exception {
+    broker.topics().create("wide", TopicOptions.defaults().withPartitions(4));
+    ConsoleWindow window = console("publish?topic=wide").fill("Payload", "my own");
+    window.press("Publish").see("Offset 0");
+    for (int i = 0; i < 16; i++) {
+      broker.topic("wide").publish(Message.builder("another").key("k" + i).build());
+    }
+    window.press("Offset 0").see("Who received it?");
+    assertThat(browser.run("document.querySelector('.payload').innerText")).isEqualTo("my own");
+  }
+
+  @Test
+  void aSpaceAroundATopicsNameIsQuestioned() throws Exception {
+    ConsoleWindow window = console("publish").fill("Topic", "orders ").press("Publish");
+    window.see("begins or ends with a space").checkAccess().press("Continue").see("Offset 0");
+    assertThat(broker.topics().list())
+        .map(one -> one.name())
+        .contains("orders")
+        .doesNotContain("orders ");
+  }
+
+  @Test
+  void aRetainedValueThatWasReplacedIsNotCleared() throws Exception {
+    Message.Builder value = Message.builder("old").retained();
+    broker.topic("lamp").publish(value.createdMillis(System.currentTimeMillis() - 1_000).build());
+    ConsoleWindow window = console("retained?filter=lamp").press("Clear …").see("will not get it");
+    broker.topic("lamp").publish(Message.builder("newer").retained().build());
+    window.press("Clear").see("Nothing was cleared").see("newer");
+    window.press("Clear …").press("Clear").see("of lamp was cleared");
+  }
+
+  @Test
+  void droppingASessionAsksAgainIfMoreIsQueued() throws Exception {
+    try (MqttSocket away = new MqttSocket(daemon.socket())) {
+      assertThat(away.connect("valve")).isTrue();
+      assertThat(away.subscribe(List.of("valves/+"))).isTrue();
+    }
+    ConsoleWindow window = console("sessions").see("offline").press("Drop").see("0 messages");
+    publish("valves/1", 2, "open");
+    window.fill("Type valve", "valve").press("Drop").see("Nothing was deleted").see("2 messages");
+    window.press("Drop").see("No sessions");
+  }
+
+  @Test
+  void savingTheSettingsOfADeletedGroupDoesNotCreateIt() throws Exception {
+    broker.subscribe("tasks", "crew").close();
+    ConsoleWindow window = console("groups/tasks/crew").press("Change");
+    window.fill("Ack deadline", "90").press("Save").see("needs a unit").fill("Ack deadline", "90s");
+    broker.topics().deleteGroup("tasks", "crew");
+    window.press("Save").see("The group no longer exists");
+    assertThat(broker.topics().describe("tasks").subscriptions()).isEmpty();
+  }
+}
