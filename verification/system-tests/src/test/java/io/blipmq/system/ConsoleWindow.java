@@ -29,26 +29,6 @@ final class ConsoleWindow {
           .join('\\n'))\
       """;
 
-  private static final String DOUBLE_CLICK =
-      """
-      (async (label, result) => {
-        const send = fetch;
-        let changes = 0;
-        window.fetch = (url, options) => (changes += options?.method ? 1 : 0, send(url, options));
-        const button = () => until(label, () =>
-          [...document.querySelectorAll('main button')].find(one => words(one) === label && !one.disabled));
-        const click = (target, detail) =>
-          target.dispatchEvent(new MouseEvent('click', { bubbles: true, cancelable: true, detail }));
-        const first = await button();
-        click(first, 1);
-        click(first, 1);
-        await see(result);
-        click(await button(), 2);
-        await new Promise(requestAnimationFrame);
-        return changes;
-      })(%s, %s)\
-      """;
-
   private final Browser browser;
   private final String root;
 
@@ -91,7 +71,7 @@ final class ConsoleWindow {
    * page shows the result. Returns how many changes the page has sent.
    */
   int changesOfDoubleClick(String button, String result) throws IOException, InterruptedException {
-    return Integer.parseInt(browser.run(DOUBLE_CLICK.formatted(text(button), text(result))));
+    return Integer.parseInt(browser.run("doubleClick(" + text(button) + ", " + text(result) + ")"));
   }
 
   /** Waits until the page has loaded itself again. */

@@ -39,6 +39,25 @@ async function press(text) {
   return 'pressed';
 }
 
+/** Clicks twice at once, and again when the result shows. Returns how many changes the page has sent. */
+async function doubleClick(label, result) {
+  const send = fetch;
+  let changes = 0;
+  window.fetch = (url, options) => {
+    changes += options?.method ? 1 : 0;
+    return send(url, options);
+  };
+  const button = () => until(label, () => [...document.querySelectorAll('main button')].find(each => words(each) === label && !each.disabled));
+  const click = (target, detail) => target.dispatchEvent(new MouseEvent('click', { bubbles: true, cancelable: true, detail }));
+  const first = await button();
+  click(first, 1);
+  click(first, 1);
+  await see(result);
+  click(await button(), 2);
+  await new Promise(requestAnimationFrame);
+  return changes;
+}
+
 /** Fills in the field with that label. */
 async function fill(label, value) {
   const field = await until(`field ${label}`, () =>
