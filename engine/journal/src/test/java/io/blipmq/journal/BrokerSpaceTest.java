@@ -82,7 +82,7 @@ final class BrokerSpaceTest {
       at.advance(Duration.ofMillis(100));
     }
     at.seconds(5);
-    assertThat(at.journal().stats().historyBytes()).isBetween(1L, LIMIT / 10L);
+    assertThat(at.journal().stats().historyBytes()).isBetween(LIMIT / 2L, LIMIT * 8L / 10);
     long left = published - unread("t");
     assertThat(left).isGreaterThan(20);
     at.restart();
@@ -91,6 +91,18 @@ final class BrokerSpaceTest {
     assertThat(got)
         .extracting(Got::offset)
         .isEqualTo(LongStream.range(published - got.size(), published).boxed().toList());
+  }
+
+  @Test
+  void unreadMessagesStayBeyondTheShareWhileTheJournalHasRoom() {
+    int published = LIMIT / 3 / TEXT.length();
+    for (int i = 0; i < published; i++) {
+      assertThat(at.publish("import", i + TEXT)).isNull();
+      at.advance(Duration.ofMillis(100));
+    }
+    passThrough(at.subscribe("t", GROUP), 2);
+    at.restart();
+    assertThat(at.poll(at.subscribe("import", LATE))).hasSize(published);
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the history to evict in one round: first messages that were read, and the oldest first.
+ * Read history is limited to a share of the space. Unread history goes only when the log is crowded.
  * It spares the <i>quiet</i> topics, those with the least history, while they fit into a budget of
  * their own. Compaction then moves their messages out of the busy topics' segments.
  *
@@ -122,14 +123,20 @@ public final class HistoryPolicy {
   /**
    * Evicts the history whose space is wanted. A later round frees that space.
    *
-   * @param shareBytes the limit for the segments that only history keeps, and for read history
+   * @param shareBytes the limit for read history; unread history stays while the log has room,
+   *     unless this is 0
    * @param sparedBytes the history that stays however full the log is
    */
   public void evict(long shareBytes, long sparedBytes, CompactionPolicy policy, Target target)
       throws IOException {
     long maxBytes = Math.max(shareBytes, sparedBytes);
     List<SegmentUsage> own = segments.stream().filter(HistoryPolicy::hasOnlyHistory).toList();
-    long freed = evictFrom(own, chargedBytes(own) - maxBytes, 1, true, target);
+    boolean keepsNone = shareBytes == 0;
+    List<SegmentUsage> limited =
+        own.stream().filter(one -> keepsNone || isMostlyRead(one)).toList();
+    long limitedBytes =
+        chargedBytes(limited) - (keepsNone ? 0 : unreadBytes(limited));
+    long freed = evictFrom(limited, limitedBytes - maxBytes, 1, keepsNone, target);
     for (Level level : List.of(CompactionPolicy.CROWDED, CompactionPolicy.NEARLY_FULL)) {
       List<SegmentUsage> yielding = yielding(level.liveShare());
       long garbage = CompactionPolicy.garbageBytes(segments, compacts ? level.liveShare() : 0);
@@ -142,9 +149,25 @@ public final class HistoryPolicy {
     }
   }
 
+  /** Evicting the read part of any other segment would free too little to compact it. */
+  private static boolean isMostlyRead(SegmentUsage segment) {
+    return segment.need() == LogNeeds.Need.HISTORY
+        || (!segment.points(LogNeeds.Need.HISTORY).isEmpty()
+            && unreadBytes(List.of(segment)) <= segment.bytes() * CompactionPolicy.SPARSE);
+  }
+
+  private static long unreadBytes(List<SegmentUsage> some) {
+    return some.stream()
+        .mapToLong(one -> one.bytesOf(one.points(LogNeeds.Need.UNREAD_HISTORY).size()))
+        .sum();
+  }
+
   /** Evicts read history from among required messages, once that is worth a compaction. */
   private void evictRead(long maxBytes, CompactionPolicy policy, Target target) throws IOException {
-    List<SegmentUsage> sparse = yielding(CompactionPolicy.SPARSE);
+    List<SegmentUsage> sparse =
+        yielding(CompactionPolicy.SPARSE).stream()
+            .filter(one -> !hasOnlyHistory(one) || isMostlyRead(one))
+            .toList();
     long beyondShare = chargedBytes(sparse) - maxBytes;
     // An eviction removes a partition's earlier history too, so it stops at the segments that have
     // the share to themselves. But a checkpoint often leaves a small one, which must not keep many
