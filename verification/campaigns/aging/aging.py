@@ -1,11 +1,11 @@
 #!/usr/bin/env -S python3 -B
 """Checks that what should go away does: a broker with a heap of 64 MiB gets twenty times its journal's size.
 
-The traffic has retentions by messages, bytes and age, TTLs, an absent reader, bursting sensors, one-time topics, and
-Redis streams with MAXLEN. The broker is restarted and killed while it is young, and again when it is old. The exit
-code is 0 if no publish is refused, nothing that should stay is missing, nothing stays that should go, and the journal,
-the live heap and the processor time for each message level off. A failed run keeps its folder, with the log, the
-journal and class histograms. Requires Linux, jcmd and, except with --short, a quiet machine.
+The traffic has retentions by messages, bytes and age, TTLs, wrong clocks, an absent reader, bursting sensors, one-time
+topics, and Redis streams with MAXLEN. The broker is restarted and killed while it is young, and again when it is old.
+The exit code is 0 if no publish is refused, nothing that should stay is missing, nothing stays that should go, and the
+journal, the live heap and the processor time for each message level off. A failed run keeps its folder, with the log,
+the journal and class histograms. Requires Linux, jcmd and, except with --short, a quiet machine.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from gauges import journal_bytes, live_heap_bytes, metrics, processor_seconds
-from traffic import AbsentReader, AgedLog, Clients, Replies, Sensors, SizedLog, Statuses, Stream, Traffic
+from traffic import AbsentReader, AgedLog, Clients, MisdatedLog, Replies, Sensors, SizedLog, Statuses, Stream, Traffic
 from wire import PATIENCE_SECONDS, BrokerProcess, api, check
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
@@ -114,6 +114,7 @@ class Run:
             SizedLog(clients, "messages", *bulk, kept=2 * bulk[0]),
             SizedLog(clients, "bytes", 6 * form.long_log // rounds, 10, kept=form.long_log),
             AgedLog(clients, "log/age", *share(4, 200), form.age_seconds),
+            MisdatedLog(clients, "log/misdated", 100, 20, form.age_seconds),
             *(Stream(clients, f"stream-{number}", *entries, kept=3 * entries[0]) for number in range(2)),
             self.sensors,
             Replies(clients, "reply", form.one_time_topics),

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from urllib.parse import quote
 
-from wire import PATIENCE_SECONDS, BrokerProcess, Mqtt, Redis, api, check, publish_packet
+from wire import PATIENCE_SECONDS, BrokerProcess, Mqtt, Native, Redis, api, check, publish_packet
 
 # A retention by bytes counts this much for each message besides its payload.
 MESSAGE_OVERHEAD_BYTES = 96
@@ -46,6 +46,7 @@ class Clients:
         self.caller = Mqtt(self.stack, self.broker, "caller")
         self.caller.subscribe("reply/#")
         self.redis = Redis(self.stack, self.broker)
+        self.native = Native(self.stack, self.broker)
 
     def topic(self, method: str, name: str, path: str = "", body: object = None) -> dict:
         return api(self.broker, method, f"/topics/{quote(name, safe='')}{path}", body)
@@ -93,6 +94,9 @@ class Log(Traffic):
         """Returns the number of the oldest message that the topic may have now."""
 
     def send(self, numbers: range) -> None:
+        self.publish(numbers)
+
+    def publish(self, numbers: range) -> None:
         self.clients.publisher.publish(self.name, [publish_packet(self.name, payload(n, self.size)) for n in numbers])
 
     def check_kept(self) -> None:
@@ -136,7 +140,7 @@ class SizedLog(Log):
 
 
 class AgedLog(Log):
-    """Keeps messages for some seconds. Each is created between the start of its round and its confirmation."""
+    """Keeps messages for some seconds. Each is received between the start of its round and its confirmation."""
 
     def __init__(self, clients: Clients, name: str, count: int, size: int, seconds: int) -> None:
         super().__init__(clients, name, count, size, {"age_ms": seconds * 1000})
@@ -159,6 +163,15 @@ class AgedLog(Log):
 
     def check_end(self) -> None:
         eventually(lambda: (depth := self.clients.topic("GET", self.name)["depth"]) and f"{self.name} keeps {depth}")
+
+
+class MisdatedLog(AgedLog):
+    """Its publisher's clock is a year behind or a year ahead, by turns. That must decide nothing."""
+
+    def publish(self, numbers: range) -> None:
+        error = 365 * DAY_SECONDS * (1 if len(self.began) % 2 else -1)
+        payloads = [payload(number, self.size) for number in numbers]
+        self.clients.native.publish(self.name, payloads, int((time.time() + error) * 1000))
 
 
 class Stream(Traffic):

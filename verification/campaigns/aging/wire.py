@@ -21,6 +21,7 @@ PATIENCE_SECONDS = 60
 CONNECT, CONNACK, PUBLISH, PUBACK, SUBSCRIBE, SUBACK, DISCONNECT = 0x10, 0x20, 0x30, 0x40, 0x82, 0x90, 0xE0
 RETAIN, QOS_1, CLEAN_START, REFUSED = 0x01, 0x02, 0x02, 0x80
 MESSAGE_EXPIRY, SESSION_EXPIRY, FOREVER = 0x02, 0x11, 0xFFFFFFFF
+HELLO, PUBLISH_BATCH, CONFIRM, ATOMIC, DATED_QOS_1 = 0x01, 0x22, 0x23, 0x02, 0x21
 # The answers to this many publishes fit into a socket's buffers, so neither side waits for the other to read.
 BATCH = 2_000
 
@@ -63,6 +64,25 @@ class Connection:
         if len(data) < size:
             raise ConnectionError("the broker closed a connection")
         return data
+
+
+class Native(Connection):
+    """A publisher of the native protocol, which chooses its messages' creation time."""
+
+    def __init__(self, stack: ExitStack, broker: BrokerProcess) -> None:
+        super().__init__(stack, broker)
+        self._ask(HELLO, b"\0\2")
+
+    def publish(self, topic: str, payloads: Sequence[bytes], created_ms: int) -> None:
+        """Returns once the broker has confirmed the messages."""
+        head = struct.pack(">BBIQQ", ATOMIC, 0, 0, 0, 0) + text(topic) + struct.pack(">I", len(payloads))
+        messages = (struct.pack(">BIQ", DATED_QOS_1, len(one), created_ms) + one for one in payloads)
+        answer = self._ask(PUBLISH_BATCH, head + b"".join(messages))
+        check(answer[0] == CONFIRM and answer[11:13] == b"\0\0", f"{topic} refused a batch: {answer!r}")
+
+    def _ask(self, kind: int, body: bytes) -> bytes:
+        self.socket.sendall(struct.pack(">IBQ", 9 + len(body), kind, 1) + body)
+        return self.read(int.from_bytes(self.read(4), "big"))
 
 
 class Mqtt(Connection):

@@ -173,13 +173,15 @@ final class AdminTags {
         Tags.NONE
             .with("messages", purge.messages())
             .with("bytes", purge.bytes())
-            .with("up_to", purge.upTo()));
+            .with("up_to", purge.upTo())
+            .with("delayed", purge.delayed()));
   }
 
   static Purge purged(List<Tags> rows) {
     Tags row = rows.getFirst();
     return Purge.of(
-        row.requireNumber("messages"), row.requireNumber("bytes"), row.numbers("up_to"));
+        row.requireNumber("messages"), row.requireNumber("bytes"), row.numbers("up_to"))
+        .withDelayed(row.number("delayed").orElse(0L));
   }
 
   static List<Tags> rows(SeekPlan plan) {

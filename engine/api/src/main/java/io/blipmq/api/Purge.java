@@ -8,8 +8,10 @@ public final class Purge {
   private final long messages;
   private final long bytes;
   private final List<Long> upTo;
+  private final long delayed;
 
-  private Purge(long messages, long bytes, List<Long> upTo) {
+  private Purge(long messages, long bytes, List<Long> upTo, long delayed) {
+    this.delayed = delayed;
     this.messages = messages;
     this.bytes = bytes;
     this.upTo = List.copyOf(upTo);
@@ -17,7 +19,17 @@ public final class Purge {
 
   /** Creates an instance. Intended for implementations of {@link Admin}. */
   public static Purge of(long messages, long bytes, List<Long> upTo) {
-    return new Purge(messages, bytes, upTo);
+    return new Purge(messages, bytes, upTo, 0);
+  }
+
+  /** Returns a copy with another number of delayed messages. Intended for implementations. */
+  public Purge withDelayed(long count) {
+    return new Purge(messages, bytes, upTo, count);
+  }
+
+  /** Returns the number of the topic's delayed messages, which a purge does not delete. */
+  public long delayed() {
+    return delayed;
   }
 
   /** Returns the number of messages. */

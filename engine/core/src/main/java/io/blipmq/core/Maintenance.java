@@ -78,6 +78,7 @@ final class Maintenance extends Timeout {
   protected void fire() {
     try {
       attempt(jumps::round);
+      attempt(jumps::adoptBrokerTimes);
       attempt(registry.dedup()::expire);
       // Expired messages keep their topics, so they must go before new topics are refused.
       boolean hurried = registry.services().budget().state().takeScarcity();

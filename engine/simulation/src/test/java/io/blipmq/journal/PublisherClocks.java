@@ -1,5 +1,7 @@
 package io.blipmq.journal;
 
+import io.blipmq.api.Durability;
+import io.blipmq.core.Broker;
 import java.time.Duration;
 import java.util.List;
 
@@ -22,6 +24,18 @@ public final class PublisherClocks {
 
   /** Returns the creation time of a publisher's message with that number. */
   public static long createdMillis(SimulationWorld world, long number) {
-    return world.time().wallMillis() + ERRORS.get(Math.floorMod(number, ERRORS.size())).toMillis();
+    return createdMillis(world, number, 0);
+  }
+
+  /** Like {@link #createdMillis(SimulationWorld, long)}, for a message that has waited. */
+  public static long createdMillis(SimulationWorld world, long number, long agoMillis) {
+    long error = ERRORS.get(Math.floorMod(number, ERRORS.size())).toMillis() - agoMillis;
+    return world.time().wallMillis() + (storesOwnTimes(world.broker()) ? error : 0);
+  }
+
+  /** A cluster stores its own times only once it has heard that every member can read them. */
+  private static boolean storesOwnTimes(Broker broker) {
+    return broker.mostDurable() != Durability.REPLICATED
+        || broker.table("clock").get("receipts") != null;
   }
 }

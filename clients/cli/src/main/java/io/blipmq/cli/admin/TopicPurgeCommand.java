@@ -47,11 +47,19 @@ public final class TopicPurgeCommand implements Callable<Integer> {
     blipmq.found(
         purged,
         dryRun,
-        "%s of topic %s %s"
+        "%s of topic %s %s%s"
             .formatted(
                 Plural.of(purged.path("messages").asLong(), "message"),
                 topic,
-                dryRun ? "would be deleted" : "deleted"));
+                dryRun ? "would be deleted" : "deleted",
+                remaining(purged.path("delayed").asLong())));
     return ExitCode.OK;
+  }
+
+  private static String remaining(long delayed) {
+    return delayed == 0
+        ? ""
+        : "; %s %s (see blipmq delayed)"
+            .formatted(Plural.of(delayed, "delayed message"), delayed == 1 ? "remains" : "remain");
   }
 }

@@ -8,6 +8,7 @@ import io.blipmq.core.delivery.KeptLeases;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.Blocking;
+import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.runtime.EngineClock;
 import io.blipmq.core.search.MessageFinder;
@@ -85,20 +86,22 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
     return switch (match) {
       case SAME_TIME ->
           message.createdMillis() == id.createdMillis()
-              || matches(dated.orElse(message.createdMillis()), match);
+              || matches(dated.orElse(message.createdMillis()), message.delayMillis(), match);
       case EARLIER_IN_WINDOW, LATER_IN_WINDOW ->
-          deduplicated && matches(dated.orElse(message.createdMillis()), match);
+          deduplicated && matches(dated.orElse(message.createdMillis()), message.delayMillis(), match);
       case STAMPED -> dated.isEmpty();
     };
   }
 
-  private boolean matches(long createdMillis, Match match) {
+  private boolean matches(long createdMillis, long delayMillis, Match match) {
     long window = registry.config().dedupWindow().toMillis();
+    // A delayed job's id holds until it is due, and then for the window.
+    long heldMillis = Math.min(delayMillis, LogRecord.Delay.MAX_DELAY_MILLIS) + window;
     long earlier = id.createdMillis() - createdMillis;
     EngineClock clock = registry.services().clock();
     return switch (match) {
       case SAME_TIME -> earlier == 0;
-      case EARLIER_IN_WINDOW -> earlier > 0 && earlier < window;
+      case EARLIER_IN_WINDOW -> earlier > 0 && earlier < heldMillis;
       case LATER_IN_WINDOW -> {
         // Windows follow the system clock, so only a jump back between the two needs their ages.
         boolean jumpedBack =
@@ -172,7 +175,7 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
   private boolean answersId(Message reply, Match match) {
     OptionalLong dated = KeptResults.jobCreatedMillis(reply);
     if (dated.isPresent()) {
-      return matches(dated.getAsLong(), match);
+      return matches(dated.getAsLong(), 0, match);
     }
     return ResultTokens.answers(reply, null)
         && (!ResultTokens.isShared(reply)

@@ -45,7 +45,7 @@ final class Previews {
       bytes += partitions.get(i).bytes(first, end);
       ends.add(end);
     }
-    return Purge.of(messages, bytes, ends);
+    return Purge.of(messages, bytes, ends).withDelayed(topic.delayed());
   }
 
   /** Works out the effect of a seek. May read the log. */

@@ -258,11 +258,15 @@ public final class EngineClock {
     return from != Long.MIN_VALUE && nanos() < from;
   }
 
+  /** Returns how long sweeps stay paused at most; zero if they are not paused. */
+  public Duration sweepPauseLeft() {
+    long from = sweepsFromNanos;
+    return from == Long.MIN_VALUE ? Duration.ZERO : Duration.ofNanos(Math.max(0, from - nanos()));
+  }
+
   /** Returns the age of a stored time as if the downtime had not happened; only in a pause. */
   public long ageWithoutDowntime(long sinceMillis) {
-    long leftMillis =
-        Math.clamp((sweepsFromNanos - nanos()) / 1_000_000, 0, SWEEP_PAUSE.toMillis());
-    return Math.max(SWEEP_PAUSE.toMillis(), pauseEndMillis - sinceMillis) - leftMillis;
+    return Math.max(SWEEP_PAUSE.toMillis(), pauseEndMillis - sinceMillis) - sweepPauseLeft().toMillis();
   }
 
   /** Notes a deletion by age that leaves no record, so that a later pause must not undo it. */

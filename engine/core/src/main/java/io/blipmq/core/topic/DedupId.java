@@ -1,5 +1,6 @@
 package io.blipmq.core.topic;
 
+import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
 import io.blipmq.api.internal.IdMarks;
@@ -24,6 +25,11 @@ record DedupId(long high, long low) implements Comparable<DedupId> {
       }
     }
     return false;
+  }
+
+  /** Whether a message has an id that names its job, unlike one generated for a single publish. */
+  static boolean isChosenIn(Message message) {
+    return text(message) != null && JobId.alias(message) != 0;
   }
 
   /** The ids of those messages that have one. */

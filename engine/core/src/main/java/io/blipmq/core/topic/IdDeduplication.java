@@ -6,6 +6,7 @@ import io.blipmq.api.Durability;
 import io.blipmq.api.ErrorCode;
 import io.blipmq.api.Message;
 import io.blipmq.api.internal.GuardedBy;
+import io.blipmq.api.spi.Logger;
 import io.blipmq.core.port.LogRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,12 +30,17 @@ import java.util.function.Predicate;
  * in the window before the log confirms the next record. So a checkpoint has all ids that were
  * stored before it began, and recovery reads the others from their messages.
  *
+ * <p>A delayed message also holds its id for as long as it waits, and its release begins another
+ * window. The {@link DelayStore} is asked before the window, so a release cannot slip between them.
+ *
  * <p>The window uses the broker's time, because clients and bridges can set a creation time that is
  * days old. QoS 0 is exempt: nobody retries it, and an original in memory must not confirm a
  * duplicate that asks for the journal. A duplicate appends one small record to learn how durable
  * its original is.
  */
 public final class IdDeduplication {
+  private static final Logger LOG = Logger.of(IdDeduplication.class);
+
   /** The memory that a duplicate takes while it waits for its original. */
   private static final long WAITING_BYTES = 256;
 
@@ -74,7 +80,55 @@ public final class IdDeduplication {
   }
 
   /** Stores a publication if all its ids are new. A publication is never stored in part. */
-  void publish(Partition partition, Publication publication, PublishListener listener) {
+  void publish(
+      Partition partition, Publication publication, DelayStore delayed, PublishListener listener) {
+    BrokerTopic topic = partition.topic();
+    if (topic.delayed() == 0) {
+      publish(partition, publication, Set.of(), listener);
+      return;
+    }
+    var namesakes =
+        publication.messages().stream()
+            .filter(DedupId::isChosenIn)
+            .map(message -> delayed.namesakes(topic, message))
+            .toList();
+    var all = CompletableFuture.allOf(namesakes.toArray(CompletableFuture<?>[]::new));
+    Runnable decide =
+        () -> {
+          var waiting = namesakes.stream().flatMap(found -> found.resultNow().stream()).toList();
+          publish(partition, publication, Set.copyOf(DedupId.of(topic.serial(), waiting)), listener);
+        };
+    if (all.isDone()) {
+      decide.run();
+    } else {
+      runAfter(all, publication.memoryBytes() + WAITING_BYTES, decide, listener);
+    }
+  }
+
+  /** Charges a publication's memory while it waits for a read of the log. */
+  private void runAfter(
+      CompletableFuture<Void> read, long cost, Runnable decide, PublishListener listener) {
+    if (!services.takeMemory(cost)) {
+      services.budget().messageRefused(services.nanos());
+      listener.refused(ErrorCode.QUEUE_FULL, "the broker's memory is full; slow down");
+      return;
+    }
+    var ignored =
+        read.thenRun(() -> {
+              services.budget().release(cost);
+              decide.run();
+            })
+            .whenComplete((done, failure) -> {
+              if (failure != null) {
+                LOG.error("event=deduplication_failed", failure);
+                listener.refused(
+                    ErrorCode.STORAGE_FAILED, "the broker had an internal error; see its log");
+              }
+            });
+  }
+
+  private void publish(
+      Partition partition, Publication publication, Set<DedupId> waiting, PublishListener listener) {
     List<DedupId> ids = DedupId.of(partition.topic().serial(), publication.messages());
     if (ids.size() > 1 && Set.copyOf(ids).size() < ids.size()) {
       listener.refused(
@@ -83,7 +137,7 @@ public final class IdDeduplication {
       return;
     }
     Claim claim = new Claim(ids, listener);
-    List<CompletableFuture<Void>> originals = claim.take();
+    List<CompletableFuture<Void>> originals = claim.take(waiting);
     if (originals.isEmpty()) {
       partition.topic().store(partition, publication.withDedupMillis(claim.sinceMillis), claim);
     } else if (originals.size() == publication.count()) {
@@ -139,6 +193,18 @@ public final class IdDeduplication {
     }
   }
 
+  /** Begins the window of a delayed message's id again; returns whether it has such an id. */
+  boolean released(long topicSerial, Message message, long visibleMillis) {
+    if (!enabled || !DedupId.isChosenIn(message)) {
+      return false;
+    }
+    List<DedupId> ids = DedupId.of(topicSerial, List.of(message));
+    synchronized (this) {
+      ids.forEach(id -> window.add(id, visibleMillis));
+    }
+    return true;
+  }
+
   /** Restores the ids of a checkpoint. */
   public synchronized void recover(LogRecord.DedupIds record) {
     window.recover(record);
@@ -191,14 +257,14 @@ public final class IdDeduplication {
     /**
      * Claims all ids if they are free. Otherwise claims none, and returns each original's outcome.
      */
-    List<CompletableFuture<Void>> take() {
+    List<CompletableFuture<Void>> take(Set<DedupId> waiting) {
       List<CompletableFuture<Void>> originals = new ArrayList<>();
       synchronized (IdDeduplication.this) {
         for (DedupId id : ids) {
           CompletableFuture<Void> original = pending.get(id);
           if (original != null) {
             originals.add(original);
-          } else if (window.contains(id, sinceMillis)) {
+          } else if (waiting.contains(id) || window.contains(id, sinceMillis)) {
             originals.add(CompletableFuture.completedFuture(null));
           }
         }

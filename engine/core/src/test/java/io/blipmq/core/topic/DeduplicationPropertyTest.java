@@ -58,7 +58,7 @@ class DeduplicationPropertyTest {
     for (Message message : stored()) {
       long before = last.getOrDefault(message.text(), 0L);
       assertThat(message.createdMillis() - before).isGreaterThanOrEqualTo(WINDOW_MILLIS);
-      last.put(message.text(), message.createdMillis());
+      last.put(message.text(), windowStart(message));
     }
   }
 
@@ -97,10 +97,25 @@ class DeduplicationPropertyTest {
             .as("the original of %s", sent)
             .anyMatch(message ->
                 message.text().equals(sent.id())
-                    && sent.millis() - message.createdMillis() < WINDOW_MILLIS);
+                    && sent.millis() - windowStart(message) < WINDOW_MILLIS);
       }
     }
     open.removeIf(sent -> !sent.answer().isOpen());
+  }
+
+  /** The window of a delayed message begins with its release, which may be still to come. */
+  private long windowStart(Message message) {
+    if (!message.isDelayed()) {
+      return message.createdMillis();
+    }
+    for (LogRecord record : log.records()) {
+      if (record instanceof LogRecord.Release release
+          && release.message().text().equals(message.text())
+          && release.message().createdMillis() == message.createdMillis()) {
+        return release.message().visibleMillis();
+      }
+    }
+    return Long.MAX_VALUE;
   }
 
   private List<Message> stored() {

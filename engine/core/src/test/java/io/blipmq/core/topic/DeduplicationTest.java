@@ -141,13 +141,15 @@ class DeduplicationTest {
   }
 
   @Test
-  void aDelayedMessageCountsFromItsPublish() {
+  void aDelayedMessageCountsFromItsRelease() {
     engine.publish("t", id("a").toBuilder().delay(Duration.ofMinutes(1)).build());
     restart();
     assertThat(stores(id("a"))).isFalse();
     engine.advance(WINDOW);
     assertThat(stored("t")).containsExactly("a");
     restart();
+    assertThat(stores(id("a"))).isFalse();
+    engine.advance(WINDOW);
     assertThat(stores(id("a"))).isTrue();
   }
 

@@ -57,7 +57,7 @@ final class ModelTopic {
   void publish(int payloadBytes, int ttlMillis, int agoMillis) {
     Message message =
         Message.builder(new byte[payloadBytes])
-            .createdMillis(PublisherClocks.createdMillis(world, end()) - agoMillis)
+            .createdMillis(PublisherClocks.createdMillis(world, end(), agoMillis))
             .ttlMillis(ttlMillis)
             .build();
     SimulationTrace.say("publish %s@%d, TTL %d, age %d", name, end(), ttlMillis, agoMillis);

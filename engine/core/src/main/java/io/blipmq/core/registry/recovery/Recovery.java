@@ -281,6 +281,9 @@ public final class Recovery implements MessageLog.Reader {
   private void release(LogRecord.Release release) {
     delayed.forget(release.delayed());
     topics
+        .byId(release.topic())
+        .ifPresent(topic -> topic.released(release.message(), release.message().visibleMillis()));
+    topics
         .partition(release.topic(), release.partition())
         .ifPresent(partition ->
             partition.recover(release.offset(), List.of(release.message()), release.arrival()));

@@ -21,10 +21,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
+// style: every operation on the index of delayed messages, except their release
 /**
  * The broker's delayed messages. They have no offset in their topic until they are due, and are
  * then appended like a new message. Any thread; methods that return a message may wait for the log.
@@ -37,6 +40,9 @@ public final class DelayedMessages implements DelayStore {
   private static final long CHANGE_MILLIS = 1_000;
 
   private static final int SLICE_ENTRIES = 1_024;
+
+  /** Bounds the reads for one deduplication id. A second message with its hash is very rare. */
+  private static final int MAX_NAMESAKES = 4;
 
   private final EngineServices services;
   private final DelayIndex index;
@@ -302,6 +308,29 @@ public final class DelayedMessages implements DelayStore {
     return found.stream()
         .filter(one -> one.topic() == topic.id())
         .flatMap(one -> load(one).stream());
+  }
+
+  @Override
+  public CompletableFuture<List<Message>> namesakes(BrokerTopic topic, Message message) {
+    List<Supplier<CompletableFuture<Optional<Message>>>> reads = new ArrayList<>();
+    synchronized (index) {
+      for (long fingerprint : new long[] {JobId.fingerprint(message), JobId.alias(message)}) {
+        int hash = Delayed.hash(fingerprint, 0);
+        Stream.concat(
+                withHash(index.byJob, one -> one.jobHash, hash).stream(),
+                withHash(index.byAlias, one -> one.aliasHash, hash).stream())
+            .filter(one -> one.topic() == topic.id())
+            .limit(MAX_NAMESAKES)
+            .forEach(one -> reads.add(PayloadRead.of(services, one)));
+      }
+    }
+    var found = CompletableFuture.completedFuture(List.<Message>of());
+    for (var read : reads) {
+      found =
+          found.thenCombine(
+              read.get(), (all, next) -> Stream.concat(all.stream(), next.stream()).toList());
+    }
+    return found;
   }
 
   private static List<Delayed> withHash(SortedBlocks set, ToIntFunction<Delayed> of, int hash) {

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /** One read of a topic's hidden partition. Any thread. */
 final class PayloadRead extends CompletableFuture<LogPage> implements MessageLog.PageListener {
@@ -29,6 +30,23 @@ final class PayloadRead extends CompletableFuture<LogPage> implements MessageLog
             new ReadRequest(topic, LogRecord.Delay.PARTITION, first, last + 1, 0, PAGE_BYTES),
             read);
     return read;
+  }
+
+  /**
+   * Prepares to get a delayed message, which is empty if it cannot be read. Requires the index's
+   * monitor; the supplier must be called without it.
+   */
+  static Supplier<CompletableFuture<Optional<Message>>> of(EngineServices services, Delayed one) {
+    Message held = one.message;
+    long offset = one.offset;
+    return () ->
+        held != null
+            ? CompletableFuture.completedFuture(Optional.of(held))
+            : begin(services, one.topic(), offset, offset)
+                .handle((page, failure) ->
+                    page == null || page.size() == 0
+                        ? Optional.empty()
+                        : Optional.of(page.message(0)));
   }
 
   @Override

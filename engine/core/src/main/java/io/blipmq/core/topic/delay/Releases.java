@@ -285,6 +285,8 @@ final class Releases extends Timeout {
     private final @Nullable AppendListener early;
     private final BrokerTopic topic;
 
+    private volatile long visibleMillis;
+
     /** Guarded by the index. */
     private boolean done;
 
@@ -317,11 +319,14 @@ final class Releases extends Timeout {
               : 0;
       long waited =
           Math.max(services.nanos() - one.sinceNanos, ageMillis * Delayed.NANOS_PER_MILLI);
-      topic.release(one.lane.partition, message, one.id, waited, this);
+      visibleMillis = services.millis();
+      Message due = message.toBuilder().brokerTimes(message.receivedMillis(), visibleMillis).build();
+      topic.release(one.lane.partition, due, one.id, waited, this);
     }
 
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
+      topic.released(message, visibleMillis);
       synchronized (index) {
         if (done) {
           return;
