@@ -132,7 +132,8 @@ final class StoredLifetimesIT {
   }
 
   private static Message.Builder created(String text, int minutesAgo) {
-    return Message.builder(text).createdMillis(WRITTEN.minusSeconds(60L * minutesAgo).toEpochMilli());
+    return Message.builder(text)
+        .createdMillis(WRITTEN.minusSeconds(60L * minutesAgo).toEpochMilli());
   }
 
   /** Writes the journal, with a checkpoint between the old and the new messages. */
@@ -170,7 +171,8 @@ final class StoredLifetimesIT {
     SampleBroker.copySegments(scratch, target);
   }
 
-  private static void writeBatch(BlipMQ client, String name, int minutesAgo) throws InterruptedException {
+  private static void writeBatch(BlipMQ client, String name, int minutesAgo)
+      throws InterruptedException {
     for (int i = 0; i < 2; i++) {
       Message.Builder message = created(name + " " + i, minutesAgo);
       for (String topic : List.of("topic-ttl", "hour", "history")) {

@@ -179,8 +179,7 @@ final class AdminTags {
 
   static Purge purged(List<Tags> rows) {
     Tags row = rows.getFirst();
-    return Purge.of(
-        row.requireNumber("messages"), row.requireNumber("bytes"), row.numbers("up_to"))
+    return Purge.of(row.requireNumber("messages"), row.requireNumber("bytes"), row.numbers("up_to"))
         .withDelayed(row.number("delayed").orElse(0L));
   }
 

@@ -102,7 +102,7 @@ final class Sessions {
       session.keepsQos0Backlog = session.keepsQos0Backlog && hasQos0Backlog(session);
       long since = found.sinceMillis() == 0 ? now : found.sinceMillis();
       store.put(session, since);
-      expireLater(slot, session, broker.clock().ageMillis(since));
+      expireAfterDowntime(slot, session, since);
     }
     // This comes last, because only now is it known which groups have other members.
     for (SessionStore.Found found : all) {
@@ -346,6 +346,27 @@ final class Sessions {
     session.expiry = expiry;
     long left = Math.max(0, session.expirySeconds * 1_000 - goneMillis);
     broker.schedule(expiry, Duration.ofMillis(left));
+  }
+
+  /** The clock may be wrong after a long downtime, so this waits until sweeps resume. */
+  private void expireAfterDowntime(Slot slot, Session session, long sinceMillis) {
+    Duration pause = broker.clock().sweepPauseLeft();
+    if (pause.isZero() || session.expirySeconds == Session.FOREVER) {
+      expireLater(slot, session, broker.clock().ageMillis(sinceMillis));
+      return;
+    }
+    session.expiry =
+        new Timeout() {
+          @Override
+          protected void fire() {
+            synchronized (Sessions.this) {
+              if (slot.owner == null && equals(session.expiry)) {
+                expireLater(slot, session, broker.clock().ageMillis(sinceMillis));
+              }
+            }
+          }
+        };
+    broker.schedule(session.expiry, pause);
   }
 
   private synchronized void expired(Slot slot, Session session) {

@@ -188,8 +188,8 @@ final class ConfigKeys {
           "wal.history_percent",
           integer(0, 100),
           JournalConfig.DEFAULT_HISTORY_PERCENT,
-          "The share of the journal's space for [history](topics.md#history), which is kept for"
-              + " future groups.");
+          "The share of the journal's space for [history](topics.md#history) that has been read."
+              + " With 0, the journal keeps no unread history either.");
   static final ConfigKey<Long> HISTORY_AGE_MS =
       key(
           "wal.history_age_ms",

@@ -88,7 +88,8 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
           message.createdMillis() == id.createdMillis()
               || matches(dated.orElse(message.createdMillis()), message.delayMillis(), match);
       case EARLIER_IN_WINDOW, LATER_IN_WINDOW ->
-          deduplicated && matches(dated.orElse(message.createdMillis()), message.delayMillis(), match);
+          deduplicated
+              && matches(dated.orElse(message.createdMillis()), message.delayMillis(), match);
       case STAMPED -> dated.isEmpty();
     };
   }

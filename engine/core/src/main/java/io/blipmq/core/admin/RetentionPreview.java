@@ -1,6 +1,5 @@
 package io.blipmq.core.admin;
 
-import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.core.topic.BrokerTopic;
@@ -73,7 +72,7 @@ final class RetentionPreview {
             from,
             end,
             (offset, message) -> {
-              boolean old = isOlder(partition, message, age);
+              boolean old = isOlder(partition, message.visibleMillis(), age);
               found[0] = old ? end : offset;
               return old;
             });
@@ -93,14 +92,14 @@ final class RetentionPreview {
             from,
             end,
             (offset, message) -> {
-              boolean old = isOlder(partition, message, ttl);
+              boolean old = isOlder(partition, message.receivedMillis(), ttl);
               count[0] += old && message.ttlMillis() == 0 && !topic.isExpired(message) ? 1 : 0;
               return old;
             });
     return count[0];
   }
 
-  private boolean isOlder(Partition partition, Message message, Duration age) {
-    return partition.services().clock().ageMillis(message.createdMillis()) > age.toMillis();
+  private boolean isOlder(Partition partition, long sinceMillis, Duration age) {
+    return partition.services().clock().ageMillis(sinceMillis) > age.toMillis();
   }
 }

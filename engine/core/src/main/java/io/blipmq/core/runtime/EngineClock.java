@@ -266,7 +266,8 @@ public final class EngineClock {
 
   /** Returns the age of a stored time as if the downtime had not happened; only in a pause. */
   public long ageWithoutDowntime(long sinceMillis) {
-    return Math.max(SWEEP_PAUSE.toMillis(), pauseEndMillis - sinceMillis) - sweepPauseLeft().toMillis();
+    return Math.max(SWEEP_PAUSE.toMillis(), pauseEndMillis - sinceMillis)
+        - sweepPauseLeft().toMillis();
   }
 
   /** Notes a deletion by age that leaves no record, so that a later pause must not undo it. */

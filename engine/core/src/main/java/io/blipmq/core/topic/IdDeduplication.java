@@ -96,7 +96,8 @@ public final class IdDeduplication {
     Runnable decide =
         () -> {
           var waiting = namesakes.stream().flatMap(found -> found.resultNow().stream()).toList();
-          publish(partition, publication, Set.copyOf(DedupId.of(topic.serial(), waiting)), listener);
+          publish(
+              partition, publication, Set.copyOf(DedupId.of(topic.serial(), waiting)), listener);
         };
     if (all.isDone()) {
       decide.run();
@@ -114,10 +115,11 @@ public final class IdDeduplication {
       return;
     }
     var ignored =
-        read.thenRun(() -> {
-              services.budget().release(cost);
-              decide.run();
-            })
+        read.thenRun(
+                () -> {
+                  services.budget().release(cost);
+                  decide.run();
+                })
             .whenComplete((done, failure) -> {
               if (failure != null) {
                 LOG.error("event=deduplication_failed", failure);
@@ -128,7 +130,10 @@ public final class IdDeduplication {
   }
 
   private void publish(
-      Partition partition, Publication publication, Set<DedupId> waiting, PublishListener listener) {
+      Partition partition,
+      Publication publication,
+      Set<DedupId> waiting,
+      PublishListener listener) {
     List<DedupId> ids = DedupId.of(partition.topic().serial(), publication.messages());
     if (ids.size() > 1 && Set.copyOf(ids).size() < ids.size()) {
       listener.refused(

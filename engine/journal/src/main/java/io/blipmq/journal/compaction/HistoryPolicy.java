@@ -19,9 +19,9 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the history to evict in one round: first messages that were read, and the oldest first.
- * Read history is limited to a share of the space. Unread history goes only when the log is crowded.
- * It spares the <i>quiet</i> topics, those with the least history, while they fit into a budget of
- * their own. Compaction then moves their messages out of the busy topics' segments.
+ * Read history is limited to a share of the space. Unread history goes only when the log is
+ * crowded. It spares the <i>quiet</i> topics, those with the least history, while they fit into a
+ * budget of their own. Compaction then moves their messages out of the busy topics' segments.
  *
  * <p>History that shares a segment with required messages is evicted only if that segment is then
  * compacted. Otherwise the eviction would free nothing.
@@ -134,8 +134,7 @@ public final class HistoryPolicy {
     boolean keepsNone = shareBytes == 0;
     List<SegmentUsage> limited =
         own.stream().filter(one -> keepsNone || isMostlyRead(one)).toList();
-    long limitedBytes =
-        chargedBytes(limited) - (keepsNone ? 0 : unreadBytes(limited));
+    long limitedBytes = chargedBytes(limited) - (keepsNone ? 0 : unreadBytes(limited));
     long freed = evictFrom(limited, limitedBytes - maxBytes, 1, keepsNone, target);
     for (Level level : List.of(CompactionPolicy.CROWDED, CompactionPolicy.NEARLY_FULL)) {
       List<SegmentUsage> yielding = yielding(level.liveShare());

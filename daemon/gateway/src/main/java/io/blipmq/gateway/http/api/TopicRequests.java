@@ -200,7 +200,7 @@ final class TopicRequests {
       json.beginObject().name("messages").value(purge.messages());
       json.name("bytes").value(purge.bytes()).name("up_to").beginArray();
       purge.upTo().forEach(json::value);
-      json.endArray().endObject();
+      json.endArray().name("delayed").value(purge.delayed()).endObject();
     });
   }
 }

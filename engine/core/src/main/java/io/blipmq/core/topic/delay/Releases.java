@@ -320,7 +320,8 @@ final class Releases extends Timeout {
       long waited =
           Math.max(services.nanos() - one.sinceNanos, ageMillis * Delayed.NANOS_PER_MILLI);
       visibleMillis = services.millis();
-      Message due = message.toBuilder().brokerTimes(message.receivedMillis(), visibleMillis).build();
+      Message due =
+          message.toBuilder().brokerTimes(message.receivedMillis(), visibleMillis).build();
       topic.release(one.lane.partition, due, one.id, waited, this);
     }
 
