@@ -2,16 +2,16 @@
 # For guides.sh: "Three nodes behind one address" and "Certificates between nodes" of docs/cluster.md.
 
 page=docs/cluster.md
+key=${pasted:?}YOUR-KEY
 start_command=$(snippet $page 'blipmq start --config')
 list_command=$(snippet $page 'blipmq cluster --addr BALANCER')
 list_command=${list_command/BALANCER/10.0.0.4}
-cluster_secret=$(openssl rand -hex 32)
-mqtt=(-h 10.0.0.4 -p 7878 -u device -P a-long-random-text -q 1 -t orders)
+mqtt=(-h 10.0.0.4 -p 7878 -u device -P "$key" -q 1 -t orders)
 
 # start_nodes <text>: each in its folder, with the page's configuration that contains the text
 start_nodes() {
   for i in 1 2 3; do
-    snippet $page "$1" | sed "/^nodes/! s/\"n1/\"n$i/; s/PASTE-THE-SECRET/$cluster_secret/" >"n$i/blipmq.toml"
+    snippet $page "$1" | sed "/^nodes/! s/\"n1/\"n$i/" >"n$i/blipmq.toml"
     spawn "n$i" nsenter "--net=/run/netns/n$i" env "--chdir=n$i" sh -c "exec $start_command"
     node_pids[i]=$!
   done
@@ -49,14 +49,23 @@ leader=$(sed -n 's/^n\([123]\) \+leader.*/\1/p' nodes.txt)
 
 # Round-robin takes these to different nodes.
 eventually mosquitto_pub "${mqtt[@]}" -m one
-eventually curl --silent --show-error --fail --header 'Authorization: Bearer a-long-random-text' --data two \
+eventually curl --silent --show-error --fail --header "Authorization: Bearer $key" --data two \
   http://10.0.0.4:7878/api/v1/topics/orders/messages
 eventually mosquitto_pub "${mqtt[@]}" -m three
 
 # Followers do not know a key that was added at run time.
-export BLIPMQ_API_KEY=a-long-random-text
+export BLIPMQ_API_KEY="$key"
 eventually add_monitoring_key
 eventually checks_through_every_node
+
+# Every node answers a scrape, and only one with a key learns the names of topics.
+for i in 1 2 3; do
+  curl --silent --show-error --fail "http://10.0.0.$i:9090/metrics" >anybody.txt
+  ! grep -q orders anybody.txt || fail "n$i shows a topic's name without a key"
+  curl --silent --show-error --fail --header "Authorization: Bearer $monitoring_key" \
+    "http://10.0.0.$i:9090/metrics" >>prometheus.txt
+done
+grep -q 'topic="orders"' prometheus.txt || fail "a key that may watch sees no topic"
 
 # n5 reaches one follower. What it sends to the leader is lost, as behind a firewall.
 ip -n n5 neighbour add "10.0.0.$leader" lladdr 02:00:00:00:00:01 dev eth0

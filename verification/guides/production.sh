@@ -17,7 +17,7 @@ sh -e commands.sh >explain.out
 suggested() {
   sed -n "s/.*$1: BLIPMQ_API_KEY=… //p" ../broker.err
 }
-export BLIPMQ_API_KEY=a-long-random-text
+export BLIPMQ_API_KEY=${pasted:?}YOUR-KEY
 sh -c "$(suggested 'third one')"
 expect "the suggested subscriber" hello "$(sh -c "$(suggested 'second terminal') --from earliest --count 1")"
 grep -q 'console is at https://mq.example.com:7878/console/' ../broker.err || fail "the console's address is wrong"

@@ -3,8 +3,8 @@
 
 page=docs/proxies.md
 snippet $page trusted_proxies >blipmq.toml
-export BLIPMQ_API_KEY=a-long-random-text
-spawn broker env BLIPMQ_ALLOWED_API_KEYS=$BLIPMQ_API_KEY blipmq start --config blipmq.toml
+export BLIPMQ_API_KEY=${pasted:?}YOUR-KEY
+spawn broker env BLIPMQ_ALLOWED_API_KEYS="$BLIPMQ_API_KEY" blipmq start --config blipmq.toml
 
 snippet $page proxy_pass >location.conf
 echo 'daemon off; pid /run/nginx.pid; events {} http { server { listen 80; include location.conf; } }' >nginx.conf
@@ -33,6 +33,6 @@ spawn websocket nsenter --net=/run/netns/n2 "${curl[@]}" --dump-header upgrade.t
 eventually grep '^HTTP/1.1 101' upgrade.txt
 
 eventually listens 10.0.0.4 1883
-spawn device nsenter --net=/run/netns/n3 mosquitto_sub -h 10.0.0.4 -u device -P $BLIPMQ_API_KEY -t a/b
+spawn device nsenter --net=/run/netns/n3 mosquitto_sub -h 10.0.0.4 -u device -P "$BLIPMQ_API_KEY" -t a/b
 eventually prints 10.0.0.1 blipmq connections
 eventually prints 10.0.0.3 blipmq connections

@@ -21,10 +21,12 @@ expect_manual() {
 }
 
 # snippet <page> <text>: prints the page's first code block or code span that contains the text,
-# without prompts. Fails if there is none.
+# without prompts, and with $pasted in place of each PASTE-. Fails if there is none.
+pasted=$(od -A n -N 16 -t x1 /dev/urandom | tr -d ' \n')
 snippet() {
-  awk -v text="$2" '
+  awk -v text="$2" -v pasted="$pasted" '
     function offer(code) {
+      gsub(/PASTE-/, pasted, code)
       if (!found && index(code, text)) printf "%s", found = code
     }
     /^```/ { offer(block); block = ""; fenced = !fenced; next }

@@ -25,7 +25,7 @@ from broker_process import HOST, ROOT, BrokerProcess, Process, check, form_clust
 from bystanders import Conditions, Target
 
 GUIDE = (ROOT / "docs/devices.md").read_text().partition("## Run a fleet")[2]
-CONFIG = re.findall(r"```toml\n(.*?)```", GUIDE, re.DOTALL)[0].replace("0.0.0.0", HOST)
+CONFIG = re.findall(r"```toml\n(.*?)```", GUIDE, re.DOTALL)[0].replace("0.0.0.0", HOST).replace("PASTE-", "bench-")
 OPERATOR_KEY = re.findall(r'allowed_api_keys = \["(.*)"]', CONFIG)[0]
 ACL = "pattern write fleet/%u/#\npattern read commands/%u\nuser backend\ntopic readwrite #\n"
 BROADCAST_RULE = "pattern read broadcast\n"

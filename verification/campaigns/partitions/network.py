@@ -13,8 +13,8 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
 from broker_process import LAUNCHER, ROOT, Process
 
-GUIDE = (ROOT / "docs/cluster.md").read_text()
-BALANCER, PORT, KEY = "10.0.0.4", 7878, "a-long-random-text"
+GUIDE = (ROOT / "docs/cluster.md").read_text().replace("PASTE-", "a-long-random-text-of-the-campaign-")
+BALANCER, PORT, KEY = "10.0.0.4", 7878, "a-long-random-text-of-the-campaign-YOUR-KEY"
 # JSON lines and FlatBuffers carry no key, so they get a listener and a copy of the load balancer's section.
 KEYLESS_PORT = 7879
 
@@ -34,7 +34,6 @@ class Node(Process):
         for step in f"address add {self.host}/24 dev eth0", "link set eth0 up", "link set lo up":
             run(f"ip -n {self.name} {step}")
         config = re.findall(r"```toml\n(.*?)```", GUIDE, re.DOTALL)[0].replace('"n1"', f'"{self.name}"')
-        config = config.replace("PASTE-THE-SECRET", "the-secret-that-the-nodes-of-this-campaign-share")
         config += f'[[listener]]\nbind_addr = "0.0.0.0:{KEYLESS_PORT}"\nanonymous = true\n'
         # Linux shares processors by session, so a node of its own session does not wait for the clients.
         command = ["setsid", *self._inside.split(), str(LAUNCHER), "start", "--config", "blipmq.toml"]

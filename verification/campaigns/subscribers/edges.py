@@ -38,9 +38,10 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
 from broker_process import HOST, ROOT, BrokerProcess, Process, check, form_cluster, reserve_port
 
 GUIDE = (ROOT / "docs/edges.md").read_text().replace('["users/#", "flags/#"]', f'["{PATTERN}"]')
-NODE_CONFIG, EDGE_CONFIG = re.findall(r"```toml\n(.*?)```", GUIDE, re.DOTALL)
+PASTED = "a-long-random-text-of-the-campaign-"
+NODE_CONFIG, EDGE_CONFIG = re.findall(r"```toml\n(.*?)```", GUIDE.replace("PASTE-", PASTED), re.DOTALL)
 ISSUER_CONFIG = EDGE_CONFIG[EDGE_CONFIG.index("[auth]") : EDGE_CONFIG.index("[[connectors")]
-WEB_KEY, ROOT_KEY = "the-key-of-your-server", "the-key-of-the-operator"
+WEB_KEY, ROOT_KEY = f"{PASTED}THE-KEY-OF-YOUR-SERVER", "the-key-of-the-operator"
 LINE_TOPICS = ("run/lines/wide", "run/lines/a", "run/lines/b/c")
 TOKEN_SECONDS = 15
 
