@@ -117,7 +117,7 @@ final class DocumentationSystemTest {
   static void load(String toml, Path folder) throws IOException, ConfigException {
     Path empty = Files.writeString(folder.resolve("empty"), "");
     Path file = folder.resolve("blipmq.toml");
-    String filled = toml.replace("PASTE-THE-SECRET", "a-secret-that-the-reader-has-generated");
+    String filled = toml.replace("PASTE-", "a-text-that-the-reader-has-generated-");
     Files.writeString(file, NAMED_FILE.matcher(filled).replaceAll("$1'" + empty + "'"));
     ServerConfig.load(Optional.of(file), Map.of(), Map.of());
   }

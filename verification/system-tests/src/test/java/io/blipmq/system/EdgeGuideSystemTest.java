@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(300)
 final class EdgeGuideSystemTest {
+  private static final String PASTED = "0123456789abcdef".repeat(2);
   private static final int MEMORY_BYTES = 8 << 20;
   private static final String NEWS = "users/all/news";
   private static final String END = "users/all/end";
@@ -48,6 +49,7 @@ final class EdgeGuideSystemTest {
     String file =
         fromGuide("```toml\n([^`]*mirror = true[^`]*)```")
             .replace("0.0.0.0", "127.0.0.1")
+            .replace("PASTE-", PASTED)
             .replaceAll("blip://[^\"]*", "blip://" + source.address());
     Files.writeString(folder.resolve("edge.toml"), file);
     startEdge();
@@ -76,7 +78,7 @@ final class EdgeGuideSystemTest {
   }
 
   private MqttWire connect(String id, boolean resumes) throws IOException {
-    MqttWire device = new MqttWire(edge.port(), false).withKey("the-key-of-your-server");
+    MqttWire device = new MqttWire(edge.port(), false).withKey(PASTED + "THE-KEY-OF-YOUR-SERVER");
     assertThat(device.connect(id, false, true, null).await(MqttWire.CONNACK).array())
         .containsExactly(resumes ? 1 : 0, 0);
     return device;
