@@ -495,15 +495,25 @@ public final class Cursor extends PartitionReader
    * Skips offsets without messages: they were never journaled and have left memory, or are lost.
    */
   void passOverGap(long from, long to) {
+    long overflowEnd = isPassive() ? from : Math.clamp(partition.overflowEnd(), from, to);
+    if (overflowEnd > from) {
+      passOverGap(from, overflowEnd, DropReason.CAPACITY, Outcome.CAPACITY);
+    }
+    if (overflowEnd < to) {
+      passOverGap(overflowEnd, to, DropReason.MEMORY, Outcome.MEMORY);
+    }
+  }
+
+  private void passOverGap(long from, long to, DropReason reason, Outcome outcome) {
     long missing = settled().missing(from, to);
     long lost = Math.min(missing, partition.countLost(from, to));
     if (lost > 0) {
       counters().lost(from, to, lost);
     }
     if (partition.droppable() > 0 || from < partition.firstLogged()) {
-      counters().countDropped(DropReason.MEMORY, missing - lost);
+      counters().countDropped(reason, missing - lost);
     }
-    end(from, to, lost > 0 ? Outcome.DAMAGE : Outcome.MEMORY);
+    end(from, to, lost > 0 ? Outcome.DAMAGE : outcome);
   }
 
   /** Returns why a settled offset was not acknowledged; null if it was. */
@@ -722,6 +732,17 @@ public final class Cursor extends PartitionReader
   private void enforceLeft() {
     boolean high = (byte) TO_ENFORCE.getAndSet(this, NOTHING_TO_ENFORCE) == 1;
     new CursorUpkeep(this).run(high ? MemoryPressure.HIGH : MemoryPressure.NONE);
+  }
+
+  @Override
+  protected int capacity() {
+    SubscriptionSettings settings = subscription.settings();
+    return settings.holdsPublishersBack() ? Integer.MAX_VALUE : settings.capacity();
+  }
+
+  @Override
+  protected boolean dropsNew() {
+    return subscription.settings().overflow() == OverflowPolicy.DROP_NEW;
   }
 
   @Override

@@ -14,9 +14,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 
 /**
- * Keeps the QoS 0 messages of chunks that leave memory, and adds them to the pages of the log. A
- * topic that holds publishers back must not lose them, and a chunk in the chain would keep all its
- * successors in memory. Changed under the partition's lock; any thread may read.
+ * Keeps the QoS 0 messages of chunks that leave memory, and adds them to the pages of the log. Readers
+ * of the log would otherwise miss them, and a chunk in the chain would keep all its successors in
+ * memory. Changed under the partition's lock; any thread may read.
  *
  * <p>A message is charged to the budget once: as a part of the chain until its chunk is released,
  * and from then on here.
@@ -36,11 +36,24 @@ final class UnloggedBacklog {
   private long chargedEnd;
   private long bytes;
 
+  /** The messages and the memory of all runs that were ever added. */
+  private long addedMessages;
+
+  private long addedBytes;
+
   /** No charged run expires before this time. */
   private long nextExpiryNanos = Long.MAX_VALUE;
 
-  /** An immutable copy of a chunk's QoS 0 slots, and the time when the last of them expires. */
-  private record Run(Chunk slots, long bytes, long expiryNanos) {}
+  /**
+   * An immutable copy of a chunk's QoS 0 slots.
+   *
+   * @param expiryNanos when the last of them expires
+   * @param droppableBefore the partition's QoS 0 messages before the chunk
+   * @param messagesBefore the messages of the runs that were added earlier
+   * @param bytesBefore the memory of those runs
+   */
+  private record Run(
+      Chunk slots, long bytes, long expiryNanos, long droppableBefore, long messagesBefore, long bytesBefore) {}
 
   private record Entry(long offset, Message message, long arrival) {}
 
@@ -56,6 +69,22 @@ final class UnloggedBacklog {
   /** Returns the memory that is charged here. Requires the lock. */
   long bytes() {
     return bytes;
+  }
+
+  boolean isEmpty() {
+    return runs.isEmpty();
+  }
+
+  /** Estimates the charged memory of the messages from an offset on. Requires the lock. */
+  long bytesFrom(long offset) {
+    var first = runs.ceilingEntry(offset);
+    return first == null ? 0 : Math.min(bytes, addedBytes - first.getValue().bytesBefore);
+  }
+
+  /** Estimates the number of messages from an offset on. Requires the lock. */
+  long countFrom(long offset) {
+    var first = runs.ceilingEntry(offset);
+    return first == null ? 0 : addedMessages - first.getValue().messagesBefore;
   }
 
   /** Adds the next chunk, which must be complete and visible. */
@@ -74,17 +103,22 @@ final class UnloggedBacklog {
     end = chunk.end;
   }
 
-  private static Run copy(Chunk chunk, long from, long to) {
+  private Run copy(Chunk chunk, long from, long to) {
     Chunk slots = new Chunk(from, (int) (to - from), 0, chunk.bytesBefore, 0);
     long runBytes = RUN_BYTES;
+    int messages = 0;
     for (long at = from; at < to; at++) {
       if (chunk.isAtMostOnce(at)) {
         slots.put(at, chunk.message(at), chunk.deadline(at));
         slots.putArrival(at, chunk.arrival(at));
+        messages++;
       }
       runBytes += Math.max(SLOT_BYTES, slots.memoryBytes(at));
     }
-    return new Run(slots, runBytes, expiryNanos(slots));
+    var run = new Run(slots, runBytes, expiryNanos(slots), chunk.droppableBefore, addedMessages, addedBytes);
+    addedMessages += messages;
+    addedBytes += runBytes;
+    return run;
   }
 
   private static long expiryNanos(Chunk slots) {
@@ -101,7 +135,7 @@ final class UnloggedBacklog {
   /** Lets an action change the deadlines of each run. */
   void renewDeadlines(Consumer<Chunk> renew) {
     runs.values().forEach(run -> renew.accept(run.slots));
-    runs.replaceAll((last, run) -> new Run(run.slots, run.bytes, expiryNanos(run.slots)));
+    runs.replaceAll((last, run) -> new Run(run.slots, run.bytes, expiryNanos(run.slots), run.droppableBefore, run.messagesBefore, run.bytesBefore));
     nextExpiryNanos = Long.MIN_VALUE;
   }
 
@@ -132,6 +166,34 @@ final class UnloggedBacklog {
         nextExpiryNanos = Math.min(nextExpiryNanos, run.expiryNanos);
       }
     }
+  }
+
+  /**
+   * Removes the oldest charged runs that lie beyond a capacity, by the rule for a backlog in memory.
+   *
+   * @param droppable how many QoS 0 messages the partition has had
+   * @return the offset after the last removed run; 0 if there is none
+   */
+  long limit(long capacity, long droppable, long visible) {
+    long removedEnd = 0;
+    for (Run run : runs.headMap(Math.min(visible - capacity, chargedEnd)).values()) {
+      if (droppable - run.droppableBefore <= capacity) {
+        break;
+      }
+      remove(run);
+      removedEnd = run.slots.end;
+    }
+    return removedEnd;
+  }
+
+  /** Removes the oldest charged run that has messages from an offset on; returns its memory. */
+  long evictFrom(long offset) {
+    var first = runs.ceilingEntry(offset);
+    if (first == null || first.getKey() >= chargedEnd) {
+      return 0;
+    }
+    remove(first.getValue());
+    return first.getValue().bytes;
   }
 
   private void remove(Run run) {

@@ -1,5 +1,10 @@
 package io.blipmq.core.registry;
 
+import org.junit.jupiter.params.provider.EnumSource;
+import java.util.List;
+import io.blipmq.api.DropStats;
+import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.SubscribeOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.BrokerConfig;
@@ -17,6 +22,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** No subscriber loses a message, and no publisher is refused, while other memory can give way. */
 final class NeedlessLossTest extends MemoryFixture {
+  private static final SubscribeOptions GROUP = SubscribeOptions.group("g");
+
   private Reclaimer reclaimer() {
     return engine.services().reclaimer();
   }
@@ -25,20 +32,69 @@ final class NeedlessLossTest extends MemoryFixture {
     return engine.broker.memoryStats().reclaimedBytes().get(step);
   }
 
-  @Test
-  void qos0MessagesBehindABacklogOnDiskLastAsLongAsTheHistoryAndThenCountAsDropped() {
-    Reader reader = reader("t");
+  /** Returns a reader whose one unread message is only in the journal. */
+  private Reader readerOnDisk(SubscribeOptions options) {
+    Reader reader = engine.reader("t", options);
     publish("t", 1, 1_000, QOS1);
     fillTo(LIMIT);
     reclaimer().makeRoom(1);
     fillTo(LIMIT / 2);
     engine.advance(Duration.ofSeconds(1));
-    publish("t", 3_000, 200, QOS0);
+    return reader;
+  }
+
+  private void publishQos0(int messages) {
+    publish("t", messages, 200, QOS0);
     engine.advance(Duration.ofSeconds(2));
-    long kept = 3_001 - partition("t").firstInMemory();
-    reader.consumer.addCredit(3_000, 0);
-    assertThat(offsets(reader)).startsWith(0L, 3_001 - kept).hasSize(1 + (int) kept);
-    assertThat(engine.broker.stats().dropped()).isEqualTo(3_000 - kept).isPositive();
+  }
+
+  private List<Long> readAll(Reader reader) {
+    reader.consumer.addCredit(10_000, 0);
+    return offsets(reader);
+  }
+
+  private DropStats drops() {
+    return engine.broker.admin().describe("t").drops();
+  }
+
+  @Test
+  void qos0MessagesBehindABacklogOnDiskStayWhileMemoryIsFree() {
+    Reader reader = readerOnDisk(GROUP);
+    publishQos0(3_000);
+    assertThat(partition("t").firstInMemory()).isGreaterThan(1_000);
+    assertThat(readAll(reader)).isSorted().hasSize(3_001);
+    assertThat(engine.broker.stats().dropped()).isZero();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DROP_OLDEST", "DROP_NEW"})
+  void qos0MessagesBehindABacklogOnDiskObeyTheCapacity(OverflowPolicy policy) {
+    Reader reader = readerOnDisk(GROUP.withCapacity(2_000).withOverflow(policy));
+    publishQos0(6_000);
+    List<Long> got = readAll(reader);
+    assertThat(got).hasSizeBetween(2_001, 4_000);
+    assertThat(got.get(1) == 1).isEqualTo(policy == OverflowPolicy.DROP_NEW);
+    assertThat(drops().capacity()).isEqualTo(6_001 - got.size());
+  }
+
+  @Test
+  void qos0MessagesBehindABacklogOnDiskGiveWayAfterHistoryAndBeforeARefusal() {
+    Reader reader = readerOnDisk(GROUP);
+    publishQos0(3_000);
+    publish("history", 100, 4_000, QOS1);
+    fillTo(LIMIT);
+    reclaimer().makeRoom(1);
+    assertThat(freed(Step.BACKLOG)).isZero();
+    for (int i = 0; i < 20 && freed(Step.BACKLOG) == 0; i++) {
+      fillTo(LIMIT);
+      reclaimer().makeRoom(50_000);
+      assertThat(usedBytes()).isLessThanOrEqualTo(LIMIT - 50_000);
+    }
+    assertThat(partition("history").firstInMemory()).isEqualTo(100);
+    fillTo(LIMIT / 2);
+    List<Long> got = readAll(reader);
+    assertThat(got).startsWith(0L).endsWith(3_000L).doesNotContain(1L);
+    assertThat(drops().memory()).isEqualTo(3_001 - got.size());
   }
 
   @ParameterizedTest
