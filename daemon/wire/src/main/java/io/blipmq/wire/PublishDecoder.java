@@ -113,16 +113,24 @@ public final class PublishDecoder {
    * Reads the messages. They do not refer to the buffer.
    *
    * @throws MalformedFrameException if one is malformed; never fatal
+   * @throws BlipException.TooLarge if they would take too much of the heap
    */
   public List<Message> messages(ByteBuf payload) {
+    return messages(payload, new BatchOverhead());
+  }
+
+  List<Message> messages(ByteBuf payload, BatchOverhead overhead) {
     int count = Fields.readElements(payload, MessageDescriptor.MIN_BYTES);
     if (count == 0) {
       throw MalformedFrameException.payload("PUBLISH without a message; send at least one");
     }
+    overhead.expect(count);
     MessageDecoder decoder = new MessageDecoder();
     List<Message> messages = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      messages.add(decoder.decode(payload));
+      Message message = decoder.decode(payload);
+      overhead.add(message);
+      messages.add(message);
     }
     Fields.end(payload);
     return messages;

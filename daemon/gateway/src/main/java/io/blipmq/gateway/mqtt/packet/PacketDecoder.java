@@ -153,6 +153,7 @@ public final class PacketDecoder {
     while (in.isReadable()) {
       String filter = TopicSyntax.filter(in, version);
       filters.add(options(filter, PacketFields.u8(in, "subscription options")));
+      PacketFields.checkEntries(filters.size(), "topic filters");
     }
     if (filters.isEmpty()) {
       // [MQTT-3.8.3-2]
@@ -187,6 +188,7 @@ public final class PacketDecoder {
     List<String> filters = new ArrayList<>(2);
     while (in.isReadable()) {
       filters.add(TopicSyntax.filter(in, version));
+      PacketFields.checkEntries(filters.size(), "topic filters");
     }
     if (filters.isEmpty()) {
       // [MQTT-3.10.3-2]

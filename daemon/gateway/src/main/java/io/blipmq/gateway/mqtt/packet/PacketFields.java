@@ -4,6 +4,9 @@ import io.netty.buffer.ByteBuf;
 
 /** Reads MQTT's basic data types. Missing bytes cause a {@link MalformedPacketException}. */
 final class PacketFields {
+  /** The most topic filters, or user properties, in one packet. */
+  static final int MAX_ENTRIES = 32_768;
+
   private PacketFields() {}
 
   static int u8(ByteBuf in, String what) {
@@ -55,6 +58,14 @@ final class PacketFields {
   private static void need(ByteBuf in, int bytes, String what) {
     if (in.readableBytes() < bytes) {
       throw MalformedPacketException.malformed("the packet ends within its " + what);
+    }
+  }
+
+  /** Refuses a list that has grown too long. Its entries take far more heap than bytes to send. */
+  static void checkEntries(int entries, String what) {
+    if (entries > MAX_ENTRIES) {
+      throw MalformedPacketException.of(
+          ReasonCode.PACKET_TOO_LARGE, "more than " + MAX_ENTRIES + " " + what + " in one packet");
     }
   }
 }

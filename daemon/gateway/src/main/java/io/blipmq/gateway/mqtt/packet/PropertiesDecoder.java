@@ -33,6 +33,7 @@ final class PropertiesDecoder {
       }
       seen |= id == PropertyDescriptor.USER_PROPERTY ? 0 : 1L << id;
       read(own, id, type, properties);
+      PacketFields.checkEntries(properties.userProperties().size() / 2, "user properties");
     }
     if (properties.authenticationData != null && properties.authenticationMethod == null) {
       throw protocolError("authentication data without a method");
