@@ -58,6 +58,17 @@ final class ResubscribeIT {
   }
 
   @Test
+  void joinsAGroupThatTheBrokerHadToCreateAgain() throws InterruptedException {
+    Consumer consumer = returning(SubscribeOptions.group("g"));
+    assertThat(peer.expect(ClientFrame.Subscribe.class).resumes()).isTrue();
+    peer.answer(new ServerFrame.Nack(ErrorCode.SUBSCRIPTION_NOT_FOUND.number(), "created again"));
+
+    assertThat(peer.subscribed(2, "t").resumes()).isFalse();
+    peer.deliver(2, 0, "a");
+    assertThat(consumer.receive().text()).isEqualTo("a");
+  }
+
+  @Test
   void endsAtTheReconnectLimit() {
     Consumer consumer = returning(SubscribeOptions.unnamed());
     refuse();

@@ -1,5 +1,8 @@
 package io.blipmq.gateway;
 
+import io.blipmq.core.explain.Finding;
+import io.blipmq.wire.ServerFrame;
+import io.blipmq.wire.ClientFrame;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
@@ -8,6 +11,21 @@ import org.junit.jupiter.api.Test;
 
 /** Native clients that disconnect while they hold a message. */
 final class PushWorkersIT {
+  @Test
+  void aReturningConsumerIsToldThatItsGroupHadVanished() {
+    try (RunningGateway server = RunningGateway.start();
+        Peer worker = Peer.pushed(server.port())) {
+      var again = new ClientFrame.Subscribe("jobs", SubscribeOptions.group("g"), 1, 0, true, true);
+      worker.send(1, again).expect(1, ServerFrame.Nack.class);
+      worker.send(2, again).expect(2, ServerFrame.Subscribed.class);
+      assertThat(server.broker().findGroup("jobs", "g").orElseThrow().consumers()).hasSize(1);
+
+      var explainer = server.broker().explainer();
+      assertThat(explainer.broker().findings()).map(Finding::code).contains("group-recreated");
+      assertThat(explainer.group("jobs", "g").findings()).map(Finding::code).contains("group-recreated");
+    }
+  }
+
   @Test
   void aClientThatReportsNoProgressIsNeverALostWorker() {
     try (RunningGateway server = RunningGateway.start();

@@ -1,5 +1,6 @@
 package io.blipmq.server;
 
+import org.jspecify.annotations.Nullable;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.GroupSettings;
@@ -40,6 +41,7 @@ final class Connectors implements AutoCloseable, Check {
 
   private final Map<WebhookEntry, Webhook> webhooks = new LinkedHashMap<>();
   private final Map<BridgeEntry, Bridge> bridges = new LinkedHashMap<>();
+  private volatile @Nullable AbandonedGroups abandoned;
 
   private Connectors() {}
 
@@ -80,6 +82,7 @@ final class Connectors implements AutoCloseable, Check {
       connectors.close();
       throw new StartFailedException(label + ": " + e.getMessage(), e);
     }
+    connectors.abandoned = AbandonedGroups.find(broker, connectors.owners());
     return connectors;
   }
 
@@ -182,6 +185,7 @@ final class Connectors implements AutoCloseable, Check {
   @Override
   public void run(Consumer<Finding> found) {
     owners().forEach(owner -> owner.findings().forEach(found));
+    Optional.ofNullable(abandoned).ifPresent(groups -> groups.findings().forEach(found));
   }
 
   /** Returns each connector's groups and current findings. */

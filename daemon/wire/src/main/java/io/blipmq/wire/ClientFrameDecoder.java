@@ -130,7 +130,7 @@ public final class ClientFrameDecoder {
         creditMessages,
         creditBytes,
         tags.bytes(TagNames.PROGRESS).isPresent(),
-        tags.bytes(TagNames.RESUME).isPresent(),
+        tags.bytes(group.isEmpty() ? TagNames.RESUME : TagNames.REJOIN).isPresent(),
         tags.bytes(TagNames.RUNNING).map(ClientFrameDecoder::running),
         tags.text(TagNames.WORKER).orElse(""),
         tags.bytes(TagNames.CANCELS).isPresent(),

@@ -132,7 +132,8 @@ public final class ClientFrameEncoder {
         .writeInt(frame.creditBytes());
     Fields.writeText(out, options.filter());
     Tags tags = frame.reportsProgress() ? Tags.NONE.with(TagNames.PROGRESS, "") : Tags.NONE;
-    tags = frame.resumes() ? tags.with(TagNames.RESUME, "") : tags;
+    String again = options.group().isPresent() ? TagNames.REJOIN : TagNames.RESUME;
+    tags = frame.resumes() ? tags.with(again, "") : tags;
     tags = options.isForJobs() ? tags.with(TagNames.PRESET, TagNames.JOBS) : tags;
     tags = frame.worker().isEmpty() ? tags : tags.with(TagNames.WORKER, frame.worker());
     tags = frame.hearsCancels() ? tags.with(TagNames.CANCELS, "") : tags;

@@ -4,6 +4,7 @@ package io.blipmq.wire;
 final class TagNames {
   static final String PROGRESS = "progress";
   static final String RESUME = "resume";
+  static final String REJOIN = "rejoin";
   static final String PRIORITY = Tags.REQUIRED + "priority";
   static final String PRESET = Tags.REQUIRED + "preset";
   static final String RUNNING = "running";

@@ -1,5 +1,7 @@
 package io.blipmq.gateway.frame;
 
+import java.util.Optional;
+import io.blipmq.core.Broker;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
@@ -61,8 +63,20 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
 
   /** Attaches the consumer that a SUBSCRIBE asks for. */
   ConsumerState open(StreamConnection connection, ClientFrame.Subscribe frame) {
+    Broker broker = connection.services().broker();
+    Optional<String> group = frame.options().group();
+    boolean vanished =
+        frame.resumes() && group.isPresent() && !broker.hasGroup(frame.pattern(), group.get());
     ConsumerState consumer = connection.subscribe(frame.pattern(), frame.options(), this);
-    if (frame.resumes()) {
+    if (vanished) {
+      // The refusal tells the client, which then joins the new group.
+      consumer.subscription().recreated();
+      session.scheduler().remove(this);
+      throw new BlipException.SubscriptionNotFound(
+          "group %s of %s no longer existed, and has been created again"
+              .formatted(group.get(), frame.pattern()));
+    }
+    if (frame.resumes() && group.isEmpty()) {
       consumer.skipLaterPartitions();
     }
     return consumer;

@@ -44,6 +44,15 @@ final class FailureLog {
     });
   }
 
+  void recreated() {
+    subscription.lock.later(() ->
+        LOG.warn(
+            "event=group_recreated group=\"{}\" topic=\"{}\" a running consumer's group was"
+                + " missing, so its position and backlog are lost; see blipmq explain",
+            subscription.name(),
+            subscription.pattern()));
+  }
+
   /** Warns that the group keeps its leases, but has no memory to record this one. */
   void leaseNotRecorded(String topic, long offset) {
     long leftOut = unrecordedLeases.admit();

@@ -1,5 +1,6 @@
 package io.blipmq.core.delivery;
 
+import java.time.Duration;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
@@ -77,6 +78,9 @@ public final class Subscription {
   @Nullable TailMemberships tails;
 
   private volatile boolean sharesTails;
+
+  /** When a returning consumer created this group because it was missing; else null. */
+  private volatile @Nullable Long recreatedNanos;
 
   /** Whether the drop policies spare QoS 1 messages even without a journal. */
   private volatile boolean keepsQos1;
@@ -272,6 +276,17 @@ public final class Subscription {
       identity = new Identity(serial(), pattern(), identity.group(), text);
       filter.declare(parsed);
     });
+  }
+
+  /** Notes and logs that this group was created by a consumer that had been reading it. */
+  public void recreated() {
+    recreatedNanos = services.nanos();
+    lock.run(() -> failureLog().recreated());
+  }
+
+  /** Returns the time since {@link #recreated}, if that was called. */
+  public Optional<Duration> sinceRecreated() {
+    return Optional.ofNullable(recreatedNanos).map(then -> Duration.ofNanos(services.nanos() - then));
   }
 
   /** Returns the cursor for a partition, or null. Requires the lock. */

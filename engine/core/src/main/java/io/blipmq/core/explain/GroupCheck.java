@@ -30,6 +30,7 @@ record GroupCheck(EngineView engine) implements Check {
   @Override
   public void run(Consumer<Finding> found) {
     for (Subscription subscription : engine.subscriptions()) {
+      recreated(subscription).ifPresent(found);
       Progress progress = new SubscriptionReport(subscription).progressWithoutExpired();
       if (progress.lag() == 0 || onlyKeepsMessages(subscription)) {
         continue;
@@ -66,6 +67,22 @@ record GroupCheck(EngineView engine) implements Check {
 
   private static boolean isGroup(Subscription subscription) {
     return subscription.named() && !subscription.pattern().isEmpty();
+  }
+
+  /** Reports for a day that a running consumer had to create its group again. */
+  static Optional<Finding> recreated(Subscription subscription) {
+    return subscription
+        .sinceRecreated()
+        .filter(since -> since.toDays() == 0)
+        .map(since ->
+            new Finding(
+                    "group-recreated",
+                    Severity.WARNING,
+                    Names.of(subscription) + " had vanished, and was created again",
+                    "A running consumer returned %s ago, and its group was missing. The group's position, settings and backlog are lost."
+                        .formatted(Amounts.duration(since)),
+                    "Unless the group was deleted on purpose, check that the broker has a journal, and that it was started with the right folder.")
+                .about(subscription.pattern(), subscription.name()));
   }
 
   static Finding paused(Subscription subscription, Progress progress) {

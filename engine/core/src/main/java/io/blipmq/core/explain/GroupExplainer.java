@@ -33,6 +33,7 @@ record GroupExplainer(EngineView engine, Subscription subscription) {
           .filter(limit -> !limit.code().equals(found.getFirst().code()))
           .ifPresent(limit -> found.add(withoutLinkToThisReport(limit)));
     }
+    GroupCheck.recreated(subscription).ifPresent(found::add);
     filter().ifPresent(found::add);
     letters()
         .limit(MAX_LETTER_TOPICS)

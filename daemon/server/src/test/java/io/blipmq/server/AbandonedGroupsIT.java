@@ -1,0 +1,78 @@
+package io.blipmq.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.BlipMQ;
+import io.blipmq.api.Message;
+import io.blipmq.core.Broker;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.embedded.EmbeddedBroker;
+import io.blipmq.core.explain.Finding;
+import io.blipmq.core.port.Environment;
+import io.blipmq.core.topic.table.Table;
+import io.blipmq.server.config.ServerConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** A start with another configuration names the groups that connectors no longer read. */
+final class AbandonedGroupsIT {
+  private static final String WEBHOOK =
+      "name=crm;url=http://127.0.0.1:1/;secret=whsec_Y2hlY2tjaGVja2NoZWNrY2hlY2tjaGVja2NoZWNr;topic=";
+
+  @AutoClose
+  private final Broker broker =
+      Broker.open(BrokerConfig.defaults(1 << 24), Optional.empty(), Environment.system());
+
+  private final BlipMQ bus = new EmbeddedBroker(broker);
+
+  /** Starts and stops a webhook, or none, and returns the remedies for unused groups. */
+  private List<String> start(String topic) throws Exception {
+    Map<String, String> variables =
+        topic.isEmpty() ? Map.of() : Map.of("BLIPMQ_CONNECTORS_WEBHOOKS", WEBHOOK + topic);
+    ServerConfig config = ServerConfig.load(Optional.empty(), variables, Map.of());
+    List<Finding> found = new ArrayList<>();
+    try (Connectors connectors = Connectors.start(config.connectors(), broker)) {
+      connectors.run(found::add);
+    }
+    return found.stream()
+        .filter(one -> one.code().equals("connector-group-unused"))
+        .map(Finding::remedy)
+        .toList();
+  }
+
+  @Test
+  void aRemovedWebhooksGroupIsNamedUntilItIsDeleted() throws Exception {
+    assertThat(start("t")).isEmpty();
+    assertThat(start("")).singleElement().asString().endsWith("blipmq unsub t --group webhook-crm");
+    assertThat(start("t")).isEmpty();
+    assertThat(start("other")).singleElement().asString().contains("unsub t ");
+
+    bus.topics().deleteGroup("t", "webhook-crm");
+    bus.subscribe("t", "webhook-crm").close();
+    assertThat(start("other")).isEmpty();
+    assertThat(broker.table(AbandonedGroups.TABLE).entries()).hasSize(1);
+  }
+
+  @Test
+  void aNoteOfVersion1IsUnderstood() throws Exception {
+    bus.subscribe("orders/#", "bridge-cloud").close();
+    assertThat(start("")).as("a name alone proves nothing").isEmpty();
+    long serial = broker.findGroup("orders/#", "bridge-cloud").orElseThrow().serial();
+    var note = Message.builder("bridge cloud").header("pattern", "orders/#").header("group", "bridge-cloud");
+    broker.table("connectors/groups").put("1 " + serial, note.build(), Table.NOBODY);
+    assertThat(start("")).singleElement().asString().startsWith("Restore the bridge cloud");
+  }
+
+  @Test
+  void aWebhooksGroupFollowsItsConfiguredFilter() throws Exception {
+    start("t;filter=key=='eu'");
+    start("t;filter=key=='us'");
+    assertThat(bus.topics().groupSettings("t", "webhook-crm").filter()).contains("key=='us'");
+    start("t");
+    assertThat(bus.topics().groupSettings("t", "webhook-crm").filter()).isEmpty();
+  }
+}
