@@ -57,6 +57,10 @@ final class Attachment {
 
   private @Nullable Connection connection;
   private int number;
+
+  /** Whether the broker has confirmed the group, and has not reported it missing since. */
+  private boolean expectsGroup;
+
   private long creditLeft;
 
   /** Credit that the options allow, but that has not been granted to the broker yet. */
@@ -135,7 +139,7 @@ final class Attachment {
     inbox.brokerCredit(Long.MAX_VALUE);
     inbox.noteStarts(to.isTagged());
     int credit = grant();
-    boolean resumes = to.isTagged() && options.group().isEmpty() && inbox.hasBegun();
+    boolean resumes = to.isTagged() && (options.group().isEmpty() ? inbox.hasBegun() : expectsGroup);
     List<ClientFrame.Running> running = carried.running();
     boolean carries = to.isTagged() && options.group().isPresent();
     to.ask(
@@ -169,6 +173,17 @@ final class Attachment {
 
   /** A consumer that has begun outlasts a full broker for as long as it would an outage. */
   private void refused(Connection to, BlipException reason) {
+    if (expectsGroup && !ended && reason instanceof BlipException.SubscriptionNotFound) {
+      LOG.warn(
+          "event=group_recreated topic={} group={} the broker no longer had the group, so its"
+              + " position and backlog are lost; check that the broker has the right journal",
+          pattern,
+          options.group().orElseThrow());
+      expectsGroup = false;
+      attach(to);
+      to.flush();
+      return;
+    }
     boolean passing = reason instanceof BlipException.QueueFull && ready.isDone() && !ended;
     if (!passing || RETRY.multipliedBy(refusals).compareTo(session.reconnectLimit()) >= 0) {
       end(reason);
@@ -193,6 +208,7 @@ final class Attachment {
       Connection to, ServerFrame.Subscribed answer, List<ClientFrame.Running> claimed) {
     number = answer.subscription();
     refusals = 0;
+    expectsGroup = options.group().isPresent();
     attached = true;
     if (ended) {
       to.ask(new ClientFrame.Unsubscribe(number), ReplyHandler.NOBODY);

@@ -107,6 +107,21 @@ public abstract class PartitionReader {
     return false;
   }
 
+  /** Whether it reads from the log, and must get the QoS 0 messages that the log lacks. */
+  final boolean awaitsQos0FromLog() {
+    return chunk() == null && !isPassive() && capacity() > 0;
+  }
+
+  /** How many unread QoS 0 messages are kept for it while it reads from the log. Any thread. */
+  protected int capacity() {
+    return 0;
+  }
+
+  /** Whether it loses the newest messages beyond that capacity, and not the oldest. Any thread. */
+  protected boolean dropsNew() {
+    return false;
+  }
+
   /** Whether this reader may still read an inclusive range of offsets from the log. */
   protected abstract boolean needs(long first, long last);
 

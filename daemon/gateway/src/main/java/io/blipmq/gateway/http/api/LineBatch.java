@@ -1,5 +1,6 @@
 package io.blipmq.gateway.http.api;
 
+import io.blipmq.wire.BatchOverhead;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.gateway.http.Request;
@@ -46,16 +47,18 @@ final class LineBatch {
    * Reads the lines, skipping empty ones.
    *
    * @throws BlipException.InvalidRequest with the number of the invalid line
-   * @throws BlipException.TooLarge if there are too many lines, or a payload is too large
+   * @throws BlipException.TooLarge if there are too many lines or headers, or a payload is too large
    */
   static List<Message> read(byte[] body, int maxMessageBytes) {
     List<Message> messages = new ArrayList<>();
+    BatchOverhead overhead = new BatchOverhead();
     for (Line line : lines(body, MAX_MESSAGES)) {
       String name = "line " + line.number();
       Message message = MessageJson.read(name, body, line.from(), line.length(), maxMessageBytes);
       if (message.size() > maxMessageBytes) {
         throw PublishEndpoint.tooLarge(name + ": ", message, maxMessageBytes);
       }
+      overhead.add(message);
       messages.add(message);
     }
     return messages;
