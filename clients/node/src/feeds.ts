@@ -1,14 +1,16 @@
 // Feeds bring a subscription's events to its consumer, one batch at a time, which bounds their memory.
 
-import { type Client, isTemporary, path } from './client.js';
+import { type Client, isTemporary, NO_GROUP, path } from './client.js';
 import { Delivery, type Settle } from './delivery.js';
-import { Closed, Reject, RetryLater, Unavailable } from './errors.js';
+import { Closed, Refused, Reject, RetryLater, Unavailable } from './errors.js';
 import { EventReader, type StreamEvent, type StreamOptions } from './events.js';
 import { describe } from './job.js';
 import { Leases, type Source, TICK_MILLIS } from './leases.js';
 import { warn } from './options.js';
 import type { Fields } from './payload.js';
 import { MAX_PREFETCH, MAX_UNSETTLED, MAX_WAIT_MILLIS, mayPass, POLL_MILLIS, PREFETCH_MILLIS } from './worker.js';
+
+const OTHER_FILTER = 409;
 
 export const MAX_TIMER_MILLIS = 2 ** 31 - 1;
 
@@ -207,13 +209,25 @@ export class GroupFeed extends Feed {
     await this.#leases.close();
   }
 
+  async #exists(group: string): Promise<boolean> {
+    try {
+      await this.#source.client.direct('GET', group);
+      return true;
+    } catch (error) {
+      if (error instanceof Refused && [404, NO_GROUP].includes(error.code)) return false;
+      throw error;
+    }
+  }
+
   async #join(from: string | undefined): Promise<void> {
     const { client, pattern, group, filter } = this.#source;
     const target = path(['topics', pattern, 'groups', group]);
     while (!this.end && !this.isSubscribed) {
       try {
-        await client.direct('PUT', target, { from, filter });
-        // A request without the stored filter would turn it off.
+        // A PUT replaces the filter for all consumers; a receive with another one is refused.
+        const isKept = Boolean(filter) && (await this.#exists(target));
+        await client.direct('PUT', target, { from, filter: isKept ? undefined : filter });
+        // A request without the stored filter would turn it off on an older broker.
         const used = (this.#source.filter ??= (await client.direct<{ filter?: string }>('GET', target)).filter);
         if (used && used !== filter) warn(`the group ${group} keeps its filter ${used}; pass it as filter, or '' to remove it`);
         this.isSubscribed = true;
@@ -237,7 +251,7 @@ export class GroupFeed extends Feed {
       this.#overdue = setTimeout(() => this.#releaseAll(), MAX_WAIT_MILLIS).unref();
       if (this.end) this.#releaseAll();
     } catch (error) {
-      if (mayPass(error, true)) void this.#pause(error as Error);
+      if (mayPass(error, true) && !(error instanceof Refused && error.code === OTHER_FILTER)) void this.#pause(error as Error);
       else this.fail(error);
     }
     this.isFetching = false;

@@ -299,6 +299,15 @@ describe('connect', { concurrency: 4 }, () => {
     assert.equal(job.data, 'critical');
   });
 
+  brokerTest('a group keeps the filter that it was created with', async ({ broker, topic, client }) => {
+    const filter = "header.severity == 'critical'";
+    await new Queue(topic, { client, group: 'g', filter }).enqueue('info');
+    const other = async () => (await broker.subscribe(topic, { group: 'g', filter: "key == 'eu'" })).receive();
+    await assert.rejects(other, /use one group for each filter/);
+    await broker.publish(topic, 'critical', { headers: { severity: 'critical' } });
+    assert.deepEqual(await take(await broker.subscribe(topic, { group: 'g', filter }), 1), ['critical']);
+  });
+
   brokerTest('the wait for current values includes the handler and its retries', async ({ broker, topic }) => {
     const [flags, failures] = [[], new Set(['a'])];
     let allow;

@@ -277,6 +277,13 @@ class PubSubTest(BrokerTest):
         with Queue(self.name, self.client, filter=CRITICAL).work(jobs.put):
             self.assertEqual(jobs.get(timeout=PATIENCE).data, "critical")
 
+    def test_a_group_keeps_the_filter_that_it_was_created_with(self):
+        Queue(self.name, self.client, group="g", filter=CRITICAL).enqueue("info")
+        with self.assertRaisesRegex(Refused, "use one group for each filter"):
+            next(self.blip.subscribe(self.name, "g", filter="key == 'eu'"))
+        self.alert("critical")
+        self.assertEqual(next(self.blip.subscribe(self.name, "g", filter=CRITICAL)).text, "critical")
+
     def test_the_wait_for_current_values_includes_the_handler_and_its_retries(self):
         flags, failures, may_run = {}, [ValueError()], threading.Event()
 

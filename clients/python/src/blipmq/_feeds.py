@@ -13,15 +13,17 @@ from contextlib import aclosing, closing
 
 from ._api import path
 from ._background import PerProcess, log, reactor, warn_once
-from ._client import Client, transport_of
+from ._client import NO_GROUP, Client, transport_of
 from ._delivery import Delivery, Verdict
-from ._errors import BlipError, Closed, Reject, RetryLater
+from ._errors import BlipError, Closed, Refused, Reject, RetryLater
 from ._events import Event, EventStream, Mark
 from ._job import describe, text_of
 from ._leases import TICK_SECONDS, Leases, may_pass
 from ._payload import Json
 from ._transport import is_temporary
 from ._worker import MAX_PREFETCH, MAX_UNSETTLED, MAX_WAIT_SECONDS, POLL_SECONDS, PREFETCH_SECONDS
+
+OTHER_FILTER = 409
 
 # How many messages are watched for a missing `ack`. Some of them return to other consumers.
 MAX_WATCHED = 32
@@ -199,14 +201,25 @@ class GroupFeed(Feed):
     def start(self) -> None:
         transport_of(self._client).link.fetching.submit(self._join)
 
+    def _exists(self, group: str) -> bool:
+        try:
+            self._client.request("GET", group, timeout=0)
+        except Refused as refusal:
+            if refusal.code not in (404, NO_GROUP):
+                raise
+            return False
+        return True
+
     def _join(self) -> None:
         if self.end:
             return
         target = path("topics", self._pattern, "groups", self._group)
         try:
-            self._client.request("PUT", target, {"from": self._start, "filter": self._filter}, timeout=0)
+            # A PUT replaces the filter for all consumers; a receive with another one is refused.
+            declared = None if self._filter and self._exists(target) else self._filter
+            self._client.request("PUT", target, {"from": self._start, "filter": declared}, timeout=0)
             filter = self._filter
-            # A request without the stored filter would turn it off.
+            # A request without the stored filter would turn it off on an older broker.
             if filter is None and (filter := self._client.request("GET", target, timeout=0).get("filter")):
                 warn_once(f'the group {self._group} keeps its filter {filter}; pass it as filter, or "" to remove it')
         except Exception as error:  # noqa: BLE001 - the consumer raises it
@@ -242,7 +255,7 @@ class GroupFeed(Feed):
                     self._release()
                 elif answer:
                     reactor.get().later(MAX_WAIT_SECONDS, self._release_overdue)
-            elif may_pass(answer):
+            elif may_pass(answer) and not (isinstance(answer, Refused) and answer.code == OTHER_FILTER):
                 if not self._failure:
                     log.warning("waiting for the broker: %s", answer)
                 self._failure, self._is_pausing = answer, True

@@ -139,7 +139,8 @@ final class Attachment {
     inbox.brokerCredit(Long.MAX_VALUE);
     inbox.noteStarts(to.isTagged());
     int credit = grant();
-    boolean resumes = to.isTagged() && (options.group().isEmpty() ? inbox.hasBegun() : expectsGroup);
+    boolean resumes =
+        to.isTagged() && (options.group().isEmpty() ? inbox.hasBegun() : expectsGroup);
     List<ClientFrame.Running> running = carried.running();
     boolean carries = to.isTagged() && options.group().isPresent();
     to.ask(

@@ -1,12 +1,12 @@
 package io.blipmq.gateway;
 
-import io.blipmq.core.explain.Finding;
-import io.blipmq.wire.ServerFrame;
-import io.blipmq.wire.ClientFrame;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.explain.Finding;
+import io.blipmq.wire.ClientFrame;
+import io.blipmq.wire.ServerFrame;
 import org.junit.jupiter.api.Test;
 
 /** Native clients that disconnect while they hold a message. */
@@ -22,7 +22,9 @@ final class PushWorkersIT {
 
       var explainer = server.broker().explainer();
       assertThat(explainer.broker().findings()).map(Finding::code).contains("group-recreated");
-      assertThat(explainer.group("jobs", "g").findings()).map(Finding::code).contains("group-recreated");
+      assertThat(explainer.group("jobs", "g").findings())
+          .map(Finding::code)
+          .contains("group-recreated");
     }
   }
 

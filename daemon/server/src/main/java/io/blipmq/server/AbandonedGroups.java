@@ -40,13 +40,18 @@ record AbandonedGroups(Broker broker, Map<String, Message> notes) {
     left.keySet().removeIf(key -> !key.startsWith(VERSION));
     for (Owner owner : owners) {
       for (String pattern : owner.patterns()) {
-        broker.findGroup(pattern, owner.group()).ifPresent(group -> {
-          Message known = left.remove(key(group));
-          if (known == null || !known.text().equals(owner.label())) {
-            var note = Message.builder(owner.label()).header("pattern", pattern).header("group", owner.group());
-            table.putBack(key(group), note.build(), Table.NOBODY);
-          }
-        });
+        broker
+            .findGroup(pattern, owner.group())
+            .ifPresent(group -> {
+              Message known = left.remove(key(group));
+              if (known == null || !known.text().equals(owner.label())) {
+                var note =
+                    Message.builder(owner.label())
+                        .header("pattern", pattern)
+                        .header("group", owner.group());
+                table.putBack(key(group), note.build(), Table.NOBODY);
+              }
+            });
       }
     }
     for (var note : List.copyOf(left.entrySet())) {
@@ -96,8 +101,10 @@ record AbandonedGroups(Broker broker, Map<String, Message> notes) {
     return new Finding(
             "connector-group-unused",
             Severity.WARNING,
-            "Group \"%s\" of \"%s\" is left from the %s".formatted(group.name(), pattern, connector),
-            "No configured connector reads it, so it keeps every message and will fill the journal. "
+            "Group \"%s\" of \"%s\" is left from the %s"
+                .formatted(group.name(), pattern, connector),
+            "No configured connector reads it, so it keeps every message and will fill the journal."
+                + " "
                 + Plural.subject(group.lag(), "message", "is", "are")
                 + " waiting.",
             "Restore the %s, or delete the group with its backlog: %s".formatted(connector, delete))

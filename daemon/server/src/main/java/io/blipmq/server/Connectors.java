@@ -1,6 +1,5 @@
 package io.blipmq.server;
 
-import org.jspecify.annotations.Nullable;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.GroupSettings;
@@ -30,6 +29,7 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the configured bridges and webhooks, which are in-process clients of the broker. They start

@@ -62,7 +62,10 @@ final class AbandonedGroupsIT {
     bus.subscribe("orders/#", "bridge-cloud").close();
     assertThat(start("")).as("a name alone proves nothing").isEmpty();
     long serial = broker.findGroup("orders/#", "bridge-cloud").orElseThrow().serial();
-    var note = Message.builder("bridge cloud").header("pattern", "orders/#").header("group", "bridge-cloud");
+    var note =
+        Message.builder("bridge cloud")
+            .header("pattern", "orders/#")
+            .header("group", "bridge-cloud");
     broker.table("connectors/groups").put("1 " + serial, note.build(), Table.NOBODY);
     assertThat(start("")).singleElement().asString().startsWith("Restore the bridge cloud");
   }

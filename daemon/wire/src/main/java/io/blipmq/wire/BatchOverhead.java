@@ -25,7 +25,9 @@ public final class BatchOverhead {
     this.limitBytes = limitBytes;
   }
 
-  /** Throws {@link BlipException.TooLarge} if this many messages cannot fit, even without headers. */
+  /**
+   * Throws {@link BlipException.TooLarge} if this many messages cannot fit, even without headers.
+   */
   void expect(int messages) {
     check((long) messages * MESSAGE_BYTES);
   }

@@ -37,7 +37,8 @@ public sealed interface ClientFrame {
    * @param creditBytes how many payload bytes it may send initially; 0 for no limit
    * @param reportsProgress whether the client sends PROGRESS when it starts on a delivery
    * @param resumes whether the consumer had an earlier connection. Its group must then exist;
-   *     without a group, the start position applies only to partition 0, and the others start at latest
+   *     without a group, the start position applies only to partition 0, and the others start at
+   *     latest
    * @param running the deliveries that the client has from an earlier connection; empty if it
    *     cannot carry any over, and expects the short form of SUBSCRIBED
    * @param worker the name of the client's process; empty for none

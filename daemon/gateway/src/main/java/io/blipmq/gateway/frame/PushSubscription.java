@@ -1,10 +1,9 @@
 package io.blipmq.gateway.frame;
 
-import java.util.Optional;
-import io.blipmq.core.Broker;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.api.QoS;
+import io.blipmq.core.Broker;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.delivery.Cursor;
 import io.blipmq.core.topic.DeliverySource;
@@ -20,6 +19,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A subscription of version 2, which writes its messages as DELIVER frames, one for each cursor. On

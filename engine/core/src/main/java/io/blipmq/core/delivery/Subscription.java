@@ -1,6 +1,5 @@
 package io.blipmq.core.delivery;
 
-import java.time.Duration;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
@@ -16,6 +15,7 @@ import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -286,7 +286,8 @@ public final class Subscription {
 
   /** Returns the time since {@link #recreated}, if that was called. */
   public Optional<Duration> sinceRecreated() {
-    return Optional.ofNullable(recreatedNanos).map(then -> Duration.ofNanos(services.nanos() - then));
+    return Optional.ofNullable(recreatedNanos)
+        .map(then -> Duration.ofNanos(services.nanos() - then));
   }
 
   /** Returns the cursor for a partition, or null. Requires the lock. */

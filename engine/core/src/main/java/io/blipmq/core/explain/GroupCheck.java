@@ -81,7 +81,8 @@ record GroupCheck(EngineView engine) implements Check {
                     Names.of(subscription) + " had vanished, and was created again",
                     "A running consumer returned %s ago, and its group was missing. The group's position, settings and backlog are lost."
                         .formatted(Amounts.duration(since)),
-                    "Unless the group was deleted on purpose, check that the broker has a journal, and that it was started with the right folder.")
+                    "Unless the group was deleted on purpose, check that the broker has a journal,"
+                        + " and that it was started with the right folder.")
                 .about(subscription.pattern(), subscription.name()));
   }
 

@@ -14,9 +14,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 
 /**
- * Keeps the QoS 0 messages of chunks that leave memory, and adds them to the pages of the log. Readers
- * of the log would otherwise miss them, and a chunk in the chain would keep all its successors in
- * memory. Changed under the partition's lock; any thread may read.
+ * Keeps the QoS 0 messages of chunks that leave memory, and adds them to the pages of the log.
+ * Readers of the log would otherwise miss them, and a chunk in the chain would keep all its
+ * successors in memory. Changed under the partition's lock; any thread may read.
  *
  * <p>A message is charged to the budget once: as a part of the chain until its chunk is released,
  * and from then on here.
@@ -53,7 +53,12 @@ final class UnloggedBacklog {
    * @param bytesBefore the memory of those runs
    */
   private record Run(
-      Chunk slots, long bytes, long expiryNanos, long droppableBefore, long messagesBefore, long bytesBefore) {}
+      Chunk slots,
+      long bytes,
+      long expiryNanos,
+      long droppableBefore,
+      long messagesBefore,
+      long bytesBefore) {}
 
   private record Entry(long offset, Message message, long arrival) {}
 
@@ -115,7 +120,9 @@ final class UnloggedBacklog {
       }
       runBytes += Math.max(SLOT_BYTES, slots.memoryBytes(at));
     }
-    var run = new Run(slots, runBytes, expiryNanos(slots), chunk.droppableBefore, addedMessages, addedBytes);
+    var run =
+        new Run(
+            slots, runBytes, expiryNanos(slots), chunk.droppableBefore, addedMessages, addedBytes);
     addedMessages += messages;
     addedBytes += runBytes;
     return run;
@@ -135,7 +142,14 @@ final class UnloggedBacklog {
   /** Lets an action change the deadlines of each run. */
   void renewDeadlines(Consumer<Chunk> renew) {
     runs.values().forEach(run -> renew.accept(run.slots));
-    runs.replaceAll((last, run) -> new Run(run.slots, run.bytes, expiryNanos(run.slots), run.droppableBefore, run.messagesBefore, run.bytesBefore));
+    runs.replaceAll((last, run) ->
+        new Run(
+            run.slots,
+            run.bytes,
+            expiryNanos(run.slots),
+            run.droppableBefore,
+            run.messagesBefore,
+            run.bytesBefore));
     nextExpiryNanos = Long.MIN_VALUE;
   }
 
@@ -169,7 +183,8 @@ final class UnloggedBacklog {
   }
 
   /**
-   * Removes the oldest charged runs that lie beyond a capacity, by the rule for a backlog in memory.
+   * Removes the oldest charged runs that lie beyond a capacity, by the rule for a backlog in
+   * memory.
    *
    * @param droppable how many QoS 0 messages the partition has had
    * @return the offset after the last removed run; 0 if there is none

@@ -1,12 +1,10 @@
 package io.blipmq.core.registry;
 
-import org.junit.jupiter.params.provider.EnumSource;
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.blipmq.api.DropStats;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.SubscribeOptions;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Reader;
@@ -15,10 +13,12 @@ import io.blipmq.core.MemoryLog;
 import io.blipmq.core.registry.MemoryReclaimer.Step;
 import io.blipmq.core.topic.Reclaimer;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** No subscriber loses a message, and no publisher is refused, while other memory can give way. */
 final class NeedlessLossTest extends MemoryFixture {

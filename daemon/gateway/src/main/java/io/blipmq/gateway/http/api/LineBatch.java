@@ -1,9 +1,9 @@
 package io.blipmq.gateway.http.api;
 
-import io.blipmq.wire.BatchOverhead;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.gateway.http.Request;
+import io.blipmq.wire.BatchOverhead;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -47,7 +47,8 @@ final class LineBatch {
    * Reads the lines, skipping empty ones.
    *
    * @throws BlipException.InvalidRequest with the number of the invalid line
-   * @throws BlipException.TooLarge if there are too many lines or headers, or a payload is too large
+   * @throws BlipException.TooLarge if there are too many lines or headers, or a payload is too
+   *     large
    */
   static List<Message> read(byte[] body, int maxMessageBytes) {
     List<Message> messages = new ArrayList<>();
