@@ -74,7 +74,7 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
       session.scheduler().remove(this);
       throw new BlipException.SubscriptionNotFound(
           "group %s of %s no longer existed, and has been created again"
-              .formatted(group.get(), frame.pattern()));
+              .formatted(consumer.subscription().name(), frame.pattern()));
     }
     if (frame.resumes() && group.isEmpty()) {
       consumer.skipLaterPartitions();
