@@ -34,6 +34,17 @@ final class CertificateAuthoritySystemTest {
   }
 
   @Test
+  void theNodesAuthorityMayNotVouchForClientsThatLogInOtherwise() throws Exception {
+    String root = Authorities.in(folder).file("root.pem");
+    Map.of("tls.client_ca", root, "server.listeners", "mqtt+tls://127.0.0.1:0?client_ca=" + root)
+        .forEach((key, value) -> {
+          Map<String, String> options = Map.of(key, value, "cluster.tls_ca", root);
+          assertThatThrownBy(() -> ServerConfig.load(Optional.empty(), Map.of(), options))
+              .hasMessageContaining("client_ca and cluster.tls_ca share an authority");
+        });
+  }
+
+  @Test
   void anExpiredAuthorityIsReportedAndAdmitsNobody() throws Exception {
     Authorities files = Authorities.in(folder);
     files.expiredAuthority("old", "root");

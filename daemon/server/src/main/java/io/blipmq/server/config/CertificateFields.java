@@ -69,18 +69,22 @@ record CertificateFields(Map<String, String> values) {
     if (logsIn() && listener.anonymous()) {
       problems.add("certificate_login gives every client a name; remove anonymous");
     }
-    if (logsIn() && nodeAuthority.filter(this::sharesAnAuthority).isPresent()) {
-      problems.add(
-          "client_ca and cluster.tls_ca share an authority, so a device could act as a node;"
-              + " give the nodes their own");
-    }
+    file(CA).flatMap(clients -> sharedAuthority(clients, nodeAuthority)).ifPresent(problems::add);
     return problems;
   }
 
-  private boolean sharesAnAuthority(Path other) {
-    List<X509Certificate> nodes = certificates(other);
-    return file(CA).map(CertificateFields::certificates).orElse(List.of()).stream()
-        .anyMatch(one -> nodes.stream().anyMatch(its -> vouchesFor(its.getPublicKey(), one)));
+  /** Returns a problem if the nodes' authority also vouches for these clients. */
+  static Optional<String> sharedAuthority(Path clients, Optional<Path> nodeAuthority) {
+    List<X509Certificate> nodes =
+        nodeAuthority.map(CertificateFields::certificates).orElse(List.of());
+    return !nodes.isEmpty()
+            && certificates(clients).stream()
+                .anyMatch(
+                    one -> nodes.stream().anyMatch(its -> vouchesFor(its.getPublicKey(), one)))
+        ? Optional.of(
+            "client_ca and cluster.tls_ca share an authority, so a device could act as a node;"
+                + " give the nodes their own, or use cluster.secret")
+        : Optional.empty();
   }
 
   /** A device can send its authority's certificate along, so that one's issuer counts too. */
