@@ -247,6 +247,8 @@ final class ConfigLoader {
     List<Path> certificates = get(TLS_CERTIFICATES);
     List<Path> keys = get(TLS_KEYS);
     Optional<Path> ca = path(TLS_CLIENT_CA);
+    ca.flatMap(clients -> CertificateFields.sharedAuthority(clients, path(CLUSTER_TLS_CA)))
+        .ifPresent(text -> problem(TLS_CLIENT_CA, text));
     List<String> ciphers = List.of();
     try {
       ciphers = CipherSuites.resolve(get(TLS_CIPHERS));
