@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import java.util.stream.Collectors;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -46,6 +47,9 @@ public final class GroupSettings {
   private static final Duration LONGEST = Duration.ofDays(36_500);
   private static final GroupSettings NONE = new GroupSettings(Map.of(), null);
 
+  private static final GroupSettings DEFAULTS =
+      new GroupSettings(new TreeMap<>(NAMES.stream().collect(Collectors.toMap(name -> name, name -> DEFAULT))), null);
+
   private final Map<String, String> values;
   private final @Nullable String filter;
 
@@ -60,15 +64,11 @@ public final class GroupSettings {
   }
 
   /**
-   * Returns settings that reset a group to the broker's defaults, except for its filter and the
-   * settings that you add.
+   * Returns settings that reset a whole group to the broker's defaults, except for its filter. If
+   * you add a setting to them, only that setting changes, as with {@link #unchanged}.
    */
   public static GroupSettings defaults() {
-    GroupSettings all = NONE;
-    for (String name : NAMES) {
-      all = all.with(name, DEFAULT);
-    }
-    return all;
+    return DEFAULTS;
   }
 
   /**
@@ -182,7 +182,7 @@ public final class GroupSettings {
    * @throws BlipException.InvalidRequest if the filter is too long
    */
   public GroupSettings withFilter(String text) {
-    return new GroupSettings(values, SubscribeOptions.unnamed().withFilter(text).filter());
+    return new GroupSettings(base().values, SubscribeOptions.unnamed().withFilter(text).filter());
   }
 
   /**
@@ -195,6 +195,11 @@ public final class GroupSettings {
     return new GroupSettings(all, changes.filter == null ? filter : changes.filter);
   }
 
+  @SuppressWarnings("ReferenceEquality") // an equal map has asked for each reset by name
+  private GroupSettings base() {
+    return this == DEFAULTS ? NONE : this;
+  }
+
   private GroupSettings with(String name, long value) {
     boolean time = name.endsWith("_ms");
     long min = time ? 1 : 0;
@@ -202,7 +207,7 @@ public final class GroupSettings {
     if (value < min || value > max) {
       throw new BlipException.InvalidRequest(name + " is " + value + "; use " + min + " to " + max);
     }
-    return with(name, Long.toString(value));
+    return base().with(name, Long.toString(value));
   }
 
   private GroupSettings with(String name, String value) {

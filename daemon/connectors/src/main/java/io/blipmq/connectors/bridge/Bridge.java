@@ -235,8 +235,9 @@ public final class Bridge implements AutoCloseable {
    *
    * @return true if they have all crossed, except those whose loss an earlier call has reported.
    *     False if the time ran out or the bridge was closed first; the rest then stays in the local
-   *     broker. Also false, once, after a message was refused, was dropped or has expired, and once
-   *     after a start if the local broker still has dead letters of this bridge.
+   *     broker.
+   * @throws IllegalStateException once, after a message was refused, was dropped or has expired,
+   *     and once after a start if the local broker still has dead letters of this bridge
    * @throws BlipException if the local broker is closed
    */
   public boolean flush(Duration timeout) throws InterruptedException {

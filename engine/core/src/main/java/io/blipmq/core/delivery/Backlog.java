@@ -119,10 +119,16 @@ public final class Backlog extends BacklogPosition {
       }
       notBeforeMillis = 0;
     }
-    if (walker.offset < dropBelow && walker.offset >= dropFrom && partition.droppable(message)) {
+    if (walker.offset < dropBelow && walker.offset >= dropFrom && mayOverflow(message)) {
       return Outcome.CAPACITY;
     }
     return cursor.whyUnwanted(walker.offset, message);
+  }
+
+  /** Returns whether the overflow policy may drop a message. */
+  private boolean mayOverflow(Message message) {
+    return partition.droppable(message)
+        && !(subscription.keepsQos1() && message.qos() == QoS.AT_LEAST_ONCE);
   }
 
   /** Returns the outcome of the expired message at the walker's offset. */
@@ -329,7 +335,7 @@ public final class Backlog extends BacklogPosition {
         walker.offset++;
       } else if (gone != null) {
         cursor.passOver(walker.offset++, gone);
-      } else if (!partition.droppable(Objects.requireNonNull(message))) {
+      } else if (!mayOverflow(Objects.requireNonNull(message))) {
         break;
       } else if (cursor.taken().held.size() < mostHeld) {
         cursor

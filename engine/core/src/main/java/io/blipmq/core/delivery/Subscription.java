@@ -222,6 +222,13 @@ public final class Subscription {
     return defaults;
   }
 
+  /** Applies the settings of the first consumer. The lock is held. */
+  void useDefaults(SubscriptionSettings wanted) {
+    defaults = wanted.resolved(isGroup());
+    settings = defaults.with(own);
+    cursors.all().forEach(Cursor::limitChanged);
+  }
+
   /** Sets whether the drop policies spare QoS 1 messages even without a journal. */
   public void keepQos1(boolean keep) {
     keepsQos1 = keep;
@@ -229,13 +236,6 @@ public final class Subscription {
 
   public boolean keepsQos1() {
     return keepsQos1;
-  }
-
-  /** Applies the settings of the first consumer. The lock is held. */
-  void useDefaults(SubscriptionSettings wanted) {
-    defaults = wanted.resolved(isGroup());
-    settings = defaults.with(own);
-    cursors.all().forEach(Cursor::limitChanged);
   }
 
   boolean hasEnded() {

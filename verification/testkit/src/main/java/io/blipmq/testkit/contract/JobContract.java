@@ -78,7 +78,8 @@ public abstract class JobContract extends BrokerContract {
                 "100",
                 "max_lost_workers",
                 "3"));
-    blip.topics().alterGroup("t", "g", GroupSettings.defaults().withMaxLostWorkers(0));
+    blip.topics().alterGroup("t", "g", GroupSettings.defaults());
+    blip.topics().alterGroup("t", "g", GroupSettings.unchanged().withMaxLostWorkers(0));
     assertThat(blip.topics().groupSettings("t", "g").toMap())
         .isEqualTo(
             Map.of(
