@@ -10,7 +10,7 @@
  *   bridges    BridgeHost, BridgeClient, Patterns
  *   jobs       IdMarks; CronExpression ──▶ CronDays ──▶ CronField
  *   consumers  WorkTracker ──▶ CancelSignals; UncaughtExceptions
- *   threads    LibraryThreads ──▶ Relay; GuardedBy, NonBlocking, WaitCheck
+ *   threads    LibraryThreads ──▶ BrokerThread; Listeners; GuardedBy, NonBlocking, WaitCheck
  * </pre>
  *
  * <p>It depends on the JDK alone, so that every package may use it, {@code io.blipmq.api} included.
