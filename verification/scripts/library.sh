@@ -232,8 +232,7 @@ jars=$(printf '%s:' lib/{blipmq,jackson,kotlin-stdlib}-*.jar)
   -jvm-target 21 -cp "$jars" -d classes "$root/verification/third-party-clients/KotlinClasses.kt" \
   2>"$work/kotlin.err" || fail "the Kotlin classes do not compile"
 expect "the Kotlin classes" checked "$("$java" -cp "${jars}classes" KotlinClassesKt 2>"$work/kotlin.err")"
-expect "the warnings about them" 'blipmq: event=codec_drops_data type=Rule members=regex,ranges' \
-  "$(cut -d' ' -f1-4 "$work/kotlin.err")"
+expect "the warnings about them" '' "$(cut -d' ' -f1-4 "$work/kotlin.err")"
 
 example=$(snippet examples/README.md examples.QuickStart | tail -n 1)
 expect "$example" "$(<"$root/examples/src/test/resources/io/blipmq/examples/QuickStart.txt")" \

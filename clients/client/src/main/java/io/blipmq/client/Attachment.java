@@ -101,9 +101,9 @@ final class Attachment {
     this.pattern = pattern;
     this.options = options;
     this.inbox = inbox;
-    this.bytes = new ByteWindow(inbox, options);
+    this.bytes = new ByteWindow(inbox);
     this.unacked = unacked;
-    this.carried = new CarriedDeliveries(unacked);
+    this.carried = new CarriedDeliveries(unacked, call -> session.limit(call));
     this.cancelSignals = new CancelSignals(carried::isInFlight);
     this.resumption = resumption;
     this.session = session;

@@ -1,10 +1,9 @@
 package io.blipmq.client;
 
-import io.blipmq.api.SubscribeOptions;
 import io.blipmq.wire.FrameDescriptor;
 
 /**
- * Limits the payload bytes that are on their way to a subscriber, or wait in its inbox without
+ * Limits the payload bytes that are on their way to a consumer, or wait in its inbox without
  * having been offered to the program. Event loop only.
  *
  * <p>The broker holds back a message that exceeds its byte credit. So the credit is renewed as soon
@@ -17,22 +16,17 @@ final class ByteWindow {
   private static final int WINDOW_BYTES = FrameDescriptor.MAX_LENGTH + 2 * LOW_BYTES;
 
   private final Inbox inbox;
-  private final boolean applies;
+  
   private long creditLeft;
 
-  /**
-   * A group has its {@link Prefetch}. With priorities, a small message could pass an urgent one.
-   */
-  ByteWindow(Inbox inbox, SubscribeOptions options) {
+  ByteWindow(Inbox inbox) {
     this.inbox = inbox;
-    this.applies =
-        options.group().isEmpty() && options.hasBoundedPrefetch() && options.priority().isEmpty();
   }
 
-  /** Returns the first credit of a new connection, in which 0 means no limit. */
+  /** Returns the first credit of a new connection. It is never 0, which would mean no limit. */
   int open() {
-    creditLeft = applies ? 1 : 0;
-    return applies ? 1 + grant() : 0;
+    creditLeft = 1;
+    return 1 + grant();
   }
 
   void arrived(int bytes) {
@@ -41,7 +35,7 @@ final class ByteWindow {
 
   /** Returns whether the broker may be waiting for credit. */
   boolean isLow() {
-    return applies && creditLeft < FrameDescriptor.MAX_LENGTH;
+    return  creditLeft < FrameDescriptor.MAX_LENGTH;
   }
 
   /** Returns the credit to add now, and counts it as granted. */

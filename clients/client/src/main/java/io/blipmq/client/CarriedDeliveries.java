@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import java.util.function.Consumer;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.internal.CancelSignals;
@@ -28,6 +29,7 @@ final class CarriedDeliveries {
       CompletableFuture<Void> result) {}
 
   private final UnackedDeliveries unacked;
+  private final Consumer<CompletableFuture<Void>> limit;
   private final Set<Running> running = new LinkedHashSet<>();
   private final List<Request> waiting = new ArrayList<>();
   private volatile boolean kept;
@@ -37,7 +39,9 @@ final class CarriedDeliveries {
   /** How often the broker has accepted the subscription. */
   private int attachments;
 
-  CarriedDeliveries(UnackedDeliveries unacked) {
+  /** {@code limit} fails the future of a request that waits too long. The request is still sent. */
+  CarriedDeliveries(UnackedDeliveries unacked, Consumer<CompletableFuture<Void>> limit) {
+    this.limit = limit;
     this.unacked = unacked;
   }
 
@@ -100,6 +104,7 @@ final class CarriedDeliveries {
       return false;
     }
     request.deliveries().forEach(delivery -> running.add(of(delivery)));
+    limit.accept(request.result());
     return waiting.add(request);
   }
 

@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import io.blipmq.api.Units;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Delivery;
@@ -260,6 +261,21 @@ final class ClientSession implements ConnectionListener {
           requests.limit(ready, "the subscribe request timed out");
         });
     return ready;
+  }
+
+  /** Fails a consumer's call that gets no answer in time, as in an outage. Any thread. */
+  <T> CompletableFuture<T> limit(CompletableFuture<T> call) {
+    if (!call.isDone()) {
+      execute(() ->
+          requests.limit(
+              call,
+              "no answer from "
+                  + address
+                  + " within "
+                  + Units.text(config.request())
+                  + "; the call may or may not have been carried out"));
+    }
+    return call;
   }
 
   private void orEnded(CompletableFuture<?> future, Runnable task) {

@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import java.util.WeakHashMap;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.QoS;
@@ -37,6 +38,13 @@ final class Inbox extends ReceiveQueue {
 
   /** The messages that listeners hold, and whether a new connection will deliver each again. */
   private final Map<Held, Boolean> handling = new ConcurrentHashMap<>(0);
+
+  /**
+   * When each buffered delivery with a time to live arrived. It had at most that time left then,
+   * whatever the clocks of the publisher and the broker say.
+   */
+  @GuardedBy("lock")
+  private final Map<Delivery, Long> arrivedNanos = new WeakHashMap<>(0);
 
   /** Counts the lost connections, each of which may have taken deliveries out of the buffer. */
   final AtomicLong rewinds = new AtomicLong();
@@ -95,7 +103,7 @@ final class Inbox extends ReceiveQueue {
    * @param taken receives the number of QoS 0 deliveries taken, which are never settled
    * @param wantsMore called when receivers want more than the broker has credit for; must not block
    * @param firstStart called for the first start after {@link #tellNextStart}; must not block
-   * @param skipped acknowledges a delivery
+   * @param skipped settles a delivery that no receiver gets
    */
   Inbox(
       String pattern,
@@ -327,6 +335,9 @@ final class Inbox extends ReceiveQueue {
                 || one.isRetained()
                 || !handling.replace(new Held(one), true, false))) {
           buffer.add(one);
+          if (one.message().ttlMillis() > 0 && !one.isRetained()) {
+            arrivedNanos.put(one, System.nanoTime());
+          }
           unofferedBytes += one.size();
           severalPartitions |= one.partition() != 0;
         }
@@ -435,7 +446,16 @@ final class Inbox extends ReceiveQueue {
 
   @Override
   protected void ack(Delivery delivery) {
+    freeCredit(List.of(delivery));
     skipped.accept(delivery);
+  }
+
+  @Override
+  @GuardedBy("lock")
+  protected boolean hasExpired(Delivery delivery) {
+    long ttlMillis = delivery.message().ttlMillis();
+    Long arrived = ttlMillis == 0 ? null : arrivedNanos.remove(delivery);
+    return arrived != null && (System.nanoTime() - arrived) / 1_000_000 >= ttlMillis;
   }
 
   /** Frees the credit of the QoS 0 deliveries that a receiver has taken. Call without the lock. */

@@ -51,7 +51,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     this.clientSession = clientSession;
     listeners = new Listeners<>(clientSession.listeners);
     unacked = new UnackedDeliveries(options, this::wake, this::superseded);
-    inbox = new Inbox(pattern, options, unacked::taken, this::wake, this::started, this::ack);
+    inbox = new Inbox(pattern, options, unacked::taken, this::wake, this::started, this::skip);
     resumption =
         options.group().isPresent()
             ? null
@@ -80,6 +80,15 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
 
   private void superseded(Delivery settled) {
     inbox.removeRetryOf(settled);
+  }
+
+  /** Settles a delivery that no receiver gets. A group's broker must see that it has expired. */
+  private void skip(Delivery delivery) {
+    if (resumption == null) {
+      var ignored = retryLater(delivery, Duration.ZERO);
+    } else {
+      ack(delivery);
+    }
   }
 
   private void started() {
@@ -155,7 +164,10 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
       inbox.acknowledged(accept.deliveries());
     }
     String cut = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH + 1));
-    Supplier<CompletableFuture<Void>> send = () -> unacked.settle(settlement, cut);
+    Supplier<CompletableFuture<Void>> send = () ->
+            settlement instanceof Settlement.Commit
+                ? clientSession.limit(unacked.settle(settlement, cut))
+                : unacked.settle(settlement, cut);
     if (resumption != null) {
       return resumption.settle(settlement, send);
     }
@@ -316,16 +328,16 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
   @Override
   public CompletableFuture<Void> seek(StartPosition position) {
     var future = new CompletableFuture<Void>();
-    unacked.enqueue(new PendingRequests.Move(position, new PendingRequests.Reply(future, 0)));
-    return future;
+    var move = new PendingRequests.Move(position, new PendingRequests.Reply(future, 0));
+    return clientSession.limit(unacked.call(move, future));
   }
 
   @Override
   public List<Position> positions() {
     clientSession.checkMayWait();
     var answer = new PendingRequests.Positions(new CompletableFuture<>(), new ArrayList<>());
-    unacked.enqueue(new PendingRequests.Ask(answer));
-    return clientSession.await(answer.future());
+    return clientSession.await(
+ clientSession.limit(unacked.call(new PendingRequests.Ask(answer), answer.future())));
   }
 
   @Override

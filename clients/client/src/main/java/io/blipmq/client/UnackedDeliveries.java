@@ -211,8 +211,7 @@ final class UnackedDeliveries {
     PendingRequests.Reply atOnce = null;
     boolean first = false;
     if (settlement instanceof Settlement.Commit commit) {
-      enqueue(new PendingRequests.Commit(commit, new PendingRequests.Reply(future, 0)));
-      return future;
+      return call(new PendingRequests.Commit(commit, new PendingRequests.Reply(future, 0)), future);
     }
     synchronized (this) {
       if (ended != null) {
@@ -348,6 +347,21 @@ final class UnackedDeliveries {
     } else if (first) {
       wake.run();
     }
+  }
+
+  /** Queues a request, which is not sent any more once its future has failed. */
+  <T> CompletableFuture<T> call(PendingRequests request, CompletableFuture<T> future) {
+    enqueue(request);
+    var ignored =
+        future.exceptionally(failure -> {
+          withdraw(request);
+          return null;
+        });
+    return future;
+  }
+
+  private synchronized void withdraw(PendingRequests request) {
+    outgoing.remove(request);
   }
 
   private boolean toSend() {

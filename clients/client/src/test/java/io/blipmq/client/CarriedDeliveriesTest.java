@@ -16,7 +16,7 @@ final class CarriedDeliveriesTest {
   void resendsARequestWhoseFailureIsNoticedOnlyOnTheNextConnection() {
     var carried =
         new CarriedDeliveries(
-            new UnackedDeliveries(SubscribeOptions.group("g"), () -> {}, _ -> {}));
+            new UnackedDeliveries(SubscribeOptions.group("g"), () -> {}, _ -> {}), _ -> {});
     carried.attached(true, List.of(), List.of());
     var sent = new AtomicInteger();
 

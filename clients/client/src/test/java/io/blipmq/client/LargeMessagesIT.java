@@ -1,5 +1,6 @@
 package io.blipmq.client;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class LargeMessagesIT {
   private static final Duration LONG = Duration.ofSeconds(60);
   private static final int COUNT = 60;
-  private static final SubscribeOptions BOUNDED = SubscribeOptions.unnamed().withBoundedPrefetch();
+  private static final SubscribeOptions BOUNDED = SubscribeOptions.unnamed();
   private static final byte[] PICTURE = new byte[1 << 20];
 
   private final LoopbackBroker server = LoopbackBroker.inMemory();
@@ -73,18 +74,37 @@ final class LargeMessagesIT {
     assertThat(pictures.receive().offset()).isZero();
   }
 
-  @Test
-  void theDefaultPrefetchCountsOnlyMessages() throws InterruptedException {
-    reader.subscribe("pictures");
-    publish(QoS.AT_MOST_ONCE);
-    await().until(() -> delivered() == COUNT);
+
+  @ParameterizedTest
+  @ValueSource(strings = {"fixed", "group", "jobs", "priority"})
+  void everyPrefetchIsBoundedInBytes(String kind) throws InterruptedException {
+    SubscribeOptions options =
+        switch (kind) {
+          case "fixed" -> BOUNDED;
+          case "group" -> SubscribeOptions.group("g");
+          case "jobs" -> SubscribeOptions.group("g").forJobs();
+          default -> BOUNDED.withPriority("pictures");
+        };
+    Consumer pictures = reader.subscribe("pictures", options.withPrefetch(40));
+    publish(QoS.AT_LEAST_ONCE);
+    await().atMost(LONG).until(() -> delivered() >= 24);
+    pictures.positions();
+    assertThat(delivered()).isEqualTo(24);
+
+    for (int i = 0; i < COUNT; i++) {
+      Delivery next = pictures.receive();
+      pictures.ack(next);
+      assertThat(next.offset()).isEqualTo(i);
+    }
   }
 
   @Test
-  void anExplicitPrefetchCountsOnlyMessages() throws InterruptedException {
-    reader.subscribe("pictures", SubscribeOptions.unnamed().withPrefetch(40));
+  void anAdaptivePrefetchRenewsItsBytes() throws InterruptedException {
+    Consumer pictures = reader.subscribe("pictures", "g");
     publish(QoS.AT_LEAST_ONCE);
-    await().atMost(LONG).until(() -> delivered() == 40);
+    for (int i = 0; i < COUNT; i++) {
+      pictures.ack(pictures.receive());
+    }
   }
 
   @Test

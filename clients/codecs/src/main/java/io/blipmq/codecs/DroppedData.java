@@ -1,7 +1,9 @@
 package io.blipmq.codecs;
 
+import tools.jackson.databind.PropertyName;
+import tools.jackson.core.JsonGenerator;
+import io.blipmq.api.BlipException;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import io.blipmq.api.internal.Warnings;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -38,35 +40,48 @@ import tools.jackson.databind.ser.impl.UnknownSerializer;
 import tools.jackson.databind.util.ClassUtil;
 
 /**
- * Warns when the standard mapping loses a class's data, once for each class and cause. It only
- * looks at what Jackson has built, and changes nothing. Thread-safe.
+ * Refuses to write a value that the standard mapping could not read back whole. It only looks at
+ * what Jackson has built, and never refuses to read. Thread-safe.
  */
 @SuppressWarnings("serial") // the standard mappers are never serialized
 final class DroppedData extends SimpleModule {
-  /** Shared by all mappers and codecs, because a program may create a codec for each message. */
-  private static final ClassValue<Set<String>> SEEN =
-      new ClassValue<>() {
-        @Override
-        protected Set<String> computeValue(Class<?> type) {
-          return ConcurrentHashMap.newKeySet();
-        }
-      };
+  /** The declared types as which a class has passed the check for subclasses. */
+  private static final ClassValue<Set<String>> CHECKED = names();
+
+  /** The fields of a class that its reader skips. A codec builds its reader before it writes. */
+  private static final ClassValue<Set<String>> UNREAD = names();
 
   private final Predicate<Class<?>> named;
+  private final ObjectMapper unchecked;
 
-  /** Takes the sealed interfaces for which the mapper writes {@code @type}. */
-  DroppedData(Predicate<Class<?>> named) {
+  /**
+   * Creates the checks for a mapper.
+   *
+   * @param named the sealed interfaces for which the mapper writes {@code @type}
+   * @param unchecked the same mapper without this module
+   */
+  DroppedData(Predicate<Class<?>> named, ObjectMapper unchecked) {
+    this.unchecked = unchecked;
     this.named = named;
+  }
+
+  private static ClassValue<Set<String>> names() {
+    return new ClassValue<>() {
+      @Override
+      protected Set<String> computeValue(Class<?> type) {
+        return ConcurrentHashMap.newKeySet();
+      }
+    };
   }
 
   @Override
   public void setupModule(SetupContext context) {
-    context.addSerializerModifier(new NoProperties());
+    context.addSerializerModifier(new LostFields());
     context.addSerializerModifier(new UnnamedMembers());
     context.addDeserializerModifier(new UnreadFields());
   }
 
-  /** Warns if a value is written without the properties that it adds to the codec's type. */
+  /** Throws if a value is written without the properties that it adds to the codec's type. */
   static void check(ObjectMapper mapper, JavaType declared, @Nullable Object value) {
     JavaType element = declared.getContentType();
     if (element == null && value != null) {
@@ -87,27 +102,30 @@ final class DroppedData extends SimpleModule {
   }
 
   private static void checkSubclass(ObjectMapper mapper, JavaType declared, Class<?> actual) {
+    String name = declared.getRawClass().getName();
     if (declared.hasRawClass(actual)
         || declared.isJavaLangObject()
-        || !SEEN.get(actual).add(declared.getRawClass().getName())) {
+        || CHECKED.get(actual).contains(name)) {
       return;
     }
-    try {
-      SerializationContext context = mapper._serializationContext();
-      ValueSerializer<?> used = context.findTypedValueSerializer(declared, true);
-      if (used instanceof BeanSerializerBase || used instanceof UnknownSerializer) {
-        List<String> lost = properties(context.findValueSerializer(actual));
-        lost.removeAll(properties(used));
-        warn(
-            actual,
-            lost,
-            "the codec writes only the properties of "
-                + declared.getRawClass().getSimpleName()
-                + "; use a codec of the subclass, a sealed interface of records, or @JsonTypeInfo");
+    SerializationContext context = mapper._serializationContext();
+    ValueSerializer<?> used = context.findTypedValueSerializer(declared, true);
+    if (used instanceof BeanSerializerBase || used instanceof UnknownSerializer) {
+      List<String> lost = new ArrayList<>();
+      try {
+        lost.addAll(properties(context.findValueSerializer(actual)));
+      } catch (RuntimeException | LinkageError unmappable) {
+        // The subclass has no mapping to compare with.
       }
-    } catch (RuntimeException | LinkageError unmappable) {
-      // The subclass has no mapping to compare with.
+      lost.removeAll(properties(used));
+      refuse(
+          actual,
+          lost,
+          "the codec writes only the properties of "
+              + declared.getRawClass().getSimpleName()
+              + "; use a codec of the subclass, a sealed interface of records, or @JsonTypeInfo");
     }
+    CHECKED.get(actual).add(name);
   }
 
   private static List<String> properties(ValueSerializer<?> serializer) {
@@ -116,12 +134,10 @@ final class DroppedData extends SimpleModule {
     return names;
   }
 
-  private static void warn(Class<?> type, List<String> members, String advice) {
-    if (!members.isEmpty() && SEEN.get(type).add(advice)) {
-      Warnings.warn(
-          DroppedData.class,
-          "event=codec_drops_data type=%s members=%s %s"
-              .formatted(type.getName(), String.join(",", members), advice));
+  private static void refuse(Class<?> type, List<String> members, String advice) {
+    if (!members.isEmpty()) {
+      throw new BlipException.InvalidRequest(
+          "%s would lose %s: %s".formatted(type.getName(), String.join(",", members), advice));
     }
   }
 
@@ -148,7 +164,7 @@ final class DroppedData extends SimpleModule {
         .filter(method -> FinalFields.isGetterOf(method, field.getName()));
   }
 
-  private static final class NoProperties extends ValueSerializerModifier {
+  private final class LostFields extends ValueSerializerModifier {
     @Override
     public List<BeanPropertyWriter> changeProperties(
         SerializationConfig config,
@@ -159,12 +175,40 @@ final class DroppedData extends SimpleModule {
           && !bean.getType().isTypeOrSubTypeOf(Iterable.class)
           && !bean.getType().isTypeOrSubTypeOf(CharSequence.class)
           && !bean.getClassInfo().hasAnnotation(JsonTypeInfo.class)) {
-        warn(
-            bean.getBeanClass(),
+        refuse(
+ bean.getBeanClass(),
             plainFields(config, bean).map(AnnotatedField::getName).toList(),
             "the class has no property, so it is written as {}; use a record, or add getters");
       }
+      Set<String> unread = UNREAD.get(bean.getBeanClass());
+      properties.replaceAll(each -> unread.contains(each.getName()) ? new Unread(each) : each);
       return properties;
+    }
+  }
+
+  /** Writes a field that is never read, if a reader gets the same value from its constructor. */
+  private final class Unread extends BeanPropertyWriter {
+    Unread(BeanPropertyWriter usual) {
+      super(usual);
+    }
+
+    @Override
+    protected BeanPropertyWriter _new(PropertyName name) {
+      return new Unread(new BeanPropertyWriter(this, name) {});
+    }
+
+    @Override
+    public void serializeAsProperty(Object bean, JsonGenerator out, SerializationContext context)
+        throws Exception {
+      Object copy = unchecked.readValue(unchecked.writeValueAsBytes(bean), bean.getClass());
+      if (!Arrays.equals(unchecked.writeValueAsBytes(get(bean)), unchecked.writeValueAsBytes(get(copy)))) {
+        refuse(
+            bean.getClass(),
+            List.of(getName()),
+            "the field is written but never read; use a record, add a setter, or mark it with"
+                + " @JsonProperty(access = READ_ONLY)");
+      }
+      super.serializeAsProperty(bean, out, context);
     }
   }
 
@@ -174,8 +218,8 @@ final class DroppedData extends SimpleModule {
         SerializationConfig config,
         BeanDescription.Supplier bean,
         List<BeanPropertyWriter> properties) {
-      warn(
-          bean.getBeanClass(),
+      refuse(
+ bean.getBeanClass(),
           properties.stream().filter(this::losesKind).map(BeanPropertyWriter::getName).toList(),
           "these sealed members are written without @type, so they cannot be read; annotate their"
               + " interface with @JsonTypeInfo(use = SIMPLE_NAME)");
@@ -209,16 +253,12 @@ final class DroppedData extends SimpleModule {
         bean.get().findProperties().stream()
             .filter(property -> builder.hasProperty(property.getFullName()))
             .forEach(property -> read.add(property.getInternalName()));
-        warn(
-            bean.getBeanClass(),
-            plainFields(config, bean)
-                .filter(field ->
-                    field.isPublic() || getters(bean, field).anyMatch(AnnotatedMethod::isPublic))
-                .map(field -> DataClassModule.writtenName(config, field.getAnnotated()))
-                .filter(name -> !read.contains(name))
-                .toList(),
-            "these fields are written but never read; use a record, add setters, or mark them with"
-                + " @JsonProperty(access = READ_ONLY)");
+        plainFields(config, bean)
+            .filter(field ->
+                field.isPublic() || getters(bean, field).anyMatch(AnnotatedMethod::isPublic))
+            .map(field -> DataClassModule.writtenName(config, field.getAnnotated()))
+            .filter(name -> !read.contains(name))
+            .forEach(UNREAD.get(bean.getBeanClass())::add);
       }
       return builder;
     }

@@ -14,19 +14,19 @@ import tools.jackson.databind.ObjectWriter;
 final class MappedCodec<T> implements Codec<T> {
   private final Syntax syntax;
   private final Type type;
-  private final boolean warns;
+  private final boolean checks;
   private final ObjectReader reader;
   private final Siblings<T> siblings;
 
   /**
-   * Created at the first use, so that a class that is only read causes no warning about writing.
+   * Created at the first use, so that a class that is only read need not be writable.
    */
   private volatile @Nullable ObjectWriter writer;
 
-  private MappedCodec(Syntax syntax, Type type, boolean warns) {
+  private MappedCodec(Syntax syntax, Type type, boolean checks) {
     this.syntax = syntax;
     this.type = type;
-    this.warns = warns;
+    this.checks = checks;
     reader = syntax.mapper().readerFor(syntax.mapper().constructType(type));
     siblings = new Siblings<>(type);
   }
@@ -35,7 +35,7 @@ final class MappedCodec<T> implements Codec<T> {
     return new MappedCodec<>(syntax, type, false);
   }
 
-  /** Returns a codec that also warns of {@link DroppedData}. */
+  /** Returns a codec that also refuses {@link DroppedData}. */
   static <T> MappedCodec<T> standard(Syntax syntax, Type type) {
     return new MappedCodec<>(syntax, type, true);
   }
@@ -61,7 +61,7 @@ final class MappedCodec<T> implements Codec<T> {
       writer = known;
     }
     byte[] payload = syntax.write(known, value);
-    if (warns) {
+    if (checks) {
       DroppedData.check(syntax.mapper(), reader.getValueType(), value);
     }
     return payload;

@@ -1,5 +1,7 @@
 package io.blipmq.codecs;
 
+import static org.assertj.core.api.Assertions.catchThrowable;
+import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,8 +10,6 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.blipmq.api.codec.Codec;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -43,6 +43,11 @@ final class DroppedDataTest {
     }
   }
 
+  static final class Constant {
+    public final List<String> kinds = List.of("order");
+    public String text = "";
+  }
+
   static final class Deliberate {
     @JsonProperty(access = JsonProperty.Access.READ_ONLY)
     public final UUID id = UUID.randomUUID();
@@ -64,60 +69,55 @@ final class DroppedDataTest {
     }
   }
 
-  /** Writes a value in two formats, and returns the warnings. */
-  private static <T> List<String> warnings(Class<T> type, T value) {
-    var printed = new ByteArrayOutputStream();
-    PrintStream err = System.err;
-    System.setErr(new PrintStream(printed, true, UTF_8));
-    try {
-      Codec.json(type).encode(value);
-      Codec.cbor(type).encode(value);
-    } finally {
-      System.setErr(err);
+  /** Writes a value in two formats, which must agree, and returns the refusal if there is one. */
+  private static <T> List<String> refusals(Class<T> type, T value) {
+    List<String> texts = new ArrayList<>();
+    for (Codec<T> codec : List.of(Codec.json(type), Codec.cbor(type), Codec.json(type))) {
+      Throwable thrown = catchThrowable(() -> codec.encode(value));
+      texts.add(thrown == null ? "" : thrown.getMessage().lines().findFirst().orElseThrow());
     }
-    return printed
-        .toString(UTF_8)
-        .lines()
-        .filter(line -> line.contains("codec_drops_data"))
-        .toList();
+    assertThat(texts).containsOnly(texts.getFirst());
+    return texts.getFirst().isEmpty() ? List.of() : texts.subList(0, 1);
   }
 
   @Test
-  void warnsOnceOfAClassWithoutProperties() {
-    assertThat(warnings(Box.class, new Box(new Hidden())))
+  void refusesAClassWithoutProperties() {
+    assertThat(refusals(Box.class, new Box(new Hidden())))
         .singleElement()
         .asString()
-        .contains("$Hidden members=cents ", "add getters");
-    assertThat(Codec.json(Hidden.class).encode(new Hidden())).asString(UTF_8).isEqualTo("{}");
+        .contains("$Hidden would lose cents:", "add getters");
+    assertThat(read(Hidden.class, "{}").cents).isEqualTo(5);
   }
 
   @Test
-  void warnsOnceOfTheLostPropertiesOfASubclass() {
-    assertThat(warnings(Order.class, new Express()))
+  void refusesTheLostPropertiesOfASubclass() {
+    assertThat(refusals(Order.class, new Express()))
         .singleElement()
         .asString()
-        .contains("$Express members=fee ", "only the properties of Order");
-    assertThat(warnings(Open.class, new Opened(1)))
+        .contains("$Express would lose fee:", "only the properties of Order");
+    assertThat(refusals(Open.class, new Opened(1)))
         .singleElement()
         .asString()
-        .contains("$Opened members=door ");
+        .contains("$Opened would lose door:");
   }
 
   @Test
-  void warnsOnceOfFieldsThatAreNeverRead() {
-    assertThat(warnings(Stamped.class, new Stamped()))
+  void refusesFieldsThatAreNeverRead() {
+    assertThat(refusals(Stamped.class, new Stamped()))
         .singleElement()
         .asString()
-        .contains("$Stamped members=id,nanos ", "never read");
+        .contains("$Stamped would lose id:", "never read");
+    assertThat(read(Stamped.class, "{\"nanos\":1,\"text\":\"kept\"}").text).isEqualTo("kept");
   }
 
   @Test
-  void isSilentIfNothingIsLostByAccident() {
-    assertThat(warnings(Deliberate.class, new Deliberate(5))).isEmpty();
-    assertThat(warnings(Order.class, new Order() {})).isEmpty();
-    assertThat(warnings(Object.class, new Express())).isEmpty();
-    assertThat(warnings(SealedRecordsTest.Event.class, new SealedRecordsTest.Paid(5))).isEmpty();
-    assertThat(warnings(SealedRecordsTest.Annotated.class, new SealedRecordsTest.Noted(5)))
+  void writesIfNothingIsLostByAccident() {
+    assertThat(refusals(Constant.class, new Constant())).isEmpty();
+    assertThat(refusals(Deliberate.class, new Deliberate(5))).isEmpty();
+    assertThat(refusals(Order.class, new Order() {})).isEmpty();
+    assertThat(refusals(Object.class, new Express())).isEmpty();
+    assertThat(refusals(SealedRecordsTest.Event.class, new SealedRecordsTest.Paid(5))).isEmpty();
+    assertThat(refusals(SealedRecordsTest.Annotated.class, new SealedRecordsTest.Noted(5)))
         .isEmpty();
   }
 
@@ -126,11 +126,11 @@ final class DroppedDataTest {
   }
 
   @Test
-  void warnsOfASubclassInAContainer() {
-    assertThat(warnings(Order[].class, new Order[] {new Order(), null, new Gift()}))
+  void refusesASubclassInAContainer() {
+    assertThat(refusals(Order[].class, new Order[] {new Order(), null, new Gift()}))
         .singleElement()
         .asString()
-        .contains("$Gift members=card ");
+        .contains("$Gift would lose card:");
   }
 
   sealed interface Step {}
@@ -145,14 +145,31 @@ final class DroppedDataTest {
       @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME) Step last) {}
 
   @Test
-  void warnsOnceOfSealedMembersThatLoseTheirKind() {
-    assertThat(warnings(Plan.class, new Plan(new Rest(), List.of(), new Rest())))
+  void refusesSealedMembersThatLoseTheirKind() {
+    assertThat(refusals(Plan.class, new Plan(new Rest(), List.of(), new Rest())))
         .singleElement()
         .asString()
-        .contains("$Plan members=first,then ", "@JsonTypeInfo");
-    assertThat(warnings(Step.class, new Repeat(new Rest(), SealedRecordsTest.Signal.STOP)))
+        .contains("$Plan would lose first,then:", "@JsonTypeInfo");
+    assertThat(refusals(Step.class, new Repeat(new Rest(), SealedRecordsTest.Signal.STOP)))
         .singleElement()
         .asString()
-        .contains("$Repeat members=command ");
+        .contains("$Repeat would lose command:");
+  }
+
+  record Price(int euros, Long cents, int[] sizes, List<Short> stock) {}
+
+  private static <T> T read(Class<T> type, String json) {
+    byte[] bytes = json.getBytes(UTF_8);
+    return Codec.json(type).decode(bytes, 0, bytes.length);
+  }
+
+  @Test
+  void aFractionDoesNotFitAWholeNumber() {
+    for (String member : List.of("euros\":%s", "cents\":%s", "sizes\":[1,%s]", "stock\":[%s]")) {
+      String json = "{\"" + member + "}";
+      assertThat(catchThrowable(() -> read(Price.class, json.formatted("19.99"))))
+          .hasMessageContaining("19.99 does not fit");
+      assertThat(read(Price.class, json.formatted("2.0"))).isNotNull();
+    }
   }
 }

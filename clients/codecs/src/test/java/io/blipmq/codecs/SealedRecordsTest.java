@@ -134,8 +134,8 @@ final class SealedRecordsTest {
   @Test
   void addsNoNameForOtherTypesAndMappers() {
     assertThat(write(Codec.json(Paid.class), new Paid(5))).isEqualTo("{'cents':5}");
-    assertThat(write(Codec.json(Envelope.class), new Envelope(new Paid(5))))
-        .isEqualTo("{'event':{'cents':5}}");
+    assertThatThrownBy(() -> write(Codec.json(Envelope.class), new Envelope(new Paid(5))))
+        .hasMessageContaining("would lose event");
     assertThat(write(Codec.json(Annotated.class), new Noted(5)))
         .isEqualTo("{'kind':'Noted','cents':5}");
     assertThat(write(Codec.json(Id.class), new UserId("ann"))).isEqualTo("'ann'");

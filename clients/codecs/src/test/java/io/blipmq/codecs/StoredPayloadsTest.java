@@ -1,5 +1,6 @@
 package io.blipmq.codecs;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.codec.Codec;
@@ -56,13 +57,23 @@ final class StoredPayloadsTest {
     assertThat(read("sealed-1/records", format, EVENTS)).isEqualTo(events);
   }
 
+  record PaidEnvelope(Paid event) {}
+
   @ParameterizedTest
   @ValueSource(strings = {"json", "cbor", "msgpack"})
-  void membersWithoutANameKeepTheirBytes(String format) throws IOException {
-    assertWrites(
-        "sealed-1/member", format, new GenericType<Envelope>() {}, new Envelope(new Paid(5)));
+  void membersWithoutANameAreNotWrittenButStayReadableAsTheirRecord(String format)
+      throws IOException {
+    assertThatThrownBy(() ->
+            codec(format, new GenericType<Envelope>() {}).encode(new Envelope(new Paid(5))))
+        .hasMessageContaining("would lose event");
     Event sent = new Sent(new Later.Paid(5), List.of(Later.Signal.STOP, new Later.Paid(6)));
-    assertWrites("sealed-1/member-with-enum", format, EVENTS, List.of(sent));
+    assertThatThrownBy(() -> codec(format, EVENTS).encode(List.of(sent)))
+        .hasMessageContaining("would lose first,rest");
+
+    assertThat(read("sealed-1/member", format, new GenericType<PaidEnvelope>() {}))
+        .isEqualTo(new PaidEnvelope(new Paid(5)));
+    assertThat(read("sealed-1/member-with-enum", format, new GenericType<List<Object>>() {}))
+        .hasSize(1);
   }
 
   @ParameterizedTest

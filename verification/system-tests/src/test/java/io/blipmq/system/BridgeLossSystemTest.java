@@ -1,5 +1,6 @@
 package io.blipmq.system;
 
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static io.blipmq.system.LinkedBroker.LONG;
 import static io.blipmq.system.LinkedBroker.await;
 import static io.blipmq.system.LinkedBroker.expect;
@@ -215,7 +216,7 @@ final class BridgeLossSystemTest {
     local.topic("up/a").publish(Message.builder("brief").ttlMillis(1).build());
     letPass(50);
     try (Bridge bridge = Bridge.start(local, options)) {
-      assertThat(bridge.flush(LONG)).isFalse();
+      assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
       assertThat(bridge.warnings().get("message-skipped")).contains("up/a expired");
     }
   }
@@ -255,7 +256,7 @@ final class BridgeLossSystemTest {
       hub.link.heal();
       assertThat(bridge.flush(LONG)).isTrue();
       local.topic("up/a").publish(Message.builder(new byte[2_000]).qos(qos).build());
-      assertThat(bridge.flush(LONG)).isFalse();
+      assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
       assertThat(bridge.warnings())
           .containsOnlyKeys(qos == QoS.AT_MOST_ONCE ? "message-dropped" : "message-refused");
       assertThat(bridge.flush(LONG)).isTrue();
@@ -294,7 +295,7 @@ final class BridgeLossSystemTest {
     }
     try (BlipMQ till = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
       try (Bridge bridge = Bridge.start(till, options)) {
-        assertThat(bridge.flush(LONG)).isFalse();
+        assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
         assertThat(bridge.warnings().get("message-refused")).contains("up/sales");
         assertThat(bridge.flush(LONG)).isTrue();
       }
@@ -319,7 +320,7 @@ final class BridgeLossSystemTest {
     local.topic("up/a").publish("kept");
     var got = follow(hub.broker, "up/#");
     try (Bridge bridge = Bridge.start(local, options)) {
-      assertThat(bridge.flush(LONG)).isFalse();
+      assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
       assertThat(bridge.warnings().get("message-skipped")).contains("up/a", "so far: 1");
       expect(got, "kept");
     }

@@ -81,7 +81,8 @@ final class Flusher {
    * inside the bridge: a group passes a QoS 0 message when it delivers it.
    *
    * @param stages creates a barrier for each stage of the bridge, in the order of a message's way
-   * @return false after a timeout, or after a loss that no flush has reported
+   * @return false after a timeout
+   * @throws IllegalStateException after a loss that no flush has reported
    */
   boolean flush(Duration timeout, Supplier<List<Supplier<BooleanSupplier>>> stages)
       throws InterruptedException {
@@ -93,10 +94,13 @@ final class Flusher {
     var crossing = new FutureTask<>(() -> awaitCrossing(stages, deadlineNanos));
     Supervisor.startPlatformTask("blipmq-bridge-flush", crossing);
     try {
-      return crossing
-          .get(deadlineNanos - System.nanoTime() + GRACE_NANOS, TimeUnit.NANOSECONDS)
-          .map(found -> reportLosses(before, found))
-          .orElse(false);
+      Optional<Findings> found =
+          crossing.get(deadlineNanos - System.nanoTime() + GRACE_NANOS, TimeUnit.NANOSECONDS);
+      if (found.isPresent() && !reportLosses(before, found.get())) {
+        throw new IllegalStateException(
+            "bridge %s has lost messages: %s".formatted(options.name(), warnings.current()));
+      }
+      return found.isPresent();
     } catch (TimeoutException e) {
       return false;
     } catch (ExecutionException e) {

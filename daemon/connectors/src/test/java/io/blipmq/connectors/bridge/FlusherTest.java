@@ -1,5 +1,6 @@
 package io.blipmq.connectors.bridge;
 
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static io.blipmq.connectors.bridge.BridgeParts.GROUP;
 import static io.blipmq.connectors.bridge.BridgeParts.LONG;
 import static io.blipmq.connectors.bridge.BridgeParts.await;
@@ -100,13 +101,15 @@ final class FlusherTest {
   @Test
   void reportsARefusalOnce() throws Exception {
     parts.counters.refused().increment();
-    assertThat(List.of(flush(), flush())).containsExactly(false, true);
+    assertThatIllegalStateException().isThrownBy(this::flush).withMessageContaining("has lost messages");
+    assertThat(flush()).isTrue();
   }
 
   @Test
   void reportsTheDeadLettersOfAnEarlierRunOnce() throws Exception {
     reject(group, "up/a");
-    assertThat(List.of(flush(), flush())).containsExactly(false, true);
+    assertThatIllegalStateException().isThrownBy(this::flush).withMessageContaining("has lost messages");
+    assertThat(flush()).isTrue();
     assertThat(parts.warnings.current().get("message-refused")).contains("earlier", "up/a");
   }
 
@@ -114,7 +117,7 @@ final class FlusherTest {
   void keepsAWarningThatHasTheReason() throws Exception {
     reject(group, "up/a");
     parts.warnings.set("message-refused", "too large");
-    assertThat(flush()).isFalse();
+    assertThatIllegalStateException().isThrownBy(this::flush).withMessageContaining("has lost messages");
     assertThat(parts.warnings.current()).containsEntry("message-refused", "too large");
   }
 
@@ -139,7 +142,8 @@ final class FlusherTest {
       Delivery kept = group.receive();
       assertThat(kept.text()).isEqualTo("kept");
       group.ack(kept);
-      assertThat(List.of(flush(), flush())).containsExactly(false, true);
+      assertThatIllegalStateException().isThrownBy(this::flush).withMessageContaining("has lost messages");
+    assertThat(flush()).isTrue();
       assertThat(parts.warnings.current().get("message-skipped"))
           .contains("up/a", "so far: " + skipped);
     }

@@ -44,6 +44,12 @@ public final class DiskFailures {
   }
 
   public static BlipException failed(Disk disk, Throwable cause) {
+    if (cause instanceof OutOfMemoryError) {
+      return failed(
+          "the journal in %s has stopped, because the program ran out of memory during a write"
+              + " (%s); give it more heap, then open the broker again",
+          disk, cause);
+    }
     return failed(
         "the journal in %s could not be written (%s); check the disk, then restart the broker",
         disk, cause);

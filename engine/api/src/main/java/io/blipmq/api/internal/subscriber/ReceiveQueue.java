@@ -118,8 +118,14 @@ public abstract class ReceiveQueue {
   /** Runs the completion of a future, now or later. Called without the lock. */
   protected abstract void handOver(Delivery delivery, Runnable completion);
 
-  /** Acknowledges a delivery that no receiver may get. Called without the lock. */
+  /** Settles a delivery that no receiver may get. Called without the lock. */
   protected abstract void ack(Delivery delivery);
+
+  /** Returns whether a delivery's time to live has ended in the buffer. */
+  @GuardedBy("lock")
+  protected boolean hasExpired(Delivery delivery) {
+    return false;
+  }
 
   /**
    * Adds what is available to the buffer; returns whether there was anything.
@@ -279,7 +285,12 @@ public abstract class ReceiveQueue {
     return forgoesBacklog;
   }
 
+  @GuardedBy("lock")
   private boolean admit(Delivery delivery) {
+    if (hasExpired(delivery)) {
+      deferred.add(() -> ack(delivery));
+      return false;
+    }
     if (order == null || order.admit(delivery)) {
       return true;
     }
