@@ -1,5 +1,6 @@
 package io.blipmq.cli;
 
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static io.blipmq.cli.RelayedBroker.LONG;
 import static io.blipmq.cli.RelayedBroker.await;
 import static io.blipmq.cli.RelayedBroker.follow;
@@ -99,7 +100,8 @@ final class BridgeReportsIT {
       await().until(() -> events.contains("connected"));
       for (int i = 0; i < 2; i++) {
         local.publish("up/a", Message.builder(new byte[2_000]).qos(qos).build());
-        assertThat(List.of(bridge.flush(LONG), bridge.flush(LONG))).containsExactly(false, true);
+        assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
+        assertThat(bridge.flush(LONG)).isTrue();
       }
       assertThat(bridge.stats()).isEqualTo(new BridgeStats(true, 1, 0, 2, Optional.empty()));
       assertThat(bridge.dropped()).isEqualTo(dropped);

@@ -47,7 +47,7 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
     var confirmed = new PublishWaiter.Confirmed();
     clientSession
         .publisher()
-        .publish(lane, List.of(message), kind(message, atLeastOnce, atMostOnce), confirmed);
+        .publish(lane, List.of(message.forPublishing()), kind(message, atLeastOnce, atMostOnce), confirmed);
     return confirmed;
   }
 
@@ -56,7 +56,7 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
     var tried = new PublishWaiter.Tried();
     clientSession
         .publisher()
-        .publish(lane, List.of(message), kind(message, tryAtLeastOnce, tryAtMostOnce), tried);
+        .publish(lane, List.of(message.forPublishing()), kind(message, tryAtLeastOnce, tryAtMostOnce), tried);
     return tried;
   }
 
@@ -94,7 +94,7 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
 
   @Override
   public CompletableFuture<Confirmation> publishBatch(List<Message> messages) {
-    return publishUnit(messages, atLeastOnce.terms());
+    return publishUnit(messages.stream().map(Message::forPublishing).toList(), atLeastOnce.terms());
   }
 
   @Override

@@ -15,6 +15,10 @@ import java.util.Optional;
  * @param message the published message
  */
 public record Delivery(String topic, int partition, long offset, int attempt, Message message) {
+  public Delivery {
+    message = message.delivered();
+  }
+
   /** Returns a copy of the payload. */
   public byte[] payload() {
     return message.payload();

@@ -3,7 +3,8 @@ package io.blipmq.api;
 /**
  * Determines what happens when the backlog of a subscription reaches its capacity. The drop
  * policies do not apply to QoS 1 messages in a broker with a journal, which are never dropped for
- * lack of capacity.
+ * lack of capacity. The same holds for the consumers of an embedded broker without a journal,
+ * unless the consumer or its topic chooses a drop policy.
  */
 public enum OverflowPolicy {
   /** The subscription skips its oldest messages. */

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   private final Broker broker;
   private final Listeners<Delivery> listeners = new Listeners<>();
+  private final SlowReaders slowReaders;
   private final @Nullable Worker worker;
   private final OptionalInt port;
   private final Runnable close;
@@ -58,6 +59,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
       broker.stopAtShortage();
     }
 
+    this.slowReaders = new SlowReaders(broker, worker != null);
     this.worker = worker;
     this.port = port;
     this.close = close;
@@ -88,12 +90,12 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   @Override
   public Topic topic(String name, PublishOptions options) {
-    return new EmbeddedTopic(broker, listeners, TopicName.check(name), options, worker);
+    return new EmbeddedTopic(broker, listeners, slowReaders, TopicName.check(name), options, worker);
   }
 
   @Override
   public Consumer subscribe(String topicOrPattern, SubscribeOptions options) {
-    return EmbeddedConsumer.attach(broker, listeners, topicOrPattern, options, worker);
+    return EmbeddedConsumer.attach(broker, listeners, slowReaders, topicOrPattern, options, worker);
   }
 
   @Override

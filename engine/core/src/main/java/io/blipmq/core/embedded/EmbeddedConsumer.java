@@ -77,6 +77,9 @@ final class EmbeddedConsumer extends ReceiveQueue
   private final Listeners<Delivery> listeners;
   private final ConsumerState consumer;
 
+  /** Null unless publishers wait for this consumer while it moves. */
+  private final SlowReaders.@Nullable Reader pace;
+
   /** Null for a consumer in a group. */
   private final @Nullable Subscriber subscriber;
 
@@ -114,7 +117,7 @@ final class EmbeddedConsumer extends ReceiveQueue
   private long concurrency;
 
   private EmbeddedConsumer(
-      Broker broker, Listeners<Delivery> listeners, String pattern, SubscribeOptions options) {
+      Broker broker, Listeners<Delivery> listeners, SlowReaders slowReaders, String pattern, SubscribeOptions options) {
     super(pattern, options);
     this.broker = broker;
     this.listeners = new Listeners<>(listeners);
@@ -129,6 +132,7 @@ final class EmbeddedConsumer extends ReceiveQueue
         subscriber == null
             ? broker.subscribe(pattern, options, this::ready)
             : subscriber.consumer();
+    this.pace = slowReaders.joined(consumer.subscription(), options);
     this.cancelSignals =
         new CancelSignals(
             one -> consumer.isInFlight(one.topic(), one.partition(), one.offset(), one.attempt()));
@@ -136,15 +140,14 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   static EmbeddedConsumer attach(
       Broker broker,
-      Listeners<Delivery> listeners,
-      String pattern,
+      Listeners<Delivery> listeners, SlowReaders slowReaders, String pattern,
       SubscribeOptions options,
       @Nullable Worker worker) {
     if (broker.journaled()
         && !options.group().map(name -> broker.hasGroup(pattern, name)).orElse(true)) {
       LogThread.checkMayWait();
     }
-    EmbeddedConsumer attached = new EmbeddedConsumer(broker, listeners, pattern, options);
+    EmbeddedConsumer attached = new EmbeddedConsumer(broker, listeners, slowReaders, pattern, options);
     RecordedFuture recorded = new RecordedFuture();
     broker.afterRecorded(attached.consumer, recorded);
     try {
@@ -235,6 +238,16 @@ final class EmbeddedConsumer extends ReceiveQueue
       awaitJournal();
     }
     return taken;
+  }
+
+  @Override
+  @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // the check takes super.lock for another lock
+  protected Delivery took(Delivery delivery) {
+    if (pace != null) {
+      pace.moved();
+    }
+    return super.took(delivery);
   }
 
   @Override

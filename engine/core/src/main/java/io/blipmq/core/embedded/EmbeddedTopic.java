@@ -1,5 +1,6 @@
 package io.blipmq.core.embedded;
 
+import io.blipmq.api.internal.BatchOffers;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Consumer;
@@ -30,9 +31,10 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** A handle on a topic of the broker in this process. */
-final class EmbeddedTopic implements Topic, WaitCheck<Message> {
+final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Message> {
   private final Broker broker;
   private final Listeners<Delivery> listeners;
+  private final SlowReaders slowReaders;
   private final String name;
   private final Durability atLeast;
   private final long deadlineNanos;
@@ -44,12 +46,14 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   EmbeddedTopic(
       Broker broker,
       Listeners<Delivery> listeners,
-      String name,
+ SlowReaders slowReaders,
+ String name,
       PublishOptions options,
       @Nullable Worker worker) {
     this.worker = worker;
     this.broker = broker;
     this.listeners = listeners;
+    this.slowReaders = slowReaders;
     this.name = name;
     this.atLeast = options.durability().orElse(Durability.MEMORY);
     this.deadlineNanos = options.deadline().toNanos();
@@ -82,8 +86,10 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   }
 
   @Override
-  public Confirmation publish(Message message) throws InterruptedException {
+  public Confirmation publish(Message given) throws InterruptedException {
+    Message message = given.forPublishing();
     checkMayConfirm(message);
+    slowReaders.await(name, message, deadlineNanos);
     BrokerTopic topic = handle();
     Partition partition = topic.partition(message, routing);
     long offset = topic.publishAtOnce(partition, message);
@@ -106,44 +112,51 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   public PublishResult tryPublish(Message message) throws InterruptedException {
     checkMayConfirm(message);
     Tried answer = new Tried();
-    publish(List.of(message), 0, answer);
+    publish(List.of(message.forPublishing()), 0, answer);
     return answer.await();
   }
 
   @Override
   public CompletableFuture<Confirmation> publishAsync(Message message) {
     Confirmed answer = new Confirmed();
-    publish(List.of(message), deadlineNanos, answer);
+    publish(List.of(message.forPublishing()), deadlineNanos, answer);
     return answer;
   }
 
   @Override
   public CompletableFuture<PublishResult> tryPublishAsync(Message message) {
     Tried answer = new Tried();
-    publish(List.of(message), 0, answer);
+    publish(List.of(message.forPublishing()), 0, answer);
     return answer;
   }
 
   @Override
-  public CompletableFuture<Confirmation> publishBatch(List<Message> messages) {
+  public CompletableFuture<Confirmation> publishBatch(List<Message> given) {
+    List<Message> messages = given.stream().map(Message::forPublishing).toList();
     if (messages.isEmpty()) {
       throw new BlipException.InvalidRequest("an empty batch; give at least one message");
     }
-    List<Message> copy = List.copyOf(messages);
-    for (Message message : copy) {
-      if (message.qos() != copy.get(0).qos() || message.isDelayed()) {
+    for (Message message : messages) {
+      if (message.qos() != messages.get(0).qos() || message.isDelayed()) {
         throw new BlipException.InvalidRequest(
             "a batch mixes QoS or has a delay; publish such messages one by one");
       }
     }
     Confirmed answer = new Confirmed();
-    publish(copy, deadlineNanos, answer);
+    publish(messages, deadlineNanos, answer);
+    return answer;
+  }
+
+  @Override
+  public CompletableFuture<?> offer(List<Message> messages) {
+    Confirmed answer = new Confirmed();
+    publish(List.copyOf(messages), deadlineNanos, answer);
     return answer;
   }
 
   @Override
   public Consumer subscribe(SubscribeOptions options) {
-    return EmbeddedConsumer.attach(broker, listeners, name, options, worker);
+    return EmbeddedConsumer.attach(broker, listeners, slowReaders, name, options, worker);
   }
 
   private void publish(List<Message> messages, long waitNanos, Answer<?> answer) {
@@ -169,6 +182,10 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
       known = topic;
     }
     return topic;
+  }
+
+  private String explain(ErrorCode code, String refusal) {
+    return code == ErrorCode.QUEUE_FULL ? slowReaders.explain(refusal) : refusal;
   }
 
   /** A future that the engine completes. */
@@ -206,7 +223,7 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
   }
 
   /** Fails with an exception if the message is refused. */
-  private static final class Confirmed extends Answer<Confirmation> {
+  private final class Confirmed extends Answer<Confirmation> {
     @Override
     public void confirmed(int partition, long firstOffset, int count, Durability durability) {
       answer(new Confirmation(partition, firstOffset, count, durability));
@@ -214,7 +231,7 @@ final class EmbeddedTopic implements Topic, WaitCheck<Message> {
 
     @Override
     public void refused(ErrorCode code, String message) {
-      Callbacks.run(() -> completeExceptionally(BlipException.of(code, message)));
+      Callbacks.run(() -> completeExceptionally(BlipException.of(code, explain(code, message))));
     }
   }
 

@@ -105,4 +105,12 @@ public abstract class ApiContracts {
       return ApiContracts.this.open();
     }
   }
+
+  @Nested
+  final class Forwarding extends ForwardingContract {
+    @Override
+    protected BlipMQ open() {
+      return ApiContracts.this.open();
+    }
+  }
 }
