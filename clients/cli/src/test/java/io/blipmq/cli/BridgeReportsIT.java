@@ -1,12 +1,12 @@
 package io.blipmq.cli;
 
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static io.blipmq.cli.RelayedBroker.LONG;
 import static io.blipmq.cli.RelayedBroker.await;
 import static io.blipmq.cli.RelayedBroker.follow;
 import static io.blipmq.cli.RelayedBroker.retain;
 import static io.blipmq.cli.RelayedBroker.retained;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -100,7 +100,9 @@ final class BridgeReportsIT {
       await().until(() -> events.contains("connected"));
       for (int i = 0; i < 2; i++) {
         local.publish("up/a", Message.builder(new byte[2_000]).qos(qos).build());
-        assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
+        assertThatIllegalStateException()
+            .isThrownBy(() -> bridge.flush(LONG))
+            .withMessageContaining("has lost messages");
         assertThat(bridge.flush(LONG)).isTrue();
       }
       assertThat(bridge.stats()).isEqualTo(new BridgeStats(true, 1, 0, 2, Optional.empty()));

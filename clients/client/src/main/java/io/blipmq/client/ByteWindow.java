@@ -3,8 +3,8 @@ package io.blipmq.client;
 import io.blipmq.wire.FrameDescriptor;
 
 /**
- * Limits the payload bytes that are on their way to a consumer, or wait in its inbox without
- * having been offered to the program. Event loop only.
+ * Limits the payload bytes that are on their way to a consumer, or wait in its inbox without having
+ * been offered to the program. Event loop only.
  *
  * <p>The broker holds back a message that exceeds its byte credit. So the credit is renewed as soon
  * as the largest message would not fit, unless the program still has plenty to read.
@@ -16,7 +16,7 @@ final class ByteWindow {
   private static final int WINDOW_BYTES = FrameDescriptor.MAX_LENGTH + 2 * LOW_BYTES;
 
   private final Inbox inbox;
-  
+
   private long creditLeft;
 
   ByteWindow(Inbox inbox) {
@@ -35,7 +35,7 @@ final class ByteWindow {
 
   /** Returns whether the broker may be waiting for credit. */
   boolean isLow() {
-    return  creditLeft < FrameDescriptor.MAX_LENGTH;
+    return creditLeft < FrameDescriptor.MAX_LENGTH;
   }
 
   /** Returns the credit to add now, and counts it as granted. */

@@ -1,9 +1,9 @@
 package io.blipmq.client;
 
-import io.blipmq.api.Units;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Delivery;
+import io.blipmq.api.Units;
 import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.RefusedWaits;
 import io.blipmq.api.internal.Supervisor;

@@ -1,6 +1,5 @@
 package io.blipmq.client;
 
-import java.util.WeakHashMap;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.QoS;
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;

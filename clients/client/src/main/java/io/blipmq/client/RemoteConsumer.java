@@ -164,7 +164,8 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
       inbox.acknowledged(accept.deliveries());
     }
     String cut = reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH + 1));
-    Supplier<CompletableFuture<Void>> send = () ->
+    Supplier<CompletableFuture<Void>> send =
+        () ->
             settlement instanceof Settlement.Commit
                 ? clientSession.limit(unacked.settle(settlement, cut))
                 : unacked.settle(settlement, cut);
@@ -337,7 +338,7 @@ final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
     clientSession.checkMayWait();
     var answer = new PendingRequests.Positions(new CompletableFuture<>(), new ArrayList<>());
     return clientSession.await(
- clientSession.limit(unacked.call(new PendingRequests.Ask(answer), answer.future())));
+        clientSession.limit(unacked.call(new PendingRequests.Ask(answer), answer.future())));
   }
 
   @Override

@@ -47,7 +47,11 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
     var confirmed = new PublishWaiter.Confirmed();
     clientSession
         .publisher()
-        .publish(lane, List.of(message.forPublishing()), kind(message, atLeastOnce, atMostOnce), confirmed);
+        .publish(
+            lane,
+            List.of(message.forPublishing()),
+            kind(message, atLeastOnce, atMostOnce),
+            confirmed);
     return confirmed;
   }
 
@@ -56,7 +60,11 @@ final class RemoteTopic implements Topic, BatchOffers<Message>, WaitCheck<Messag
     var tried = new PublishWaiter.Tried();
     clientSession
         .publisher()
-        .publish(lane, List.of(message.forPublishing()), kind(message, tryAtLeastOnce, tryAtMostOnce), tried);
+        .publish(
+            lane,
+            List.of(message.forPublishing()),
+            kind(message, tryAtLeastOnce, tryAtMostOnce),
+            tried);
     return tried;
   }
 

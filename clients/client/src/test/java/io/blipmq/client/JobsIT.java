@@ -280,7 +280,10 @@ final class JobsIT {
     AtomicInteger runs = new AtomicInteger();
     CountDownLatch finish = new CountDownLatch(1);
     try (Listening _ =
-        listenForEver(worker(remote, GROUP.withAckDeadline(Duration.ofSeconds(5))), runs, finish)) {
+        listenForEver(
+            worker(remote, GROUP.withMaxRetries(3).withAckDeadline(Duration.ofSeconds(5))),
+            runs,
+            finish)) {
       pass(100, 1_000);
       assertThat(stats().deadLettered()).isOne();
       finish.countDown();
@@ -333,7 +336,8 @@ final class JobsIT {
       pass(359, 10_000);
       assertThat(stats().redelivered()).isZero();
       pass(4, 10_000);
-      await().atMost(LONG).until(() -> runs.get() == 2);
+      await().atMost(LONG).until(() -> stats().redelivered() == 1);
+      assertThat(runs).as("the retry waits behind its own attempt").hasValue(1);
       finish.countDown();
     }
   }
@@ -347,7 +351,8 @@ final class JobsIT {
     try (Listening _ =
         listenForEver(worker(remote, GROUP.withAckDeadline(Duration.ofSeconds(5))), runs, finish)) {
       pass(8, 1_000);
-      await().atMost(LONG).until(() -> runs.get() == 2);
+      await().atMost(LONG).until(() -> stats().redelivered() == 1);
+      assertThat(runs).as("the retry waits behind its own attempt").hasValue(1);
       finish.countDown();
     }
   }

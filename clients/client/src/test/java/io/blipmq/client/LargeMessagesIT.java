@@ -1,6 +1,5 @@
 package io.blipmq.client;
 
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -19,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A subscriber without a group can prefetch a limited number of bytes. */
 final class LargeMessagesIT {
@@ -73,7 +73,6 @@ final class LargeMessagesIT {
         .isEqualTo(PICTURE.length);
     assertThat(pictures.receive().offset()).isZero();
   }
-
 
   @ParameterizedTest
   @ValueSource(strings = {"fixed", "group", "jobs", "priority"})

@@ -34,7 +34,8 @@ final class WaitingIT {
     ConnectOptions options =
         ConnectOptions.to("127.0.0.1:" + port)
             .withListener(event -> up.set(event instanceof ConnectionEvent.Connected));
-    try (BlipMQ client = RemoteBroker.connect(options, ClientConfig.defaults().withTiming(timing))) {
+    try (BlipMQ client =
+        RemoteBroker.connect(options, ClientConfig.defaults().withTiming(timing))) {
       Consumer orders = client.subscribe("orders", "g");
       await().untilTrue(up);
       first.close();
@@ -52,7 +53,8 @@ final class WaitingIT {
             return calls.stream().allMatch(CompletableFuture::isDone);
           });
       assertThat(calls)
-          .allSatisfy(call -> assertThat(call.exceptionNow()).isInstanceOf(BlipException.TimedOut.class));
+          .allSatisfy(
+              call -> assertThat(call.exceptionNow()).isInstanceOf(BlipException.TimedOut.class));
 
       try (LoopbackBroker second = LoopbackBroker.on("127.0.0.1", port);
           BlipMQ writer = second.connect()) {
@@ -72,12 +74,18 @@ final class WaitingIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"true,AT_LEAST_ONCE", "false,AT_LEAST_ONCE", "true,AT_MOST_ONCE", "false,AT_MOST_ONCE"})
+  @CsvSource({
+    "true,AT_LEAST_ONCE",
+    "false,AT_LEAST_ONCE",
+    "true,AT_MOST_ONCE",
+    "false,AT_MOST_ONCE"
+  })
   void aMessageThatExpiresInTheBufferIsNotDelivered(boolean grouped, QoS qos)
       throws InterruptedException {
     try (LoopbackBroker broker = LoopbackBroker.inMemory();
         BlipMQ client = broker.connect()) {
-      var options = grouped ? SubscribeOptions.group("g").withMaxRetries(0) : SubscribeOptions.unnamed();
+      var options =
+          grouped ? SubscribeOptions.group("g").withMaxRetries(0) : SubscribeOptions.unnamed();
       Consumer commands = client.subscribe("commands", options.withPrefetch(2));
       Duration ttl = Duration.ofMillis(300);
       await()

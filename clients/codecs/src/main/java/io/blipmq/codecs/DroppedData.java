@@ -1,9 +1,7 @@
 package io.blipmq.codecs;
 
-import tools.jackson.databind.PropertyName;
-import tools.jackson.core.JsonGenerator;
-import io.blipmq.api.BlipException;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.blipmq.api.BlipException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -17,10 +15,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.PropertyName;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
@@ -176,7 +176,7 @@ final class DroppedData extends SimpleModule {
           && !bean.getType().isTypeOrSubTypeOf(CharSequence.class)
           && !bean.getClassInfo().hasAnnotation(JsonTypeInfo.class)) {
         refuse(
- bean.getBeanClass(),
+            bean.getBeanClass(),
             plainFields(config, bean).map(AnnotatedField::getName).toList(),
             "the class has no property, so it is written as {}; use a record, or add getters");
       }
@@ -201,7 +201,8 @@ final class DroppedData extends SimpleModule {
     public void serializeAsProperty(Object bean, JsonGenerator out, SerializationContext context)
         throws Exception {
       Object copy = unchecked.readValue(unchecked.writeValueAsBytes(bean), bean.getClass());
-      if (!Arrays.equals(unchecked.writeValueAsBytes(get(bean)), unchecked.writeValueAsBytes(get(copy)))) {
+      if (!Arrays.equals(
+          unchecked.writeValueAsBytes(get(bean)), unchecked.writeValueAsBytes(get(copy)))) {
         refuse(
             bean.getClass(),
             List.of(getName()),
@@ -219,7 +220,7 @@ final class DroppedData extends SimpleModule {
         BeanDescription.Supplier bean,
         List<BeanPropertyWriter> properties) {
       refuse(
- bean.getBeanClass(),
+          bean.getBeanClass(),
           properties.stream().filter(this::losesKind).map(BeanPropertyWriter::getName).toList(),
           "these sealed members are written without @type, so they cannot be read; annotate their"
               + " interface with @JsonTypeInfo(use = SIMPLE_NAME)");

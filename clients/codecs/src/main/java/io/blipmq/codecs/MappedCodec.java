@@ -18,9 +18,7 @@ final class MappedCodec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final Siblings<T> siblings;
 
-  /**
-   * Created at the first use, so that a class that is only read need not be writable.
-   */
+  /** Created at the first use, so that a class that is only read need not be writable. */
   private volatile @Nullable ObjectWriter writer;
 
   private MappedCodec(Syntax syntax, Type type, boolean checks) {

@@ -40,13 +40,15 @@ final class StandardMapping {
       builder.addModule(
           new SimpleModule("optional-names").setDeserializerModifier(new OptionalNames(types)));
     }
-    ObjectMapper unchecked = builder
-.setDefaultTyping(types)
-        .addModule(new DataClassModule())
-        .addModule(new SimpleModule("whole-numbers").setDeserializerModifier(new WholeNumbers()))
-        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-        .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-        .build();
+    ObjectMapper unchecked =
+        builder
+            .setDefaultTyping(types)
+            .addModule(new DataClassModule())
+            .addModule(
+                new SimpleModule("whole-numbers").setDeserializerModifier(new WholeNumbers()))
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .build();
     var checks = new DroppedData(type -> types != null && types.names(type), unchecked);
     return unchecked.rebuild().addModule(checks).build();
   }

@@ -23,8 +23,19 @@ import tools.jackson.databind.type.ArrayType;
 final class WholeNumbers extends ValueDeserializerModifier {
   private static final Set<Class<?>> TYPES =
       Set.of(
-          byte.class, short.class, int.class, long.class, Byte.class, Short.class, Integer.class,
-          Long.class, BigInteger.class, byte[].class, short[].class, int[].class, long[].class);
+          byte.class,
+          short.class,
+          int.class,
+          long.class,
+          Byte.class,
+          Short.class,
+          Integer.class,
+          Long.class,
+          BigInteger.class,
+          byte[].class,
+          short[].class,
+          int[].class,
+          long[].class);
 
   @Override
   public ValueDeserializer<?> modifyDeserializer(

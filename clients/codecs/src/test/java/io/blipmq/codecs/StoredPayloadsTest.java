@@ -1,7 +1,7 @@
 package io.blipmq.codecs;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.codec.Codec;
 import io.blipmq.api.codec.GenericType;
@@ -63,8 +63,8 @@ final class StoredPayloadsTest {
   @ValueSource(strings = {"json", "cbor", "msgpack"})
   void membersWithoutANameAreNotWrittenButStayReadableAsTheirRecord(String format)
       throws IOException {
-    assertThatThrownBy(() ->
-            codec(format, new GenericType<Envelope>() {}).encode(new Envelope(new Paid(5))))
+    assertThatThrownBy(
+            () -> codec(format, new GenericType<Envelope>() {}).encode(new Envelope(new Paid(5))))
         .hasMessageContaining("would lose event");
     Event sent = new Sent(new Later.Paid(5), List.of(Later.Signal.STOP, new Later.Paid(6)));
     assertThatThrownBy(() -> codec(format, EVENTS).encode(List.of(sent)))

@@ -1,6 +1,5 @@
 package io.blipmq.api;
 
-import java.util.stream.Collectors;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +48,9 @@ public final class GroupSettings {
   private static final GroupSettings NONE = new GroupSettings(Map.of(), null);
 
   private static final GroupSettings DEFAULTS =
-      new GroupSettings(new TreeMap<>(NAMES.stream().collect(Collectors.toMap(name -> name, name -> DEFAULT))), null);
+      new GroupSettings(
+          new TreeMap<>(NAMES.stream().collect(Collectors.toMap(name -> name, name -> DEFAULT))),
+          null);
 
   private final Map<String, String> values;
   private final @Nullable String filter;

@@ -1,12 +1,12 @@
 package io.blipmq.core;
 
-import io.blipmq.api.OverflowPolicy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
+import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.SubscribeOptions;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -21,7 +21,12 @@ final class SkippedMessagesWarningTest {
     PrintStream original = System.err;
     System.setErr(new PrintStream(printed, true, UTF_8));
     try (BlipMQ bus = BlipMQ.open();
-        Consumer slow = bus.subscribe("events", SubscribeOptions.group("g").withCapacity(10).withOverflow(OverflowPolicy.DROP_OLDEST))) {
+        Consumer slow =
+            bus.subscribe(
+                "events",
+                SubscribeOptions.group("g")
+                    .withCapacity(10)
+                    .withOverflow(OverflowPolicy.DROP_OLDEST))) {
       for (int i = 0; i < 100; i++) {
         bus.publish("events", "event " + i);
       }

@@ -1,11 +1,11 @@
 package io.blipmq.system;
 
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static io.blipmq.system.LinkedBroker.LONG;
 import static io.blipmq.system.LinkedBroker.await;
 import static io.blipmq.system.LinkedBroker.expect;
 import static io.blipmq.system.LinkedBroker.follow;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerSettings;
@@ -216,7 +216,9 @@ final class BridgeLossSystemTest {
     local.topic("up/a").publish(Message.builder("brief").ttlMillis(1).build());
     letPass(50);
     try (Bridge bridge = Bridge.start(local, options)) {
-      assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
+      assertThatIllegalStateException()
+          .isThrownBy(() -> bridge.flush(LONG))
+          .withMessageContaining("has lost messages");
       assertThat(bridge.warnings().get("message-skipped")).contains("up/a expired");
     }
   }
@@ -256,7 +258,9 @@ final class BridgeLossSystemTest {
       hub.link.heal();
       assertThat(bridge.flush(LONG)).isTrue();
       local.topic("up/a").publish(Message.builder(new byte[2_000]).qos(qos).build());
-      assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
+      assertThatIllegalStateException()
+          .isThrownBy(() -> bridge.flush(LONG))
+          .withMessageContaining("has lost messages");
       assertThat(bridge.warnings())
           .containsOnlyKeys(qos == QoS.AT_MOST_ONCE ? "message-dropped" : "message-refused");
       assertThat(bridge.flush(LONG)).isTrue();
@@ -295,7 +299,9 @@ final class BridgeLossSystemTest {
     }
     try (BlipMQ till = BlipMQ.open(EmbeddedOptions.journaled(folder))) {
       try (Bridge bridge = Bridge.start(till, options)) {
-        assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
+        assertThatIllegalStateException()
+            .isThrownBy(() -> bridge.flush(LONG))
+            .withMessageContaining("has lost messages");
         assertThat(bridge.warnings().get("message-refused")).contains("up/sales");
         assertThat(bridge.flush(LONG)).isTrue();
       }
@@ -320,7 +326,9 @@ final class BridgeLossSystemTest {
     local.topic("up/a").publish("kept");
     var got = follow(hub.broker, "up/#");
     try (Bridge bridge = Bridge.start(local, options)) {
-      assertThatIllegalStateException().isThrownBy(() -> bridge.flush(LONG)).withMessageContaining("has lost messages");
+      assertThatIllegalStateException()
+          .isThrownBy(() -> bridge.flush(LONG))
+          .withMessageContaining("has lost messages");
       assertThat(bridge.warnings().get("message-skipped")).contains("up/a", "so far: 1");
       expect(got, "kept");
     }

@@ -1,10 +1,10 @@
 package io.blipmq.connectors.bridge;
 
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static io.blipmq.connectors.bridge.BridgeParts.GROUP;
 import static io.blipmq.connectors.bridge.BridgeParts.LONG;
 import static io.blipmq.connectors.bridge.BridgeParts.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
@@ -101,14 +101,18 @@ final class FlusherTest {
   @Test
   void reportsARefusalOnce() throws Exception {
     parts.counters.refused().increment();
-    assertThatIllegalStateException().isThrownBy(this::flush).withMessageContaining("has lost messages");
+    assertThatIllegalStateException()
+        .isThrownBy(this::flush)
+        .withMessageContaining("has lost messages");
     assertThat(flush()).isTrue();
   }
 
   @Test
   void reportsTheDeadLettersOfAnEarlierRunOnce() throws Exception {
     reject(group, "up/a");
-    assertThatIllegalStateException().isThrownBy(this::flush).withMessageContaining("has lost messages");
+    assertThatIllegalStateException()
+        .isThrownBy(this::flush)
+        .withMessageContaining("has lost messages");
     assertThat(flush()).isTrue();
     assertThat(parts.warnings.current().get("message-refused")).contains("earlier", "up/a");
   }
@@ -117,7 +121,9 @@ final class FlusherTest {
   void keepsAWarningThatHasTheReason() throws Exception {
     reject(group, "up/a");
     parts.warnings.set("message-refused", "too large");
-    assertThatIllegalStateException().isThrownBy(this::flush).withMessageContaining("has lost messages");
+    assertThatIllegalStateException()
+        .isThrownBy(this::flush)
+        .withMessageContaining("has lost messages");
     assertThat(parts.warnings.current()).containsEntry("message-refused", "too large");
   }
 
@@ -142,8 +148,10 @@ final class FlusherTest {
       Delivery kept = group.receive();
       assertThat(kept.text()).isEqualTo("kept");
       group.ack(kept);
-      assertThatIllegalStateException().isThrownBy(this::flush).withMessageContaining("has lost messages");
-    assertThat(flush()).isTrue();
+      assertThatIllegalStateException()
+          .isThrownBy(this::flush)
+          .withMessageContaining("has lost messages");
+      assertThat(flush()).isTrue();
       assertThat(parts.warnings.current().get("message-skipped"))
           .contains("up/a", "so far: " + skipped);
     }

@@ -164,7 +164,9 @@ final class TailCursors {
     if (journaled || !memberships.turn.isNeeded(1)) {
       return requireUnlessRationed(source);
     }
-    return pressure == MemoryPressure.NONE || subscription.keepsQos1() ? null : requireOrPark(source);
+    return pressure == MemoryPressure.NONE || subscription.keepsQos1()
+        ? null
+        : requireOrPark(source);
   }
 
   /** Like {@link #require}, but parks the pair and returns null if its cursor would need a turn. */

@@ -90,7 +90,8 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
 
   @Override
   public Topic topic(String name, PublishOptions options) {
-    return new EmbeddedTopic(broker, listeners, slowReaders, TopicName.check(name), options, worker);
+    return new EmbeddedTopic(
+        broker, listeners, slowReaders, TopicName.check(name), options, worker);
   }
 
   @Override

@@ -117,7 +117,11 @@ final class EmbeddedConsumer extends ReceiveQueue
   private long concurrency;
 
   private EmbeddedConsumer(
-      Broker broker, Listeners<Delivery> listeners, SlowReaders slowReaders, String pattern, SubscribeOptions options) {
+      Broker broker,
+      Listeners<Delivery> listeners,
+      SlowReaders slowReaders,
+      String pattern,
+      SubscribeOptions options) {
     super(pattern, options);
     this.broker = broker;
     this.listeners = new Listeners<>(listeners);
@@ -140,14 +144,17 @@ final class EmbeddedConsumer extends ReceiveQueue
 
   static EmbeddedConsumer attach(
       Broker broker,
-      Listeners<Delivery> listeners, SlowReaders slowReaders, String pattern,
+      Listeners<Delivery> listeners,
+      SlowReaders slowReaders,
+      String pattern,
       SubscribeOptions options,
       @Nullable Worker worker) {
     if (broker.journaled()
         && !options.group().map(name -> broker.hasGroup(pattern, name)).orElse(true)) {
       LogThread.checkMayWait();
     }
-    EmbeddedConsumer attached = new EmbeddedConsumer(broker, listeners, slowReaders, pattern, options);
+    EmbeddedConsumer attached =
+        new EmbeddedConsumer(broker, listeners, slowReaders, pattern, options);
     RecordedFuture recorded = new RecordedFuture();
     broker.afterRecorded(attached.consumer, recorded);
     try {

@@ -1,6 +1,5 @@
 package io.blipmq.core.embedded;
 
-import io.blipmq.api.internal.BatchOffers;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Confirmation;
 import io.blipmq.api.Consumer;
@@ -14,6 +13,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.Routing;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
+import io.blipmq.api.internal.BatchOffers;
 import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.WaitCheck;
 import io.blipmq.core.Broker;
@@ -46,8 +46,8 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
   EmbeddedTopic(
       Broker broker,
       Listeners<Delivery> listeners,
- SlowReaders slowReaders,
- String name,
+      SlowReaders slowReaders,
+      String name,
       PublishOptions options,
       @Nullable Worker worker) {
     this.worker = worker;

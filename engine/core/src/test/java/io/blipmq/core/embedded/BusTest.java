@@ -1,6 +1,5 @@
 package io.blipmq.core.embedded;
 
-import java.util.concurrent.Semaphore;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,6 +15,7 @@ import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import java.io.File;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
@@ -37,12 +37,15 @@ final class BusTest {
   })
   void onlyQos0OrAChosenPolicySkips(QoS qos, boolean grouped, boolean chosen, String first)
       throws InterruptedException {
-    var options = (grouped ? SubscribeOptions.group("g") : SubscribeOptions.unnamed()).withCapacity(10);
+    var options =
+        (grouped ? SubscribeOptions.group("g") : SubscribeOptions.unnamed()).withCapacity(10);
     try (BlipMQ bus = BlipMQ.open();
         Consumer slow =
-            bus.subscribe("t", chosen ? options.withOverflow(OverflowPolicy.DROP_OLDEST) : options)) {
+            bus.subscribe(
+                "t", chosen ? options.withOverflow(OverflowPolicy.DROP_OLDEST) : options)) {
       for (int i = 0; i < 100; i++) {
-        assertThat(bus.topic("t").publishAsync(Message.builder("" + i).qos(qos).build())).isCompleted();
+        assertThat(bus.topic("t").publishAsync(Message.builder("" + i).qos(qos).build()))
+            .isCompleted();
       }
 
       assertThat(slow.receive().text()).isEqualTo(first);
@@ -66,11 +69,12 @@ final class BusTest {
     try (BlipMQ bus = BlipMQ.open(EmbeddedOptions.inMemory().withMemoryLimitBytes(4 << 20))) {
       bus.subscribe("rows/#", "import");
 
-      assertThatThrownBy(() -> {
-            for (int i = 0; i < 1_000; i++) {
-              bus.publish("rows/a", new byte[20_000]);
-            }
-          })
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 1_000; i++) {
+                  bus.publish("rows/a", new byte[20_000]);
+                }
+              })
           .isInstanceOf(BlipException.QueueFull.class)
           .hasMessageContaining("group import of rows/#");
     }
@@ -174,7 +178,7 @@ final class BusTest {
             publish(to, 150_000, 16);
             expanded.release();
           });
-      
+
       expanding++;
       bus.publish(from, "");
       return 150_000;

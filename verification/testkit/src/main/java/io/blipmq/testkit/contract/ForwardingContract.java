@@ -24,7 +24,8 @@ public abstract class ForwardingContract extends BrokerContract {
 
   @Test
   void aGeneratedIdMakesNoDuplicate() throws InterruptedException {
-    assertThat(publishInEveryWay(Message.builder("hat").dedupId("blip-auto-1f").build())).isEqualTo(5);
+    assertThat(publishInEveryWay(Message.builder("hat").dedupId("blip-auto-1f").build()))
+        .isEqualTo(5);
   }
 
   @Test
