@@ -103,7 +103,12 @@ final class Attachment {
     this.inbox = inbox;
     this.bytes = new ByteWindow(inbox);
     this.unacked = unacked;
-    this.carried = new CarriedDeliveries(unacked, call -> session.limit(call));
+    this.carried =
+        new CarriedDeliveries(
+            unacked,
+            call -> {
+              var ignored = session.limit(call);
+            });
     this.cancelSignals = new CancelSignals(carried::isInFlight);
     this.resumption = resumption;
     this.session = session;

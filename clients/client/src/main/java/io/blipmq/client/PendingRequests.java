@@ -153,4 +153,18 @@ sealed interface PendingRequests {
       future.completeExceptionally(reason);
     }
   }
+
+  /** Returns the request that carries a settlement. */
+  static PendingRequests of(Settlement settlement, Ranges ranges, String reason, Reply reply) {
+    Optional<Reply> some = Optional.of(reply);
+    return switch (settlement) {
+      case Settlement.Accept accept -> new Accept(false, ranges, some);
+      case Settlement.AcceptThrough through -> new Accept(true, ranges, some);
+      case Settlement.Retry retry ->
+          new GiveBack(new ClientFrame.Action.Retry(retry.delay()), ranges, reason, some);
+      case Settlement.Reject reject ->
+          new GiveBack(new ClientFrame.Action.GiveUp(), ranges, reason, some);
+      case Settlement.Commit commit -> new Commit(commit, reply);
+    };
+  }
 }

@@ -230,7 +230,7 @@ final class UnackedDeliveries {
       if (ranges.isEmpty()) {
         atOnce = reply;
       } else {
-        outgoing.add(outgoing(settlement, ranges, reason, reply));
+        outgoing.add(PendingRequests.of(settlement, ranges, reason, reply));
         first = toSend();
       }
     }
@@ -240,21 +240,6 @@ final class UnackedDeliveries {
       wake.run();
     }
     return future;
-  }
-
-  private static PendingRequests outgoing(
-      Settlement settlement, Ranges ranges, String reason, PendingRequests.Reply reply) {
-    Optional<PendingRequests.Reply> some = Optional.of(reply);
-    return switch (settlement) {
-      case Settlement.Accept accept -> new PendingRequests.Accept(false, ranges, some);
-      case Settlement.AcceptThrough through -> new PendingRequests.Accept(true, ranges, some);
-      case Settlement.Retry retry ->
-          new PendingRequests.GiveBack(
-              new ClientFrame.Action.Retry(retry.delay()), ranges, reason, some);
-      case Settlement.Reject reject ->
-          new PendingRequests.GiveBack(new ClientFrame.Action.GiveUp(), ranges, reason, some);
-      case Settlement.Commit commit -> new PendingRequests.Commit(commit, reply);
-    };
   }
 
   /** Returns whether this attempt of a message is in flight. */

@@ -156,6 +156,7 @@ final class DroppedDataTest {
         .contains("$Repeat would lose command:");
   }
 
+  @SuppressWarnings("ArrayRecordComponent") // Jackson reads arrays with a deserializer of their own
   record Price(int euros, Long cents, int[] sizes, List<Short> stock) {}
 
   private static <T> T read(Class<T> type, String json) {
