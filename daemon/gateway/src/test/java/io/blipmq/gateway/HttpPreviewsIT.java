@@ -20,8 +20,8 @@ final class HttpPreviewsIT {
 
   @BeforeEach
   void aGroupWithABacklog() {
-    // The broker's clock begins in 1970, and messages are created now.
-    server.advance(Duration.ofMillis(System.currentTimeMillis()));
+    // Ages count from the broker's time, which is decades before the messages' creation time here.
+    server.advance(Duration.ofDays(1));
     http.send("PUT", T + "/groups/Billing", "{\"max_retries\":0}").expect(204);
     publish(20);
   }
@@ -74,6 +74,20 @@ final class HttpPreviewsIT {
     assertThat(preview("{\"default_ttl_ms\":60000,\"retention\":{\"messages\":5}}")).isEqualTo(20);
     http.send("PATCH", T + "?at_most=21", "{\"retention\":{\"age_ms\":\"1m\"}}").expect(200);
     assertThat(http.get(T + "/messages?from=earliest&wait=0ms").messages()).isEmpty();
+  }
+
+  @Test
+  void aDelayCountsForTheTtlButNotForTheAge() {
+    http.post(T + "/purge", "").expect(200);
+    http.post(T + "/messages", "delayed", "Blipmq-Delay-Ms", "600000").expect(200);
+    server.advance(Duration.ofMinutes(9));
+    publish(1);
+    server.advance(Duration.ofMinutes(2));
+    await().until(() -> depth() == 2);
+    assertThat(preview("{\"retention\":{\"age_ms\":\"5m\"}}")).isZero();
+    assertThat(preview("{\"default_ttl_ms\":\"5m\"}")).isEqualTo(1);
+    http.send("PATCH", T + "?at_most=1", "{\"default_ttl_ms\":\"5m\"}").expect(200);
+    assertThat(http.post(T + "/receive?group=Billing", "").messages()).hasSize(1);
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
+import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -116,8 +117,10 @@ final class ConsoleActionsSystemTest {
 
   @Test
   void aDeletionAsksAgainIfMoreHasArrived() throws Exception {
-    publish("drafts", 3, "a");
+    publish("drafts", 2, "a");
+    broker.topic("drafts").publish(Message.builder("a").retained().build());
     ConsoleWindow window = console("topics/drafts").press("Delete").see("3 messages");
+    window.see("Its retained value is cleared");
     publish("drafts", 5, "b");
     window.fill("Type drafts", "drafts").press("Delete").see("Nothing was deleted");
     window.see("8 messages").checkAccess();
@@ -280,8 +283,8 @@ final class ConsoleActionsSystemTest {
 
   @Test
   void savingTheSettingsOfADeletedGroupDoesNotCreateIt() throws Exception {
-    broker.subscribe("tasks", "crew").close();
-    ConsoleWindow window = console("groups/tasks/crew").press("Change");
+    broker.subscribe("tasks", SubscribeOptions.group("crew").withFilter("key == 'eu'")).close();
+    ConsoleWindow window = console("groups/tasks/crew").see("Filter\nkey == 'eu'").press("Change");
     window.fill("Ack deadline", "90").press("Save").see("needs a unit").fill("Ack deadline", "90s");
     broker.topics().deleteGroup("tasks", "crew");
     window.press("Save").see("The group no longer exists");

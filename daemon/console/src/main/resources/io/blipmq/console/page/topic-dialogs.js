@@ -134,10 +134,14 @@ export function deleteTopic(app, topic) {
     title: `Delete ${topic}`,
     name: topic,
     button: 'Delete',
-    preview: () => api.change('DELETE', path, undefined, { dry_run: true }),
+    preview: async () => ({
+      ...(await api.change('DELETE', path, undefined, { dry_run: true })),
+      retained: (await api.get('/retained', { filter: topic })).retained.length > 0,
+    }),
     describe: found => html`<p>This deletes the topic with <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)})
       ${found.groups.length > 0 ? html` and ${found.groups.length === 1 ? 'its group' : 'its groups'} <b>${found.groups.join(', ')}</b>${found.more_groups ? ` and ${found.more_groups} more` : ''}` : ''}.
-      ${found.delayed > 0 ? html`${count(found.delayed, 'delayed message')} will not be delivered.` : ''}</p>`,
+      ${found.delayed > 0 ? html`${count(found.delayed, 'delayed message')} will not be delivered.` : ''}
+      ${found.retained ? 'Its retained value is cleared.' : ''}</p>`,
     act: async ({ at_most }) => {
       await api.change('DELETE', path, undefined, { at_most });
       app.say(`${topic} was deleted.`);

@@ -10,7 +10,7 @@ import java.time.Duration;
 /**
  * Counts the stored messages that other options of a topic would delete at once, by their retention
  * or their TTL. In the log, a retention by size or age may keep a few of them a little longer. For
- * threads that may wait: it reads the messages that are too old.
+ * threads that may wait: it reads messages from the log.
  */
 final class RetentionPreview {
   private final BrokerTopic topic;
@@ -79,10 +79,14 @@ final class RetentionPreview {
     return found[0];
   }
 
-  /** Counts the messages without a TTL of their own that only the new TTL ends. */
+  /**
+   * Counts the messages without a TTL of their own that only the new TTL ends. It reads them all,
+   * because a message that was delayed is older than those before it.
+   */
   private long expiring(Partition partition, long from, long end) {
     Duration ttl = options.defaultTtl();
-    if (ttl.isZero() || ttl.equals(topic.options().defaultTtl())) {
+    Duration before = topic.options().defaultTtl();
+    if (ttl.isZero() || (!before.isZero() && ttl.compareTo(before) >= 0)) {
       return 0;
     }
     long[] count = {0};
@@ -94,12 +98,12 @@ final class RetentionPreview {
             (offset, message) -> {
               boolean old = isOlder(partition, message.receivedMillis(), ttl);
               count[0] += old && message.ttlMillis() == 0 && !topic.isExpired(message) ? 1 : 0;
-              return old;
+              return true;
             });
     return count[0];
   }
 
   private boolean isOlder(Partition partition, long sinceMillis, Duration age) {
-    return partition.services().clock().ageMillis(sinceMillis) > age.toMillis();
+    return topic.ageMillis(sinceMillis, partition.services().millis()) > age.toMillis();
   }
 }

@@ -54,6 +54,7 @@ export default function group(app, pattern, name) {
   /** @type {any} */
   let reasons;
   let totalsDue = 0;
+  let filter = '';
 
   /** Totals cost the broker work for each topic, so a slow answer delays the next request. */
   async function pollTotals() {
@@ -84,6 +85,7 @@ export default function group(app, pattern, name) {
 
   async function explain() {
     explained = performance.now();
+    polls = Promise.all([polls, api.get(path).then(found => (filter = found.filter), () => {})]).then(() => {});
     // The page says by itself that the group is gone, or the broker offline.
     reasons = await api.get('/explain', { topic: pattern, group: name }).catch(() => undefined);
     app.draw();
@@ -181,6 +183,7 @@ export default function group(app, pattern, name) {
         <div class="title"><h2>Settings</h2><span class="space"></span>
           ${app.may.change ? html`<button class="small" @click=${() => configure(app, path, now)}>Change</button>` : ''}</div>
         <dl class="body facts">${settings(words()).map(([member, title, , unset]) => html`<dt>${title}</dt><dd>${unset && !now[member] ? unset : shown(now, member)}</dd>`)}
+          ${filter ? html`<dt>Filter</dt><dd class="mono">${filter}</dd>` : ''}
           <dt>After a restart</dt><dd>${now.keep_leases ? 'running jobs stay with their workers' : 'messages in flight are redelivered'}</dd></dl>
       </section>` : ''}
       ${now ? html`<section class="card" aria-label="Since the broker started">
