@@ -70,11 +70,11 @@ sealed class PushSubscription extends Feed permits ResumableSubscription {
     ConsumerState consumer = connection.subscribe(frame.pattern(), frame.options(), this);
     if (vanished) {
       // The refusal tells the client, which then joins the new group.
-      consumer.subscription().recreated();
+      consumer.recreatedGroup();
       session.scheduler().remove(this);
       throw new BlipException.SubscriptionNotFound(
           "group %s of %s no longer existed, and has been created again"
-              .formatted(consumer.subscription().name(), frame.pattern()));
+              .formatted(group.orElse(""), frame.pattern()));
     }
     if (frame.resumes() && group.isEmpty()) {
       consumer.skipLaterPartitions();

@@ -260,6 +260,11 @@ public final class ConsumerState implements AutoCloseable {
     }
   }
 
+  /** Notes that this consumer has returned, and had to create its group again. */
+  public void recreatedGroup() {
+    subscription.recreated();
+  }
+
   public Subscription subscription() {
     return subscription;
   }

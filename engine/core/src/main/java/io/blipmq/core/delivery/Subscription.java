@@ -279,7 +279,7 @@ public final class Subscription {
   }
 
   /** Notes and logs that this group was created by a consumer that had been reading it. */
-  public void recreated() {
+  void recreated() {
     recreatedNanos = services.nanos();
     lock.run(() -> failureLog().recreated());
   }
