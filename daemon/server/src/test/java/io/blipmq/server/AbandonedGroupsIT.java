@@ -1,15 +1,19 @@
 package io.blipmq.server;
 
+import io.blipmq.journal.JournalConfig;
+import io.blipmq.journal.Journal;
+import io.blipmq.api.FsyncPolicy;
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
-import io.blipmq.api.Message;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.port.Environment;
-import io.blipmq.core.topic.table.Table;
 import io.blipmq.server.config.ServerConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +35,10 @@ final class AbandonedGroupsIT {
 
   /** Starts and stops a webhook, or none, and returns the remedies for unused groups. */
   private List<String> start(String topic) throws Exception {
+    return start(broker, topic);
+  }
+
+  private static List<String> start(Broker broker, String topic) throws Exception {
     Map<String, String> variables =
         topic.isEmpty() ? Map.of() : Map.of("BLIPMQ_CONNECTORS_WEBHOOKS", WEBHOOK + topic);
     ServerConfig config = ServerConfig.load(Optional.empty(), variables, Map.of());
@@ -58,16 +66,33 @@ final class AbandonedGroupsIT {
   }
 
   @Test
-  void aNoteOfVersion1IsUnderstood() throws Exception {
+  void aNameAloneProvesNothing() throws Exception {
     bus.subscribe("orders/#", "bridge-cloud").close();
-    assertThat(start("")).as("a name alone proves nothing").isEmpty();
-    long serial = broker.findGroup("orders/#", "bridge-cloud").orElseThrow().serial();
-    var note =
-        Message.builder("bridge cloud")
-            .header("pattern", "orders/#")
-            .header("group", "bridge-cloud");
-    broker.table("connectors/groups").put("1 " + serial, note.build(), Table.NOBODY);
-    assertThat(start("")).singleElement().asString().startsWith("Restore the bridge cloud");
+    assertThat(start("")).isEmpty();
+  }
+
+  /** The sample was written with {@code -Dblipmq.fixture=write}; see {@link StoredStateIT}. */
+  @Test
+  void aStoredNoteOfVersion1IsUnderstood(@TempDir Path temp) throws Exception {
+    Path sample = Path.of("src/test/resources/stored-connector-groups-1");
+    if ("write".equals(System.getProperty("blipmq.fixture")) && !Files.exists(sample)) {
+      try (Broker writer = open(temp.resolve("written"))) {
+        start(writer, "t");
+      }
+      SampleBroker.copySegments(temp.resolve("written"), sample);
+    }
+    SampleBroker.copySegments(sample, temp.resolve("copy"));
+    try (Broker stored = open(temp.resolve("copy"))) {
+      assertThat(start(stored, ""))
+          .containsExactly(
+              "Restore the webhook crm, or delete the group with its backlog:"
+                  + " blipmq unsub t --group webhook-crm");
+    }
+  }
+
+  private static Broker open(Path folder) throws Exception {
+    Journal journal = Journal.open(JournalConfig.of(folder, FsyncPolicy.parse("none")));
+    return Broker.open(BrokerConfig.defaults(1 << 24), Optional.of(journal), Environment.system());
   }
 
   @Test
