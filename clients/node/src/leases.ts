@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, member, path } from './client.js';
 import { KeptGroup } from './keeper.js';
 import { warnOfForeignWildcard } from './patterns.js';
+import { warn } from './options.js';
 import type { Fields } from './payload.js';
 import { MAX_REASON_LENGTH, MAX_RECEIPTS, type Reply, Settlements } from './settlements.js';
 
@@ -43,6 +44,7 @@ export class Leases {
   limited = false;
   /** How often to extend: three times within the group's deadline. */
   interval = MAX_INTERVAL_MILLIS;
+  #hasReceived = false;
   readonly #source: Source;
   readonly #listener: Listener;
   readonly #settlements: Settlements;
@@ -75,12 +77,17 @@ export class Leases {
       wait: `${waitMillis}ms`,
     });
     const began = performance.now();
-    const answer = await client.direct<{ messages: Fields[]; limited?: boolean; expires_in_ms?: Record<string, number> }>('POST', target);
+    const answer = await client.direct<{ messages: Fields[]; limited?: boolean; created?: boolean; expires_in_ms?: Record<string, number> }>('POST', target);
     const messages = member(answer, 'messages');
     for (const message of messages) {
       const millis = answer.expires_in_ms?.[message.receipt ?? ''];
       if (millis !== undefined) message.expires = performance.now() + millis;
     }
+    // A plain consumer has created its group before it receives.
+    if (answer.created && (plain || this.#hasReceived)) {
+      warn(`the group ${group} of ${pattern} had vanished and was created again, so its position and backlog are lost; check that the broker has the right journal`);
+    }
+    this.#hasReceived = true;
     this.limited = answer.limited ?? false;
     this.keeper.describe();
     const receipts = messages.flatMap(({ receipt }) => receipt ?? []);

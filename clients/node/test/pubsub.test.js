@@ -308,6 +308,19 @@ describe('connect', { concurrency: 4 }, () => {
     assert.deepEqual(await take(await broker.subscribe(topic, { group: 'g', filter }), 1), ['critical']);
   });
 
+  brokerTest('a running consumer warns that its group had vanished', async ({ broker, topic, client, store }) => {
+    const consumer = await broker.subscribe(topic, 'g');
+    await client.request('DELETE', `/topics/${encodeURIComponent(topic)}/groups/g`);
+    const warned = new Promise((resolve) => {
+      process.on('warning', function listen({ message }) {
+        if (message.includes('had vanished')) resolve(process.off('warning', listen));
+      });
+    });
+    await store(['a']);
+    assert.deepEqual(await take(consumer, 1), ['a']);
+    await warned;
+  });
+
   brokerTest('the wait for current values includes the handler and its retries', async ({ broker, topic }) => {
     const [flags, failures] = [[], new Set(['a'])];
     let allow;

@@ -12,6 +12,7 @@ import blipmq
 from blipmq import Closed, Queue, Refused, Topic, Unavailable
 from blipmq._background import shut_down
 from blipmq._client import path
+from blipmq._leases import Leases
 from support import PATIENCE, BrokerTest, until
 
 CRITICAL = "header.severity == 'critical'"
@@ -283,6 +284,16 @@ class PubSubTest(BrokerTest):
             next(self.blip.subscribe(self.name, "g", filter="key == 'eu'"))
         self.alert("critical")
         self.assertEqual(next(self.blip.subscribe(self.name, "g", filter=CRITICAL)).text, "critical")
+
+    def test_a_running_consumer_logs_that_its_group_had_vanished(self):
+        leases = Leases(self.client, self.name, "g")
+        self.addCleanup(leases.close)
+        with mock.patch("blipmq._leases.log") as log:
+            leases.receive(1, 0)
+            log.warning.assert_not_called()
+            self.client.request("DELETE", path("topics", self.name, "groups", "g"))
+            leases.receive(1, 0)
+            self.assertIn("had vanished", log.warning.call_args.args[0])
 
     def test_the_wait_for_current_values_includes_the_handler_and_its_retries(self):
         flags, failures, may_run = {}, [ValueError()], threading.Event()

@@ -27,6 +27,10 @@ TICK_SECONDS = 0.25
 
 # The leases in an answer that is overdue by this much may have ended.
 OVERDUE_SECONDS = 1.0
+GROUP_VANISHED = (
+    "the group %s of %s had vanished and was created again, so its position and backlog are lost;"
+    " check that the broker has the right journal"
+)
 
 
 def may_pass(error: Exception) -> bool:
@@ -59,6 +63,7 @@ class Leases:
         self._client = client
         self._transport = transport_of(client)
         self._pattern = pattern
+        self._group = group
         order = ",".join(topic.replace(",", "\\,") for topic in priority) or None
         orders = {"priority": order, "publication_order": "true" if publication_order else None}
         query = {"group": group, "preset": preset, "worker": uuid.uuid4().hex, **orders, "filter": filter or None}
@@ -170,6 +175,8 @@ class Leases:
             messages: list[Json] = member(answer, "messages")
             if expiries := answer.get("expires_in_ms"):
                 _note_expiries(messages, expiries)
+            if self.has_succeeded and answer.get("created"):
+                log.warning(GROUP_VANISHED, self._group, self._pattern)
             self.has_succeeded = True
             self.limited = answer.get("limited", False)
             if time.monotonic() - began > wait_seconds + OVERDUE_SECONDS:

@@ -1,26 +1,26 @@
 package io.blipmq.server;
 
-import io.blipmq.journal.JournalConfig;
-import io.blipmq.journal.Journal;
-import io.blipmq.api.FsyncPolicy;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.BlipMQ;
+import io.blipmq.api.FsyncPolicy;
 import io.blipmq.core.Broker;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.embedded.EmbeddedBroker;
 import io.blipmq.core.explain.Finding;
 import io.blipmq.core.port.Environment;
+import io.blipmq.journal.Journal;
+import io.blipmq.journal.JournalConfig;
 import io.blipmq.server.config.ServerConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A start with another configuration names the groups that connectors no longer read. */
 final class AbandonedGroupsIT {

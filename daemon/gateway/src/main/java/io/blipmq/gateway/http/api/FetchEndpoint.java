@@ -33,6 +33,9 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
   private final int max;
   private final Fetch fetch;
 
+  /** Whether a named worker has created the group; one that was already running then logs it. */
+  private final boolean created;
+
   /** The answer so far; null unless the request is taking messages. */
   private @Nullable JsonWriter json;
 
@@ -43,6 +46,12 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
     this.max = max;
     String pattern = exchange.request().path("topic");
     String worker = FetchParameters.worker(exchange.request().query());
+    this.created =
+        !worker.isEmpty()
+            && options
+                .group()
+                .filter(name -> !exchange.services().broker().hasGroup(pattern, name))
+                .isPresent();
     this.fetch =
         Api.broker(exchange).fetch(receipts, pattern, options, worker, () -> exchange.post(this));
   }
@@ -62,6 +71,9 @@ final class FetchEndpoint extends Mailbox.Letter implements Releasable {
         request.header("Blipmq-Worker").orElseGet(() -> FetchParameters.worker(request.query())));
     json = new JsonWriter();
     json.beginObject();
+    if (created) {
+      json.name("created").value(true);
+    }
     if (fetch.isLimited()) {
       json.name("limited").value(true);
     }
