@@ -33,7 +33,7 @@ class Options:
         self.native_chords = self._flag(given, "native_chords")
         self.native_join = self._flag(given, "native_join")
         self.shared_bindings = self._flag(given, "shared_bindings")
-        self.keep_results = self._flag(given, "keep_results")
+        self.keep_results = self._flag({"keep_results": True, **given}, "keep_results")
         self.queue_order: str | None = given.get("queue_order_strategy") if self.priorities else None
         seconds = given.get("publish_timeout", NAMESPACE_PUBLISH_SECONDS if self.namespace else None)
         if seconds is not None and not (isinstance(seconds, (int, float)) and seconds >= 0):

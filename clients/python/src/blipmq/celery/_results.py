@@ -90,6 +90,9 @@ class ResultStore:
         age = millis(expires or FOREVER_SECONDS)
         # The last topic is changed last, so it stands for all.
         retention = optional(self._client, "GET", targets[-1], 404).get("retention") or {}
+        if not self._options.namespace:
+            # Other applications share these topics, and may keep their results longer.
+            age = max(age, retention.get("age_ms", 0))
         if retention.get("age_ms") != age:
             body = {"retention": {**retention, "age_ms": age}}
             for target in targets:
