@@ -17,7 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Opens a journal whose streams have version 2, in which a timestamped topic without a retention is
- * not a stream. {@code -Dblipmq.fixture=write} writes the sample if it is missing; never replace it.
+ * not a stream. {@code -Dblipmq.fixture=write} writes the sample if it is missing; never replace
+ * it.
  */
 final class StoredStreamsIT {
   private static final Path FOLDER = Path.of("src/test/resources/stored-streams-1");

@@ -116,7 +116,7 @@ final class Sessions {
 
   private boolean readsMirror(Session session) {
     return session.subscriptions.all().stream()
-        .anyMatch(granted -> broker.admin().mirrored().overlap(granted.pattern()));
+        .anyMatch(granted -> broker.protocolState().readsMirror(granted.pattern()));
   }
 
   /** A mirror starts at the latest message, and only a lost session tells a client of that gap. */

@@ -6,6 +6,7 @@ import io.blipmq.api.Position;
 import io.blipmq.api.Settlement;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.admin.MirroredTopics;
 import io.blipmq.core.delivery.ConsumerState;
 import io.blipmq.core.registry.LoneStart;
 import io.blipmq.core.registry.Registry;
@@ -38,9 +39,16 @@ public final class ProtocolState {
   private static final String SECRET_ROW = "key";
 
   private final Registry registry;
+  private final MirroredTopics mirrored;
 
-  public ProtocolState(Registry registry) {
+  public ProtocolState(Registry registry, MirroredTopics mirrored) {
     this.registry = registry;
+    this.mirrored = mirrored;
+  }
+
+  /** Returns whether a pattern can match a topic that this broker copies from another. */
+  public boolean readsMirror(String pattern) {
+    return mirrored.overlap(pattern);
   }
 
   /** Returns one of the protocols' tables. */
