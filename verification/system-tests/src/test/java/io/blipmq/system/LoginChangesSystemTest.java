@@ -9,6 +9,7 @@ import com.hivemq.client.mqtt.MqttGlobalPublishFilter;
 import com.hivemq.client.mqtt.datatypes.MqttQos;
 import com.hivemq.client.mqtt.mqtt5.Mqtt5BlockingClient;
 import com.hivemq.client.mqtt.mqtt5.exceptions.Mqtt5PubAckException;
+import com.hivemq.client.mqtt.mqtt5.message.disconnect.Mqtt5DisconnectReasonCode;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.SubscribeOptions;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.json.JsonMapper;
 
 /** A change of users or rules ends the logins that lose something, and disturbs nobody else. */
 final class LoginChangesSystemTest {
@@ -41,6 +43,7 @@ final class LoginChangesSystemTest {
     try (LoginSite site = new LoginSite(folder, clustered, true);
         BlipMQ backend = site.client(LoginSite.ROOT)) {
       reloads(site, backend);
+      aDelayedWillEndsWithItsKey(site, backend);
       aMistakeGrantsNothing(site);
       fromPasswordToCertificate(site);
     }
@@ -90,6 +93,40 @@ final class LoginChangesSystemTest {
       // It loses what it gained while it was connected.
       site.reload(ACL, "stays");
       await().until(() -> !stays.getState().isConnected());
+    }
+  }
+
+  private static void aDelayedWillEndsWithItsKey(LoginSite site, BlipMQ backend) throws Exception {
+    String draft = "{\"name\":\"lamp\",\"publish\":[\"lamp\"]}";
+    String added = site.api(LoginSite.ROOT, "POST", "keys", draft).body();
+    String key = JsonMapper.shared().readTree(added).get("key").asString();
+    Mqtt5BlockingClient thief = site.device("lamp", "", key).buildBlocking();
+    thief
+        .connectWith()
+        .noSessionExpiry()
+        .willPublish()
+        .topic("lamp")
+        .delayInterval(3_600)
+        .payload("by the thief".getBytes(UTF_8))
+        .applyWillPublish()
+        .send();
+    thief
+        .disconnectWith()
+        .reasonCode(Mqtt5DisconnectReasonCode.DISCONNECT_WITH_WILL_MESSAGE)
+        .send();
+    await()
+        .until(() ->
+            site.api(LoginSite.ROOT, "GET", "sessions", "").body().contains("\"connected\":false"));
+    try (Consumer lamp = backend.subscribe("lamp", SubscribeOptions.unnamed())) {
+      assertThat(site.api(LoginSite.ROOT, "DELETE", "keys/lamp", "").statusCode()).isEqualTo(204);
+      assertThat(site.api(LoginSite.ROOT, "POST", "keys", draft).statusCode()).isEqualTo(200);
+
+      // The end of a session ends the delay of its will.
+      assertThat(site.api(LoginSite.ROOT, "DELETE", "sessions/lamp", "").statusCode())
+          .isEqualTo(204);
+
+      backend.topic("lamp").publish("after");
+      assertThat(lamp.receive(LONG).orElseThrow().text()).isEqualTo("after");
     }
   }
 

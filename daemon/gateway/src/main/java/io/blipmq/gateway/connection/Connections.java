@@ -18,6 +18,8 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The connections of all listeners, the oldest first. Any thread. */
@@ -30,6 +32,7 @@ public final class Connections {
   private final Pacing pacing = new Pacing();
   private final Claims claims = new Claims();
   private final BridgeNames bridgeNames = new BridgeNames(System::nanoTime);
+  private final List<Consumer<LoginReview>> reviewers = new CopyOnWriteArrayList<>();
   private final int most;
   private final boolean evictsOldest;
   private final GatewayStats stats;
@@ -140,11 +143,17 @@ public final class Connections {
    * its principal in another task of that loop, so no concurrent login is missed.
    */
   public void review(LoginReview review) {
+    reviewers.forEach(each -> each.accept(review));
     for (List<Channel> ofLoop :
         channels().stream().collect(groupingBy(Channel::eventLoop)).values()) {
       ChannelExecutor.of(ofLoop.getFirst())
           .submit(() -> ofLoop.forEach(channel -> review(review, channel)));
     }
+  }
+
+  /** Also passes each {@link #review} to a protocol that acts for clients that have left. */
+  public void whenReviewed(Consumer<LoginReview> reviewer) {
+    reviewers.add(reviewer);
   }
 
   private static void review(LoginReview review, Channel channel) {

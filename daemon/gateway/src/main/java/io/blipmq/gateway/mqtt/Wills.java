@@ -14,6 +14,7 @@ import io.blipmq.gateway.connection.Cause;
 import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.RemoteCaller;
+import io.blipmq.gateway.connection.auth.LoginReview;
 import io.blipmq.gateway.connection.auth.Permissions;
 import io.blipmq.gateway.connection.auth.Principal;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
@@ -47,6 +48,22 @@ final class Wills {
     this.services = services;
     this.broker = services.broker();
     this.table = broker.protocolState().table("mqtt/wills");
+    services.connections().whenReviewed(this::discardEnded);
+  }
+
+  /** Discards the delayed wills whose credential has ended, because another may take its name. */
+  private void discardEnded(LoginReview review) {
+    waiting.forEach((clientId, delayed) -> {
+      Message will = table.get(clientId);
+      if (will == null) {
+        return;
+      }
+      var owner = new Principal(will.headers().get(PRINCIPAL).orElse(""), Permissions.NONE);
+      if (review.permissions(owner, clientId).isEmpty() && waiting.remove(clientId, delayed)) {
+        broker.cancel(delayed);
+        published(clientId, will);
+      }
+    });
   }
 
   /**
@@ -87,7 +104,9 @@ final class Wills {
     }
   }
 
-  /** Removes a published will, unless the client has stored a new one since. */
+  /**
+   * Removes a will that is published or discarded, unless the client has stored a new one since.
+   */
   private void published(String clientId, Message will) {
     synchronized (table) {
       if (table.get(clientId) == will) {
