@@ -2,6 +2,7 @@ package io.blipmq.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerSettings;
@@ -192,13 +193,15 @@ final class CleanStopTest {
   void aRetentionByAgePassesTheOffsetsOfLostMessages() throws InterruptedException {
     for (int run = 0; run < 6; run++) {
       try (BlipMQ blip = open()) {
-        blip.publish("t", Message.builder("old").createdMillis(1_000).build());
+        blip.publish("t", "old");
         blip.publish("t", brief());
       }
     }
     try (BlipMQ blip = open()) {
-      Retention day = new Retention(0, 0, Duration.ofDays(1));
-      blip.topics().alter("t", TopicOptions.defaults().withRetention(day));
+      long end = System.currentTimeMillis() + 1;
+      await().until(() -> System.currentTimeMillis() > end);
+      Retention instant = new Retention(0, 0, Duration.ofMillis(1));
+      blip.topics().alter("t", TopicOptions.defaults().withRetention(instant));
       assertThat(kept(blip)).isEmpty();
       assertThat(blip.admin().describe("t").depth()).isZero();
     }

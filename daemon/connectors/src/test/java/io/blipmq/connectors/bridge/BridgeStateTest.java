@@ -35,7 +35,9 @@ final class BridgeStateTest {
       nanos.addAndGet(Duration.ofSeconds(10).toNanos());
       broker.runTimers();
       var options = new BridgeOptions("b", Remote.Mqtt.at("127.0.0.1", 1), List.of("#"), List.of());
-      assertThat(new BridgeState(local, options).withTrueAge(message).created())
+      Message corrected = new BridgeState(local, options).withTrueAge(message);
+      assertThat(corrected.createdMillis()).isEqualTo(message.createdMillis());
+      assertThat(Instant.ofEpochMilli(corrected.receivedMillis()))
           .isBetween(start.minusSeconds(11), Instant.now().minusSeconds(9));
     }
   }

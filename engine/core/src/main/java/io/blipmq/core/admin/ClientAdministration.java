@@ -56,7 +56,8 @@ public final class ClientAdministration {
   public Iterable<Map.Entry<String, Message>> retained(String pattern, String after) {
     caller.checkWatch();
     TopicName.checkPattern(pattern);
-    return () -> retained.matching(pattern, after).iterator();
+    return () ->
+ retained.matching(pattern, after).filter(one -> !retained.hasExpired(one.getValue())).iterator();
   }
 
   /** Clears the retained message of a topic. Returns false if it has none. */

@@ -421,6 +421,10 @@ final class History {
   @Nullable Chunk inMemory(long offset, List<PartitionReader> followers) {
     Chunk chunk = head;
     if (offset < head.base) {
+      // Asking every follower would make placing all of them quadratic.
+      if (followers.isEmpty() || (logged && !isInChainBeforeHead(offset))) {
+        return null;
+      }
       for (PartitionReader partitionReader : followers) {
         Chunk older = partitionReader.chunk();
         if (older != null
@@ -437,6 +441,15 @@ final class History {
     }
     chunk = following(chunk, offset);
     return logged && offset < chunk.base ? null : chunk;
+  }
+
+  private boolean isInChainBeforeHead(long offset) {
+    linkBack();
+    Chunk chunk = head.previous;
+    while (chunk != null && chunk.base > offset) {
+      chunk = chunk.previous;
+    }
+    return chunk != null && offset < chunk.end;
   }
 
   /** Returns the first chunk in memory that ends after an offset, or the tail. */
