@@ -57,7 +57,10 @@ public final class ClientAdministration {
     caller.checkWatch();
     TopicName.checkPattern(pattern);
     return () ->
- retained.matching(pattern, after).filter(one -> !retained.hasExpired(one.getValue())).iterator();
+        retained
+            .matching(pattern, after)
+            .filter(one -> !retained.hasExpired(one.getValue()))
+            .iterator();
   }
 
   /** Clears the retained message of a topic. Returns false if it has none. */
