@@ -25,6 +25,9 @@ final class Broker {
     all.put("BLIPMQ_WAL_DIRECTORY", journal.toString());
     all.put("BLIPMQ_WAL_SEGMENT_SIZE_BYTES", "1048576");
     all.put("BLIPMQ_AUTH_ALLOWED_API_KEYS", API_KEY);
+    // A group stores no number of retries unless one is set, but the recordings show the one in
+    // force.
+    all.put("BLIPMQ_DELIVERY_MAX_RETRIES", "3");
     all.putAll(environment);
     return BlipServer.start(ServerConfig.load(Optional.empty(), all, Map.of()));
   }

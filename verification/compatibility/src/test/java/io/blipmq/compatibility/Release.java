@@ -6,6 +6,7 @@ import io.blipmq.testkit.LastRelease;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -34,8 +35,12 @@ record Release(String name) {
     return ALL.resolve(name).resolve(file);
   }
 
+  /** Reads a recorded file, with the upgrade steps applied to its subjects. */
   List<Facts> facts(String file) throws IOException {
-    List<Facts> facts = Facts.read(file(file));
+    List<Facts> facts = new ArrayList<>();
+    for (Facts recorded : Facts.read(file(file))) {
+      facts.add(new Facts(LastRelease.upgrade(file, recorded.subject()), recorded.lines()));
+    }
     assertThat(facts).as("%s", file(file)).isNotEmpty();
     return facts;
   }

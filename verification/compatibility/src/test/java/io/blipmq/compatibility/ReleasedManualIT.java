@@ -40,7 +40,9 @@ final class ReleasedManualIT {
     Path manual = Archives.unpack(Release.LAST.file("manual.zip"), folder.resolve("manual"));
     List<MatchResult> examples =
         BLOCK
-            .matcher(Files.readString(manual.resolve("docs/" + page)))
+            .matcher(
+                LastRelease.upgrade(
+                    "manual.zip/" + page, Files.readString(manual.resolve("docs/" + page))))
             .results()
             .flatMap(block -> EXAMPLE.matcher(block.group(1)).results())
             .toList();

@@ -41,7 +41,9 @@ final class ReplayIT {
 
   @Test
   void answersTheFramesOfTheReleasedClient() throws Exception {
-    try (BlipServer server = Broker.start(folder, Map.of())) {
+    // The recorded confirmations have the durability of this policy.
+    try (BlipServer server =
+        Broker.start(folder, Map.of("BLIPMQ_WAL_FSYNC_POLICY", "interval_ms:20"))) {
       LastRelease.assertBreaksAreListed(
           "frames.txt", Frames.replay(Release.LAST.facts("frames.txt"), server.port()));
     }

@@ -31,11 +31,7 @@ public final class LastRelease {
    */
   public static void assertBreaksAreListed(String check, List<String> found) throws IOException {
     String prefix = "  " + check + ": ";
-    List<String> listed =
-        Files.readAllLines(BREAKS).stream()
-            .filter(line -> line.startsWith(prefix))
-            .map(line -> line.substring(prefix.length()))
-            .toList();
+    List<String> listed = linesAfter(prefix);
     List<String> unlisted =
         found.stream().filter(one -> listed.stream().noneMatch(one::startsWith)).toList();
     if (!unlisted.isEmpty()) {
@@ -47,5 +43,22 @@ public final class LastRelease {
         .as("entries of breaks.txt that %s no longer reports", check)
         .filteredOn(entry -> found.stream().noneMatch(one -> one.startsWith(entry)))
         .isEmpty();
+  }
+
+  /** Applies the replacements that {@link #BREAKS} lists for a check to a text of the release. */
+  public static String upgrade(String check, String text) throws IOException {
+    String upgraded = text;
+    for (String replacement : linesAfter("  replace in " + check + ": ")) {
+      String[] sides = replacement.split(" => ", 2);
+      upgraded = upgraded.replace(sides[0], sides[1]);
+    }
+    return upgraded;
+  }
+
+  private static List<String> linesAfter(String prefix) throws IOException {
+    return Files.readAllLines(BREAKS).stream()
+        .filter(line -> line.startsWith(prefix))
+        .map(line -> line.substring(prefix.length()))
+        .toList();
   }
 }
