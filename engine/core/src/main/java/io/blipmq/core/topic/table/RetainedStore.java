@@ -444,9 +444,12 @@ public final class RetainedStore implements TopicRules.Retainer {
     return true;
   }
 
-  /** Removes a topic's value, confirmed or not; returns whether a subscriber may hold one. */
+  /**
+   * Removes a topic's value, unless a publish in progress is about to replace it. Returns whether a
+   * subscriber may hold a removed value.
+   */
   public synchronized boolean clear(String topic) {
-    Message value = table.get(topic);
+    Message value = unconfirmed.containsKey(topic) ? null : table.get(topic);
     boolean expired = !takeExpired(topic).isEmpty();
     return (value != null && remove(topic, value, Table.NOBODY)) || expired;
   }
