@@ -66,7 +66,7 @@ final class HttpLeasesIT {
   void anAnswerSaysWhenItsMessagesExpire() {
     publish("lasting");
     assertThat(receive("").json().has("expires_in_ms")).isFalse();
-    publish("lasting too");
+    publish("earlier");
     server
         .broker()
         .admin()
@@ -75,15 +75,15 @@ final class HttpLeasesIT {
     server.advance(Duration.ofSeconds(2));
 
     HttpPeer.Answer answer = receive("");
-    assertThat(answer.payloads()).containsExactly("lasting too", "brief");
+    assertThat(answer.payloads()).containsExactly("earlier", "brief");
     assertThat(answer.json().get("expires_in_ms"))
-        .hasToString("{\"%s\":3000}", answer.receipts().get(1));
+        .hasToString("{\"%s\":3000,\"%s\":3000}", answer.receipts().toArray());
 
     send("nack", answer.receipts(), ",\"release\":true");
     server.advance(Duration.ofSeconds(1));
     answer = receive("");
     assertThat(answer.json().get("expires_in_ms"))
-        .hasToString("{\"%s\":2000}", answer.receipts().get(1));
+        .hasToString("{\"%s\":2000,\"%s\":2000}", answer.receipts().toArray());
   }
 
   @Test
