@@ -13,7 +13,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +102,7 @@ final class SlowReaders {
     if (exact > 0) {
       exactPublishes = exact - 1;
       check(topic, bytes, 1, deadlineNanos);
-    } else if (ThreadLocalRandom.current().nextInt(SAMPLE_BYTES) < bytes) {
+    } else if (broker.environment().random().nextInt(SAMPLE_BYTES) < bytes) {
       check(topic, bytes, Math.max(1, SAMPLE_BYTES / bytes), deadlineNanos);
     }
   }
@@ -114,7 +113,7 @@ final class SlowReaders {
     if (LibraryThreads.isBrokerThread()) {
       return;
     }
-    long beganNanos = System.nanoTime();
+    long beganNanos = nanos();
     long fitting = Math.max(1, broker.budget().limitBytes() / MEMORY_DIVISOR / bytes);
     for (Subscription subscription : broker.readers(topic)) {
       Reader reader = subscription.keepsQos1() ? readers.get(subscription) : null;
@@ -122,7 +121,7 @@ final class SlowReaders {
         long base = Math.min(subscription.settings().capacity(), fitting);
         reader.credit = Math.min(reader.credit, base + reader.extra) - messages;
         if (reader.credit <= 0) {
-          awaitRoom(subscription, reader, base, deadlineNanos - (System.nanoTime() - beganNanos));
+          awaitRoom(subscription, reader, base, deadlineNanos - (nanos() - beganNanos));
         }
       }
     }
@@ -134,7 +133,7 @@ final class SlowReaders {
     if (lag < base) {
       reader.extra = 0;
     }
-    long beganNanos = System.nanoTime();
+    long beganNanos = nanos();
     long movedNanos = beganNanos;
     boolean waited = false;
     for (long now = beganNanos; lag >= base + reader.extra && now - beganNanos < maxNanos; ) {
@@ -150,7 +149,7 @@ final class SlowReaders {
       }
       long before = lag;
       lag = subscription.lag();
-      now = System.nanoTime();
+      now = nanos();
       movedNanos = reader.moved || lag < before ? now : movedNanos;
       waited = true;
     }
@@ -180,6 +179,10 @@ final class SlowReaders {
             "%s has %s left to read; %s"
                 .formatted(name(lag.getKey()), Plural.of(lag.getValue(), "message"), refusal))
         .orElse(refusal);
+  }
+
+  private long nanos() {
+    return broker.environment().nanos().getAsLong();
   }
 
   private static String name(Subscription subscription) {
