@@ -91,9 +91,12 @@ export function changeTopic(app, topic, changed) {
     button: 'Save',
     body: () => options(topic),
     submit: async data => {
-      const changes = body(data, topic, (await api.get(path)).retention);
+      const { retention } = await api.get(path);
+      const changes = body(data, topic, retention);
+      // The preview does not count what the default history's limits delete.
+      const endsRetention = Boolean(retention) && changes.retention === null;
       const preview = () => api.change('POST', `${path}/preview`, changes);
-      if ((await preview()).messages === 0) {
+      if ((await preview()).messages === 0 && !endsRetention) {
         return save(changes, 0);
       }
       confirm({
@@ -101,7 +104,9 @@ export function changeTopic(app, topic, changed) {
         name: topic.topic,
         button: 'Save and delete',
         preview,
-        describe: found => html`<p>This deletes <b>${count(found.messages, 'message')}</b> now, even if a group has not read them.</p>`,
+        describe: found => html`
+          ${endsRetention ? html`<p>Without a retention, the topic keeps only its groups’ backlogs and a <b>limited history</b>. Older messages are deleted.</p>` : ''}
+          ${found.messages > 0 ? html`<p>This deletes <b>${count(found.messages, 'message')}</b> now, even if a group has not read them.</p>` : ''}`,
         act: found => save(changes, found.at_most),
       });
     },

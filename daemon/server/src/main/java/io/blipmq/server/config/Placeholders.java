@@ -68,6 +68,9 @@ final class Placeholders {
   /** Returns every text in a value, each with the name of its field. */
   private static Stream<Map.Entry<String, String>> texts(String field, RawValue value) {
     return switch (value) {
+      // A variable can contain a separator, as ${KEY:?} does.
+      case RawValue.Text(var text) when VARIABLE.matcher(text).find() ->
+          Stream.of(Map.entry(field, text));
       case RawValue.Text(var text) ->
           Stream.of(text.split("[,;?&]", -1)).map(one -> named(field, one));
       case RawValue.Items(var items) -> items.stream().flatMap(item -> texts(field, item));

@@ -84,8 +84,8 @@ final class RetentionPreview {
    * because a message that was delayed is older than those before it.
    */
   private long expiring(Partition partition, long from, long end) {
-    Duration ttl = options.defaultTtl();
-    Duration before = topic.options().defaultTtl();
+    Duration ttl = Duration.ofMillis(topic.ttlMillis(options));
+    Duration before = Duration.ofMillis(topic.ttlMillis(topic.options()));
     if (ttl.isZero() || (!before.isZero() && ttl.compareTo(before) >= 0)) {
       return 0;
     }
