@@ -526,7 +526,11 @@ final class EmbeddedConsumer extends ReceiveQueue
       acknowledged(accept.deliveries());
     }
     try {
-      var answer = answerOnceRecorded(new RecordedFuture(consumer.settle(settlement, reason)));
+      int missing = consumer.settle(settlement, reason);
+      if (missing > 0 && consumer.ended().orElse(null) instanceof BlipException.ShuttingDown stop) {
+        return CompletableFuture.failedFuture(stop);
+      }
+      var answer = answerOnceRecorded(new RecordedFuture(missing));
       if (settlement instanceof Settlement.Retry retry) {
         listeners.returned(retry.deliveries(), answer);
       } else if (settlement instanceof Settlement.Reject reject) {
