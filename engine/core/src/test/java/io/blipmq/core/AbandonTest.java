@@ -122,12 +122,12 @@ class AbandonTest {
           }));
     }
     try {
-    Awaitility.await().until(() -> acknowledged.size() > 100);
-    broker.abandon();
-    assertThat(CompletableFuture.allOf(threads.toArray(CompletableFuture[]::new)))
-        .succeedsWithin(Duration.ofSeconds(20));
+      Awaitility.await().until(() -> acknowledged.size() > 100);
+      broker.abandon();
+      assertThat(CompletableFuture.allOf(threads.toArray(CompletableFuture[]::new)))
+          .succeedsWithin(Duration.ofSeconds(20));
     } finally {
-    over.set(true);
+      over.set(true);
     }
     assertThat(answers).succeedsWithin(Duration.ofSeconds(20));
 

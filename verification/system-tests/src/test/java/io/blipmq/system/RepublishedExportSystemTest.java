@@ -33,6 +33,7 @@ final class RepublishedExportSystemTest {
     try (BlipMQ old = BlipMQ.open(EmbeddedOptions.journaled(folder.resolve("replaced")))) {
       old.topic("many").publishBatch(Collections.nCopies(1_001, Message.of("x"))).join();
       old.publish("orders", Message.builder(BINARY).key("k").header("h", "v").build());
+      old.publish("backfill", Message.builder("old").createdMillis(1_000).build());
       old.publish("later", Message.builder("soon").delay(Duration.ofDays(1)).build());
     }
     var earliest = SubscribeOptions.unnamed().from(StartPosition.earliest());
@@ -47,6 +48,7 @@ final class RepublishedExportSystemTest {
         assertThat(order.message().headers().get("h")).hasValue("v");
       }
       assertThat(client.topics().describe("many").published()).isEqualTo(1_001);
+      assertThat(client.topics().describe("backfill").published()).isOne();
       assertThat(client.topics().describe("later").delayed()).isOne();
     }
   }

@@ -107,6 +107,9 @@ public final class WalExportCommand implements Callable<Integer> {
 
     private boolean print(Message message) {
       RecordJson.message(message, line);
+      if (message.receivedMillis() != message.createdMillis()) {
+        line.name("received").value(Instant.ofEpochMilli(message.receivedMillis()).toString());
+      }
       message.readPayload(line::payload);
       out.print(line.endObject());
       return true;

@@ -41,6 +41,7 @@ final class MessageJson {
           "id",
           "job_id",
           "created",
+          "received",
           "retained");
 
   private MessageJson() {}
