@@ -5,6 +5,7 @@ import io.blipmq.api.internal.Plural;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.access.Completion;
+import io.blipmq.core.access.ProtocolState;
 import io.blipmq.core.explain.Amounts;
 import io.blipmq.core.port.RecordedListener;
 import io.blipmq.core.runtime.Timeout;
@@ -106,7 +107,7 @@ final class Sessions {
     }
     // This comes last, because only now is it known which groups have other members.
     for (SessionStore.Found found : all) {
-      if (readsMirror(found.session())) {
+      if (readsMirror(found.session()) && !awaitsLocalMessages(found.session())) {
         endAfterMirrorStart(found.session());
       } else {
         suspend(found.session());
@@ -117,6 +118,14 @@ final class Sessions {
   private boolean readsMirror(Session session) {
     return session.subscriptions.all().stream()
         .anyMatch(granted -> broker.protocolState().readsMirror(granted.pattern()));
+  }
+
+  /** No other broker has these messages, so ending the session would lose them for good. */
+  private boolean awaitsLocalMessages(Session session) {
+    ProtocolState state = broker.protocolState();
+    return state.hasLocalLag("", session.clientId)
+        || session.subscriptions.all().stream()
+            .anyMatch(one -> one.shared() && state.hasLocalLag(one.pattern(), one.group()));
   }
 
   /** A mirror starts at the latest message, and only a lost session tells a client of that gap. */

@@ -51,6 +51,15 @@ public final class ProtocolState {
     return mirrored.overlap(pattern);
   }
 
+  /** Returns whether a named subscription has unsettled messages of a topic that is no copy. */
+  public boolean hasLocalLag(String pattern, String name) {
+    return registry
+        .subscriptions()
+        .named(pattern, name)
+        .filter(found -> found.hasLagIn(topic -> !mirrored.overlap(topic)))
+        .isPresent();
+  }
+
   /** Returns one of the protocols' tables. */
   public Table table(String name) {
     requireOwn(TABLES.contains(name), "table " + name);

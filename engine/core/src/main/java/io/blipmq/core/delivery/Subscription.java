@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -586,6 +587,12 @@ public final class Subscription {
   /** Returns how many messages are not settled, including those in flight. */
   public long lag() {
     return lock.call(cursors::lag);
+  }
+
+  /** Returns whether a group or a persistent session has unsettled messages in such a topic. */
+  public boolean hasLagIn(Predicate<String> wanted) {
+    return lock.call(
+        () -> cursors().stream().anyMatch(one -> one.lag() > 0 && wanted.test(one.topic())));
   }
 
   /**
