@@ -695,7 +695,8 @@ public final class Listening implements AutoCloseable {
     } finally {
       calls.end(call);
     }
-    if (thrown != null || call.returned != null) {
+    // A handler that returns at its interrupt has not finished, and a late ack would still count.
+    if (thrown != null || call.isReturned()) {
       return fail(call, thrown);
     }
     consumer.ack(delivery);
@@ -721,14 +722,14 @@ public final class Listening implements AutoCloseable {
     }
   }
 
-  /** Ends a call that has thrown, or whose handler has retried or rejected the delivery. */
+  /** Ends a call that has thrown or is overdue, or whose handler has handed the delivery back. */
   private @Nullable CompletableFuture<Void> fail(
       RunningCalls.Call call, @Nullable Throwable thrown) {
     Delivery delivery = call.delivery;
     handling(delivery, false);
     if (firstValues != null) {
       // A handler that rejects a value and returns is done with it.
-      firstValues.called(delivery, thrown == null);
+      firstValues.called(delivery, thrown == null && call.returned != null);
     }
     boolean takesBackKey =
         grouped && delivery.message().keyOrNull() != null && lanes.isOrdered(delivery);
