@@ -4,6 +4,7 @@ import static io.blipmq.connectors.bridge.BridgeParts.await;
 import static io.blipmq.connectors.bridge.BridgeParts.flagged;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.ErrorCode;
@@ -54,7 +55,10 @@ final class BlipSinkBatchesTest {
           return answer.apply(batch);
         };
     InvocationHandler topic =
-        (_, _, arguments) -> {
+        (_, method, arguments) -> {
+          if (method.getName().equals("admin")) {
+            return Proxy.newProxyInstance(loader, new Class<?>[] {Admin.class}, (_, _, _) -> null);
+          }
           deadlines.add(((PublishOptions) arguments[1]).deadline());
           return Proxy.newProxyInstance(
               loader, new Class<?>[] {Topic.class, BatchOffers.class}, offer);
