@@ -83,11 +83,15 @@ def an_outcome_outlasts_a_cut(stage: Stage) -> None:
 def a_lease_ends_with_its_connection(stage: Stage) -> None:
     stage.start()
     jobs = stage.begin("hold")
+    before = stage.count("redelivered")
     stage.relay.answers.append(b"")
-    # Only the first attempt is held, so the second one empties the queue.
-    same(stage.runs(jobs), [2])
+    stage.until("the second delivery", lambda: stage.count("redelivered") > before)
+    # The second attempt waits behind the first, whose late acknowledgement can settle the job.
+    same(stage.notes().count(f"start {jobs[0]}"), 1)
     stage.finish(jobs[0])
-    stage.until("the end of both attempts", lambda: stage.notes().count(f"end {jobs[0]}") == 2)
+    runs = stage.runs(jobs)
+    assert runs in ([1], [2]), f"found {runs}"
+    same(stage.handles[jobs[0]].status(), "done")
 
 
 def wrong_answers_end_no_worker(stage: Stage) -> None:

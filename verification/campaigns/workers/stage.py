@@ -126,9 +126,12 @@ class Stage:
 
     def runs(self, jobs: list[str]) -> list[int]:
         """Waits until the queue is empty, and returns how often each job has started."""
-        target = path("topics", self._topic, "subscriptions")
-        self.until("an empty queue", lambda: self._client.request("GET", target)["subscriptions"][0]["lag"] == 0)
+        self.until("an empty queue", lambda: self.count("lag") == 0)
         return [self.notes().count(f"start {job}") for job in jobs]
+
+    def count(self, name: str) -> int:
+        """Returns one of the group's statistics."""
+        return int(self._client.request("GET", path("topics", self._topic, "subscriptions"))["subscriptions"][0][name])
 
     def until(self, what: str, condition: Callable[[], object]) -> None:
         end = time.monotonic() + PATIENCE + self.deadline
