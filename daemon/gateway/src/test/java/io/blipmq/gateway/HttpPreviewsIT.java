@@ -130,6 +130,25 @@ final class HttpPreviewsIT {
     assertThat(letters()).isEqualTo(2);
   }
 
+  @Test
+  void aRefusedResendCreatesNoTopic() {
+    fail(3);
+    http.send("DELETE", T, "").expect(204);
+    http.post(T + "/groups/Billing/dead-letters/resend", "").expect(410);
+    http.get(T).expect(404);
+  }
+
+  @Test
+  void theDryRunOfAResendIsRefusedIfTheResendWouldBe() {
+    String path = T + "/groups/Billing/dead-letters/";
+    fail(3);
+    http.send("DELETE", T, "").expect(204);
+    assertThat(http.post(path + "resend?dry_run=true", "").expect(410).body())
+        .contains("no subscription Billing reads topic t");
+    http.get(T).expect(404);
+    assertThat(http.post(path + "discard?dry_run=true", "").body()).contains("\"count\":3");
+  }
+
   private void fail(int messages) {
     int before = letters();
     for (int i = 0; i < messages; i++) {

@@ -101,8 +101,8 @@ final class ConsoleActionsSystemTest {
     assertThat(depth("stock")).isEqualTo(10);
 
     window.press("Change").fill("For at most", "1ms").press("Save").see("deletes 10 messages");
-    window.press("Cancel").press("Change").fill("Time to live", "1ms").press("Save");
-    window.see("deletes 10 messages");
+    window.press("Cancel").press("Change").fill("For at most", "1h");
+    window.fill("Time to live", "1ms").press("Save").see("deletes or expires 10 messages");
   }
 
   @Test
@@ -289,5 +289,71 @@ final class ConsoleActionsSystemTest {
     broker.topics().deleteGroup("tasks", "crew");
     window.press("Save").see("The group no longer exists");
     assertThat(broker.topics().describe("tasks").subscriptions()).isEmpty();
+  }
+
+  @Test
+  void aLowerTtlExpiresMessagesWithoutDeletingThem() throws Exception {
+    publish("offers", 3, "half price");
+    ConsoleWindow window = console("topics/offers?tab=figures").press("Change");
+    window.fill("Time to live", "1ms").press("Save").see("3 messages");
+    assertThat(window.shows("This expires 3 messages")).isTrue();
+    window.fill("Type offers", "offers").press("Save and expire").see("were saved");
+    assertThat(depth("offers")).isEqualTo(3);
+
+    broker.topics().alter("offers", TopicOptions.defaults());
+    window.go("topics/offers?tab=messages").see("half price");
+  }
+
+  @Test
+  void anUneditedCopyKeepsItsLineEnds() throws Exception {
+    broker.topic("lines").publish(Message.builder("x\r\ny\rz").key("a\nb").build());
+    ConsoleWindow window = console("topics/lines").press("Publish again").see("Templates");
+    window.press("Publish").see("Offset 1");
+    window.fill("Payload", "x\nedited").press("Publish").see("Offset 2");
+    String copies =
+        """
+        fetch('../api/v1/topics/lines/messages?after=offset:1').then(answer => answer.json())
+          .then(page => JSON.stringify(page.messages.map(each => [each.key, each.payload])))
+        """;
+    assertThat(browser.run(copies))
+        .isEqualTo("[[\"a\\nb\",\"x\\r\\ny\\rz\"],[\"a\\nb\",\"x\\nedited\"]]");
+  }
+
+  @Test
+  void anActionRightAfterTypingTargetsWhatTheSearchSelects() throws Exception {
+    fail("fruit", 1, "apple");
+    fail("fruit", 8, "pear");
+    ConsoleWindow window = console("dead-letters/fruit/workers").see("Discard all");
+    browser.run("fill('Text in', 'apple').then(() => press('Discard all'))");
+    window.see("will be discarded").fill("Type workers", "workers").press("Discard");
+    window.seeNoMore("will be discarded");
+    assertThat(letters("fruit")).isEqualTo(8);
+
+    window.fill("Text in", "").see("Discard all");
+    browser.run("fill('Text in', 'plum').then(() => press('Resend all'))");
+    window.see("The search has found no dead letters");
+  }
+
+  @Test
+  void theDeadLettersOfADeletedTopicStayAndCannotBeResent() throws Exception {
+    fail("closed", 2, "a");
+    ConsoleWindow window = console("topics/closed").press("Delete").see("This deletes the topic");
+    assertThat(window.shows("dead letters stay")).isTrue();
+    window.fill("Type closed", "closed").press("Delete").see("closed was deleted");
+    window.go("dead-letters/closed/workers").press("Resend all");
+    window.see("no subscription workers reads topic closed");
+    assertThat(letters("closed")).isEqualTo(2);
+  }
+
+  @Test
+  void aPurgeSparesANewTopicOfTheSameName() throws Exception {
+    publish("reborn", 100, "old");
+    ConsoleWindow window = console("topics/reborn").press("Purge").see("100 messages");
+    broker.topics().delete("reborn");
+    publish("reborn", 130, "new");
+    window.fill("Type reborn", "reborn").press("Purge");
+    browser.run("until('an answer', () => document.querySelector('.error-text, .note') && 'yes')");
+    assertThat(depth("reborn")).isEqualTo(130);
+    window.see("created again");
   }
 }

@@ -241,4 +241,31 @@ final class ConsoleFreshnessSystemTest {
       assertThat(client.topics().describe("after").published()).isEqualTo(1);
     }
   }
+
+  @Test
+  void anOverviewThatCouldNotBeLoadedSaysSo(@TempDir Path own) throws Exception {
+    try (Daemon node = Daemon.in(own).start()) {
+      ConsoleWindow window = ConsoleWindow.open(browser, node.port()).see("This broker");
+      window.go("settings").see("wal.fsync_policy");
+      assertThat(node.stop()).isZero();
+      window.see("The broker is not responding").press("Overview").see("Furthest behind");
+      assertThat(window.shows("No group is behind")).isFalse();
+      window.see("This could not be loaded");
+    }
+  }
+
+  @Test
+  void aNegativeOffsetIsExplained() throws Exception {
+    publish("ledger", 1, "entry");
+    ConsoleWindow window = console("topics/ledger").see("entry").fill("Up to offset", "-5");
+    window.see("“-5” is not an offset").fill("Up to offset", "0").see("entry");
+    assertThat(window.shows("is not a")).isFalse();
+  }
+
+  @Test
+  void anErrorStaysOnItsScreen() throws Exception {
+    ConsoleWindow window = console("publish?topic=late").fill("Delay", "5").press("Publish");
+    window.see("needs a unit").go("settings").see("wal.fsync_policy");
+    assertThat(window.shows("needs a unit")).isFalse();
+  }
 }

@@ -2,6 +2,7 @@
 import { html, render } from './lit-html.js';
 import * as api from './api.js';
 import { ignoreRepeats } from './clicks.js';
+import { applyTyped, dropTyped } from './fields.js';
 import { problems } from './findings.js';
 import { frame, mayOpen } from './frame.js';
 import { shortcut } from './jump.js';
@@ -164,6 +165,7 @@ function show() {
 }
 
 function leave() {
+  dropTyped();
   document.querySelectorAll('dialog').forEach(dialog => dialog.close());
   screen?.close?.();
   screen = undefined;
@@ -179,6 +181,7 @@ async function navigate() {
   const parameters = new URLSearchParams(query);
   const turn = ++opening;
   app.menu = false;
+  dropTyped();
   if (here === place && screen) {
     if (parameters.toString() !== app.query.toString()) {
       app.query = parameters;
@@ -195,6 +198,10 @@ async function navigate() {
     return;
   }
   leave();
+  if (place) {
+    // An error is about the screen that caused it.
+    app.notes = app.notes.filter(note => !note.error);
+  }
   place = here;
   incomplete = !app.live.connected;
   app.query = parameters;
@@ -263,6 +270,8 @@ async function start() {
 
 app.live.lost = start;
 ignoreRepeats();
+// A button acts on the search as it has been typed, even if the list does not show its result yet.
+addEventListener('click', event => /** @type {Element} */ (event.target).closest('button') && applyTyped(app), { capture: true });
 addEventListener('hashchange', navigate);
 addEventListener('keydown', event => shortcut(app, event));
 render(html``, root);

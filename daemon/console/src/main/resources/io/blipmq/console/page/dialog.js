@@ -101,11 +101,12 @@ export async function topicName(typed) {
  * @param {string} question.title
  * @param {string} [question.name] what has to be typed; none for an action that destroys nothing
  * @param {string} question.button
+ * @param {string} [question.verb] what the action does to messages
  * @param {() => Promise<T>} question.preview what would happen
  * @param {(preview: T) => unknown} question.describe
  * @param {(preview: T) => Promise<unknown>} question.act does what the preview has shown, and no more
  */
-export function confirm({ title, name = '', button, preview, describe, act }) {
+export function confirm({ title, name = '', button, verb = 'delete', preview, describe, act }) {
   /** @type {T | undefined} */
   let shown;
   let typed = '';
@@ -138,7 +139,7 @@ export function confirm({ title, name = '', button, preview, describe, act }) {
     body: () => html`
       ${grown ? html`<p class="notice warning" role="alert"><span><b>Nothing was deleted,</b> because there are more messages now. Check the new figures.</span></p>` : ''}
       <div aria-live="polite">${shown === undefined ? failure || 'Checking what would happen …' : describe(shown)}</div>
-      ${grown ? html`<label class="check"><input type="checkbox" name="unbounded"> Also delete those that are added until I confirm</label>` : ''}
+      ${grown ? html`<label class="check"><input type="checkbox" name="unbounded"> Also ${verb} those that are added until I confirm</label>` : ''}
       ${name ? html`<label>Type <code>${name}</code> to confirm
         <input autocomplete="off" spellcheck="false" autofocus @input=${(/** @type {InputEvent} */ e) => (typed = /** @type {HTMLInputElement} */ (e.target).value)}></label>` : ''}`,
     submit,

@@ -1,7 +1,35 @@
-// Filters above a list. They live in the address.
+// Filters above a list, which live in the address, and what lists and forms have in common.
 import { html } from './lit-html.js';
 
 let typing = 0;
+
+/** What has been typed, and is not in the address yet. @type {Record<string, string>} */
+let typed = {};
+
+export function dropTyped() {
+  clearTimeout(typing);
+  typed = {};
+}
+
+/** Puts what has been typed into the address now. @param {typeof import('./app.js').app} app */
+export function applyTyped(app) {
+  const values = typed;
+  dropTyped();
+  if (Object.keys(values).length > 0) {
+    app.set(values);
+  }
+}
+
+/**
+ * Returns the text that a field was given, unless it has been edited. A field rewrites line ends.
+ * @param {FormDataEntryValue | null} value what the field has now
+ * @param {string} [original]
+ * @param {string} [lineEnd] what the field makes of a line end: an input removes it
+ */
+export const exactText = (value, original = '', lineEnd = '\n') => (value === original.replace(/\r\n?|\n/g, lineEnd) ? original : String(value));
+
+/** What stands in place of something that the broker has not sent. @param {() => unknown} retry */
+export const notLoaded = retry => html`<strong>This could not be loaded</strong><button @click=${retry}>Try again</button>`;
 
 /** What stands in place of a list that a search has emptied. @param {string} [text] */
 export const noMatch = text => html`<strong>No match</strong>Nothing here matches ${text ? `“${text}”` : 'the search'}.`;
@@ -17,8 +45,8 @@ export const field = (app, name, label, { type = 'search', wide = false } = {}) 
   <input class=${wide ? 'wide' : ''} type=${type} aria-label=${label} placeholder=${label} autocomplete="off" spellcheck="false"
     .value=${app.query.get(name) ?? ''} @input=${(/** @type {Event} */ e) => {
       clearTimeout(typing);
-      const { value } = /** @type {HTMLInputElement} */ (e.target);
-      typing = setTimeout(() => app.set({ [name]: value.trim() }), 250);
+      typed[name] = /** @type {HTMLInputElement} */ (e.target).value.trim();
+      typing = setTimeout(() => applyTyped(app), 250);
     }}>`;
 
 /**

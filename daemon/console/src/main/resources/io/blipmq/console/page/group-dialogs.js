@@ -44,7 +44,7 @@ export function deleteGroup(app, pattern, name, around) {
 }
 
 /**
- * Returns the actions on a group's dead letters. Each takes a selection as the API does.
+ * Returns the actions on a group's dead letters. Each takes a selection as the API does, or the promise of one.
  * @param {App} app
  * @param {string} topic
  * @param {string} group
@@ -63,8 +63,8 @@ export function letterActions(app, topic, group, changed) {
 
   /** @param {string} verb @param {object} selection */
   const bounded = (verb, selection) => ({
-    preview: () => api.change('POST', `${path}/${verb}`, selection, { dry_run: true }),
-    act: (/** @type {any} */ { up_to }) => change(verb, { ...selection, up_to }),
+    preview: async () => api.change('POST', `${path}/${verb}`, await selection, { dry_run: true }),
+    act: async (/** @type {any} */ { up_to }) => change(verb, { ...(await selection), up_to }),
   });
 
   return {

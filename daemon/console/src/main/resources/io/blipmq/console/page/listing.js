@@ -2,7 +2,7 @@
 // another order, and what is new, comes when somebody asks for it.
 import { html } from './lit-html.js';
 import * as api from './api.js';
-import { noMatch } from './fields.js';
+import { noMatch, notLoaded } from './fields.js';
 import { asOf, count } from './format.js';
 import { Scroll, table } from './table.js';
 
@@ -174,8 +174,7 @@ export class Listing {
     more: this.more,
     sorted: columns.find(column => column.title === this.#sorted?.title),
     sort: column => this.app.set({ order: column.title }),
-    empty: this.loading ? '' : this.#failed
-      ? html`<strong>This could not be loaded</strong><button @click=${this.reload}>Try again</button>`
+    empty: this.loading ? '' : this.#failed ? notLoaded(this.reload)
       : this.search() ? noMatch(this.search() ?? '') : empty,
   })}`;
 }

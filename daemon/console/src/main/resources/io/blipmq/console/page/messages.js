@@ -32,6 +32,14 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
   let picked;
   let asked = '';
   let firstOffsets = '';
+  /** The first page of the current search. @type {Promise<unknown> | undefined} */
+  let firstPage;
+
+  /** What is wrong with the offset in the address, if anything. */
+  function badOffset() {
+    const at = app.query.get('at');
+    return at && !/^\d{1,15}$/.test(at) ? html`<strong>“${at}” is not an offset</strong>Use a whole number from 0, of at most 15 digits.` : undefined;
+  }
 
   /** The message whose details are shown: by default the one at the offset in the address, or the newest. */
   const chosen = () => (picked = pages.messages.includes(picked) ? picked
@@ -51,7 +59,7 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
       forbidden: () => mine === pages && Boolean(forbidden?.()),
     });
     pages = mine;
-    from ? mine.since(from, FROM_A_TIME).then(() => (picked = mine.messages.at(-1))) : mine.older();
+    firstPage = badOffset() ? undefined : from ? mine.since(from, FROM_A_TIME).then(() => (picked = mine.messages.at(-1))) : mine.older();
   }
 
   reload();
@@ -60,6 +68,12 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
     changed: reload,
     /** The messages in the list. */
     shown: () => pages.messages,
+    /** The messages in the list, once a search that has just begun has its first page. */
+    async found() {
+      const mine = pages;
+      await firstPage;
+      return mine.messages;
+    },
     /** Loads all anew, because something has changed. */
     again() {
       asked = '';
@@ -77,7 +91,7 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
       <div class="filters message-search" role="search">
         ${app.about?.payloads === false ? '' : field(app, 'text', 'Text in the payload')}
         ${field(app, 'filter', "Filter: key == 'eu' && header.kind ^= 'order.'", { wide: true })}
-        ${app.query.get('from') ? '' : field(app, 'at', 'Up to offset', { type: 'number' })}
+        ${app.query.get('from') && !badOffset() ? '' : field(app, 'at', 'Up to offset', { type: 'number' })}
         ${app.query.get('partition') ? field(app, 'partition', 'Partition', { type: 'number' }) : ''}
         ${moment(app, 'from', 'From')}
         <button data-repeats @click=${pages.newer} ?disabled=${!pages.hasBegun}>Newer</button>
@@ -89,13 +103,13 @@ export function messageBrowser(app, topic, { columns, actions, empty, forbidden 
           rows: pages.messages,
           key: place,
           scroll,
-          more: pages.older,
+          more: badOffset() ? undefined : pages.older,
           selected: message => message === current,
           choose: message => {
             picked = message;
             app.draw();
           },
-          empty: pages.empty(empty ?? html`<strong>No messages</strong>The topic is empty.`, empty ?? html`<strong>No messages</strong>The topic does not exist.`),
+          empty: badOffset() ?? pages.empty(empty ?? html`<strong>No messages</strong>The topic is empty.`, empty ?? html`<strong>No messages</strong>The topic does not exist.`),
           columns: columns ?? [
             { title: 'Offset', right: true, cell: message => (pages.messages.some(each => each.partition > 0) ? place(message) : message.offset) },
             { title: 'Time', cell: message => time(message.created) },

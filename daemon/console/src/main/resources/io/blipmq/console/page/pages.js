@@ -2,7 +2,7 @@
 // messages costs too much, so a search goes on by itself, and says how far it has looked.
 import { html } from './lit-html.js';
 import * as api from './api.js';
-import { noMatch } from './fields.js';
+import { noMatch, notLoaded } from './fields.js';
 import { asOf, number } from './format.js';
 
 /** After this many messages without a match, a search goes on only if somebody asks for it. */
@@ -141,7 +141,7 @@ export class MessagePages {
       return '';
     }
     if (this.#failed) {
-      return html`<strong>This could not be loaded</strong><button @click=${this.#goOn}>Try again</button>`;
+      return notLoaded(this.#goOn);
     }
     if (!this.#ended) {
       return html`<strong>Nothing found among the latest ${number(this.#searched)}</strong><button @click=${this.#goOn}>Look further</button>`;

@@ -54,6 +54,14 @@ function body(data, topic, retention) {
   };
 }
 
+/** What changed options do to messages: a retention deletes them, and a TTL expires them. @param {object} changes */
+function effect(changes) {
+  if (!('default_ttl_ms' in changes)) {
+    return { verb: 'delete', does: 'deletes' };
+  }
+  return 'retention' in changes ? { verb: 'delete or expire', does: 'deletes or expires' } : { verb: 'expire', does: 'expires' };
+}
+
 /** @param {App} app */
 export function createTopic(app) {
   ask({
@@ -99,14 +107,18 @@ export function changeTopic(app, topic, changed) {
       if ((await preview()).messages === 0 && !endsRetention) {
         return save(changes, 0);
       }
+      const { verb, does } = effect(changes);
       confirm({
         title: `Lower the limits of ${topic.topic}`,
         name: topic.topic,
-        button: 'Save and delete',
+        button: `Save and ${verb}`,
+        verb,
         preview,
         describe: found => html`
           ${endsRetention ? html`<p>Without a retention, the topic keeps only its groups’ backlogs and a <b>limited history</b>. Older messages are deleted.</p>` : ''}
-          ${found.messages > 0 ? html`<p>This deletes <b>${count(found.messages, 'message')}</b> now, even if a group has not read them.</p>` : ''}`,
+          ${found.messages > 0 ? html`<p>This ${does} <b>${count(found.messages, 'message')}</b> now, even if a group has not read them.</p>` : ''}
+          ${found.messages > 0 && 'default_ttl_ms' in changes ? html`<p>Expired messages are not delivered or listed, but count as long as the topic stores them.
+            Until then, a longer time to live makes them readable again. A group that has skipped them does not go back.</p>` : ''}`,
         act: found => save(changes, found.at_most),
       });
     },
@@ -125,7 +137,7 @@ export function purgeTopic(app, topic, purged) {
     describe: found => html`<p>This deletes <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)}), for every group.
       Messages published from now on are not affected. ${delayed(found)}</p>`,
     act: async found => {
-      const done = await api.change('POST', path, { up_to: found.up_to });
+      const done = await api.change('POST', path, { up_to: found.up_to, topic_id: found.topic_id });
       app.say(`${count(done.messages, 'message')} deleted from ${topic}. ${delayed(done)}`);
       purged();
     },
@@ -146,7 +158,8 @@ export function deleteTopic(app, topic) {
     describe: found => html`<p>This deletes the topic with <b>${count(found.messages, 'message')}</b> (${bytes(found.bytes)})
       ${found.groups.length > 0 ? html` and ${found.groups.length === 1 ? 'its group' : 'its groups'} <b>${found.groups.join(', ')}</b>${found.more_groups ? ` and ${found.more_groups} more` : ''}` : ''}.
       ${found.delayed > 0 ? html`${count(found.delayed, 'delayed message')} will not be delivered.` : ''}
-      ${found.retained ? 'Its retained value is cleared.' : ''}</p>`,
+      ${found.retained ? 'Its retained value is cleared.' : ''}
+      Any dead letters stay until you discard them.</p>`,
     act: async ({ at_most }) => {
       await api.change('DELETE', path, undefined, { at_most });
       app.say(`${topic} was deleted.`);

@@ -265,6 +265,13 @@ public final class Administration
     return Previews.purge(registry.topics().require(topic), upTo);
   }
 
+  /** Returns a number that tells a topic from earlier and later ones of the same name. */
+  public long topicId(String topic) {
+    caller.checkManage();
+    refuseOwnMessages(topic);
+    return registry.topics().require(topic).serial();
+  }
+
   @Override
   public MessagePage browse(String topic, BrowseOptions options) {
     caller.checkSubscribe(topic);
@@ -525,6 +532,11 @@ public final class Administration
   @Override
   public long resendDeadLetters(String topic, String group, DeadLetterSelection selection) {
     return resendDeadLetters(topic, group, selection, Long.MAX_VALUE);
+  }
+
+  /** Counts the dead letters that a resend would take. Throws if the group is gone. */
+  public long previewResend(String topic, String group, DeadLetterSelection selection, long upTo) {
+    return letters(topic, group, upTo).previewResend(topic, group, selection);
   }
 
   /** Resends only the dead letters before an offset of the dead-letter topic. */

@@ -258,8 +258,10 @@ final class DeadLetterQueue {
       DeadLetterSelection selection,
       ReentrantLock lock,
       LongConsumer resent) {
-    BrokerTopic target = registry.topic(topic);
+    // Whatever refuses the request comes first, because the next step can create the topic.
+    var ignored = MessageFilter.parse(selection.filter());
     List<Subscription> readers = readers(topic, group);
+    BrokerTopic target = registry.topic(topic);
     ResendRoom room = new ResendRoom(registry.services(), readers);
     // Clients let a scan correct only the messages that are marked as values. Groups get no scan.
     boolean scans = !readers.stream().allMatch(Subscription::named);
@@ -297,6 +299,12 @@ final class DeadLetterQueue {
       }
       resent.accept(count[0]);
     }
+  }
+
+  /** Counts what {@link #resend} would resend, and throws likewise if the group is gone. */
+  long previewResend(String topic, String group, DeadLetterSelection selection) {
+    var ignored = readers(topic, group);
+    return count(selection);
   }
 
   private boolean isOutdated(String topic, Message letter) {

@@ -22,17 +22,25 @@ export default function letters(app, topic, group) {
     browser.again();
   });
 
+  /** Selects the dead letters in the list. */
+  async function listed() {
+    const letters = (await browser.found()).slice(0, MAX_LISTED).map(place);
+    if (letters.length === 0) {
+      throw new Error('The search has found no dead letters.');
+    }
+    return { letters };
+  }
+
   /** Those that are marked; without any, those that the search has left. The API can select by a filter, but by no other search. */
   function meant() {
     const filter = app.query.get('filter');
     if (marked.size > 0) {
-      return { words: `${marked.size} selected`, selection: { letters: [...marked] } };
+      return { words: `${marked.size} selected`, select: () => ({ letters: [...marked] }) };
     }
     if (['text', 'at', 'from', 'partition'].some(name => app.query.has(name))) {
-      const letters = browser.shown().slice(0, MAX_LISTED).map(place);
-      return { words: `${letters.length} shown`, selection: { letters } };
+      return { words: `${Math.min(browser.shown().length, MAX_LISTED)} shown`, select: listed };
     }
-    return filter ? { words: 'all that match', selection: { filter } } : { words: 'all', selection: {} };
+    return filter ? { words: 'all that match', select: () => ({ filter }) } : { words: 'all', select: () => ({}) };
   }
 
   const browser = messageBrowser(app, `$dlq/${topic}/${group}`, {
@@ -65,8 +73,8 @@ export default function letters(app, topic, group) {
       ${head(app, group, {
         crumb: html`<a href="#/dead-letters">Dead letters</a> of <a href=${`#${api.path('topics', topic)}`}>${topic}</a>`,
         actions: app.may.change && browser.shown().length > 0 ? html`
-          <button class="primary" @click=${() => actions.resend(meant().selection)}>Resend ${meant().words}</button>
-          <button class="danger" @click=${() => actions.discard(meant().selection)}>Discard ${meant().words}</button>` : '',
+          <button class="primary" @click=${() => actions.resend(meant().select())}>Resend ${meant().words}</button>
+          <button class="danger" @click=${() => actions.discard(meant().select())}>Discard ${meant().words}</button>` : '',
       })}
       ${browser.view()}`,
   };

@@ -3,6 +3,7 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { Chart } from '../chart.js';
+import { notLoaded } from '../fields.js';
 import { explain, findings, merged } from '../findings.js';
 import { asOf, bytes, compact, count, duration, number, rate } from '../format.js';
 import { head } from '../frame.js';
@@ -26,6 +27,7 @@ export default function overview(app) {
   /** @type {any[]} */
   let behind = [];
   let looked = 0;
+  let failed = false;
   let loaded = Date.now();
   /** Whether the broker has no topic yet; unknown at first. @type {boolean | undefined} */
   let unused;
@@ -45,10 +47,11 @@ export default function overview(app) {
       app.about = { ...about, received: performance.now() };
       unused = topics?.topics.length === 0;
       loaded = Date.now();
+      app.findings = report.findings.filter((/** @type {any} */ each) => each.severity !== 'info').length;
     } catch {
       // The page keeps what it has, and shows how old that is.
+      failed = true;
     }
-    app.findings = report?.findings.filter((/** @type {any} */ each) => each.severity !== 'info').length ?? 0;
     app.draw();
   }
 
@@ -82,7 +85,10 @@ export default function overview(app) {
       const journal = about?.journal;
       const found = report?.findings ?? [];
       const all = app.query.has('findings');
+      const missing = failed && !report;
       return html`${head(app, 'Overview')}
+        ${missing ? html`<section class="card" aria-label="Findings">
+          <div class="title"><h2>Findings</h2></div><div class="empty">${notLoaded(look)}</div></section>` : ''}
         ${report && app.live.connected ? state(report, asOf(loaded)) : ''}
         ${unused ? html`<div class="card empty"><strong>No messages yet</strong>Send the first one with the command line${app.may.publish ? html`, or <a href="#/publish?topic=demo">publish it here</a>` : ''}.
           <br><code>blipmq pub demo hello</code></div>` : ''}
@@ -107,7 +113,7 @@ export default function overview(app) {
         <div class="grid">
           <section class="card" aria-label="Groups that are behind">
             <div class="title"><h2>Furthest behind</h2><span class="space"></span><a href="#/groups">All groups</a></div>
-            ${groupsTable(behind, html`<strong>No group is behind</strong>`, true)}
+            ${groupsTable(behind, report ? html`<strong>No group is behind</strong>` : missing ? notLoaded(look) : 'Loading …', true)}
           </section>
           ${about ? html`<section class="card" aria-label="This broker">
             <div class="title"><h2>This broker</h2><span class="space"></span>

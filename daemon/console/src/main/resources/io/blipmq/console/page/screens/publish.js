@@ -2,6 +2,7 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { topicName } from '../dialog.js';
+import { exactText } from '../fields.js';
 import { head } from '../frame.js';
 import { icon } from '../icons.js';
 import { jobLink } from '../job.js';
@@ -66,13 +67,14 @@ export default function publish(app) {
   /** @param {HTMLFormElement} form */
   function read(form) {
     const data = new FormData(form);
+    const key = exactText(data.get('key'), draft.key, '');
     const given = headers.filter(header => header.name !== '').concat(data.has('retain') ? [{ name: RETAIN, value: '1' }] : []);
     return {
       topic: String(data.get('topic')),
       message: {
-        payload: String(data.get('payload')),
+        payload: exactText(data.get('payload'), draft.payload),
         encoding: data.get('base64') ? 'base64' : 'utf-8',
-        ...(data.get('key') ? { key: String(data.get('key')) } : {}),
+        ...(key ? { key } : {}),
         ...(given.length > 0 ? { headers: Object.fromEntries(given.map(header => [header.name, header.value])) } : {}),
         qos: data.get('qos') ? 1 : 0,
         ttl_ms: withUnit(data, 'ttl'),

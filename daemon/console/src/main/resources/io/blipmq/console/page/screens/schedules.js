@@ -2,6 +2,7 @@
 import { html } from '../lit-html.js';
 import * as api from '../api.js';
 import { STAY, ask, confirm, topicName } from '../dialog.js';
+import { exactText } from '../fields.js';
 import { ago, exact, time } from '../format.js';
 import { head } from '../frame.js';
 import { Listing } from '../listing.js';
@@ -77,8 +78,7 @@ export default function schedules(app) {
         const now = row && await api.get(path);
         /** @type {(field: string, shown: string | undefined, current: any, typed?: any) => any} */
         const value = (field, shown, current, typed = data.get(field)) => (row && data.get(field) === shown ? current : typed);
-        // A text field rewrites line ends.
-        const edited = data.get('payload') !== row?.message.payload.replace(/\r\n?/g, '\n');
+        const edited = exactText(data.get('payload'), row?.message.payload) !== row?.message.payload;
         const payload = edited && { payload: data.get('payload'), encoding: row?.message.encoding };
         const saved = await api.change('PUT', path, {
           cron: value('cron', row?.cron, now?.cron),

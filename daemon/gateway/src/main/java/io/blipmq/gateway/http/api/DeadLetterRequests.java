@@ -40,7 +40,7 @@ final class DeadLetterRequests {
         with(
             HttpMethod.POST,
             Api.GROUP + "/dead-letters/discard",
-            managing(exchange -> deal(exchange, Administration::discardDeadLetters))));
+            managing(DeadLetterRequests::discard)));
   }
 
   static void list(Exchange exchange) {
@@ -81,7 +81,11 @@ final class DeadLetterRequests {
 
   static void resend(Exchange exchange) {
     exchange.services().refuseIfGoingDown();
-    deal(exchange, Administration::resendDeadLetters);
+    deal(exchange, Administration::previewResend, Administration::resendDeadLetters);
+  }
+
+  private static void discard(Exchange exchange) {
+    deal(exchange, Administration::countDeadLetters, Administration::discardDeadLetters);
   }
 
   private interface Deal {
@@ -90,7 +94,7 @@ final class DeadLetterRequests {
   }
 
   /** A dry run returns an offset that can limit the real call to the same dead letters. */
-  private static void deal(Exchange exchange, Deal deal) {
+  private static void deal(Exchange exchange, Deal preview, Deal deal) {
     Request request = exchange.request();
     request.query().allow(List.of(TopicRequests.DRY_RUN, "letter"));
     boolean dryRun = request.query().flag(TopicRequests.DRY_RUN);
@@ -106,7 +110,7 @@ final class DeadLetterRequests {
             return Response.json(json -> json.beginObject().name("count").value(count).endObject());
           }
           long upTo = Math.min(body.upTo, admin.nextDeadLetter(topic, group));
-          long count = admin.countDeadLetters(topic, group, selection, upTo);
+          long count = preview.with(admin, topic, group, selection, upTo);
           return Response.json(json ->
               json.beginObject().name("count").value(count).name("up_to").value(upTo).endObject());
         });

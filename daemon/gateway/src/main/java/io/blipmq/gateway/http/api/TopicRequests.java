@@ -7,6 +7,7 @@ import static io.blipmq.gateway.http.Routes.Route.with;
 import static io.blipmq.gateway.http.Routes.Route.without;
 
 import io.blipmq.api.Admin;
+import io.blipmq.api.BlipException;
 import io.blipmq.api.Purge;
 import io.blipmq.api.SubscriptionStats;
 import io.blipmq.api.TopicOptions;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import tools.jackson.core.JsonParser;
 
 /** The routes that create, change, delete and describe topics. Stateless. */
 final class TopicRequests {
@@ -171,36 +173,54 @@ final class TopicRequests {
   }
 
   /**
-   * Removes messages for all subscribers. A dry run returns offsets that can limit the real call to
-   * the same messages.
+   * Removes messages for all subscribers. A dry run returns offsets and the topic's id, which can
+   * limit the real call to the same messages.
    */
   static void purge(Exchange exchange) {
     Request request = exchange.request();
     request.query().allow(List.of(DRY_RUN));
     String name = request.path("topic");
-    List<Long> upTo = new ArrayList<>();
+    PurgeBody body = new PurgeBody();
     if (request.body().length > 0) {
-      Json.object(
-          "the body",
-          request.body(),
-          0,
-          request.body().length,
-          (member, json) ->
-              member.equals("up_to")
-                  && upTo.addAll(Json.numbers(member, json, TopicOptions.MAX_PARTITIONS)));
+      Json.object("the body", request.body(), 0, request.body().length, body::member);
     }
     boolean dryRun = request.query().flag(DRY_RUN);
     Api.answer(
         exchange,
-        admin -> purged(dryRun ? admin.previewPurge(name, upTo) : admin.purge(name, upTo)));
+        admin -> {
+          long id = admin.topicId(name);
+          if (body.topicId >= 0 && body.topicId != id) {
+            throw new BlipException.Conflict(
+                "topic %s was deleted and created again after the preview; nothing was purged"
+                    .formatted(name));
+          }
+          return purged(
+              dryRun ? admin.previewPurge(name, body.upTo) : admin.purge(name, body.upTo), id);
+        });
   }
 
-  private static Response purged(Purge purge) {
+  private static Response purged(Purge purge, long topicId) {
     return Response.json(json -> {
       json.beginObject().name("messages").value(purge.messages());
       json.name("bytes").value(purge.bytes()).name("up_to").beginArray();
       purge.upTo().forEach(json::value);
-      json.endArray().name("delayed").value(purge.delayed()).endObject();
+      json.endArray().name("delayed").value(purge.delayed());
+      json.name("topic_id").value(topicId).endObject();
     });
+  }
+
+  /** The parsed body of a purge. Used by one thread at a time. */
+  private static final class PurgeBody {
+    private final List<Long> upTo = new ArrayList<>();
+    private long topicId = -1;
+
+    boolean member(String name, JsonParser json) {
+      if (name.equals("topic_id")) {
+        topicId = Json.number(name, json, 0, Long.MAX_VALUE >> 1);
+        return true;
+      }
+      return name.equals("up_to")
+          && upTo.addAll(Json.numbers(name, json, TopicOptions.MAX_PARTITIONS));
+    }
   }
 }
