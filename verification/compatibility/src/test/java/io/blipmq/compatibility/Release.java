@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The recording of one release, in {@code releases/NAME}. */
@@ -35,10 +36,12 @@ record Release(String name) {
     return ALL.resolve(name).resolve(file);
   }
 
-  /** Reads a recorded file, with the upgrade steps applied to its subjects. */
+  /** Reads a recorded file, with the upgrade steps applied. */
   List<Facts> facts(String file) throws IOException {
     List<Facts> facts = new ArrayList<>();
+    Set<String> dropped = Set.copyOf(LastRelease.dropped(file));
     for (Facts recorded : Facts.read(file(file))) {
+      recorded.lines().removeAll(dropped);
       facts.add(new Facts(LastRelease.upgrade(file, recorded.subject()), recorded.lines()));
     }
     assertThat(facts).as("%s", file(file)).isNotEmpty();

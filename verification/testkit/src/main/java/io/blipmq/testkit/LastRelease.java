@@ -55,6 +55,11 @@ public final class LastRelease {
     return upgraded;
   }
 
+  /** Lists the recorded facts that {@link #BREAKS} no longer expects of a check. */
+  public static List<String> dropped(String check) throws IOException {
+    return linesAfter("  drop from " + check + ": ");
+  }
+
   private static List<String> linesAfter(String prefix) throws IOException {
     return Files.readAllLines(BREAKS).stream()
         .filter(line -> line.startsWith(prefix))
