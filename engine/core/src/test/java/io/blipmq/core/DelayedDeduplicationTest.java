@@ -2,7 +2,12 @@ package io.blipmq.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.BlipException;
+import io.blipmq.api.Confirmation;
 import io.blipmq.api.DelayedQuery;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.JobId;
+import io.blipmq.api.JobStatus.State;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import java.time.Duration;
@@ -19,6 +24,21 @@ final class DelayedDeduplicationTest {
 
   private void add(String text, String id, Duration delay) {
     engine.publish("t", Message.builder(text).dedupId(id).delay(delay).build()).confirmed();
+  }
+
+  private String addJob(Duration delay) {
+    Message job =
+        Message.builder("job")
+            .dedupId("id")
+            .delay(delay)
+            .createdMillis(engine.broker.services().millis())
+            .build();
+    Confirmation answer = engine.publish("t", job).confirmed();
+    return JobId.of(job, answer.partition(), answer.offset()).text();
+  }
+
+  private State state(String id) {
+    return engine.broker.admin().jobStatus("t", id, "").state();
   }
 
   private void pass(Duration time, boolean restarts) {
@@ -47,6 +67,51 @@ final class DelayedDeduplicationTest {
     add("after the window", "id", Duration.ZERO);
 
     assertThat(delivered()).containsExactly("another", "first", "after the window");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDuplicateLeadsToAJobThatWasReleasedLate(boolean restarts) {
+    addJob(DELAY);
+    pass(DELAY.multipliedBy(2), restarts);
+
+    assertThat(state(addJob(Duration.ZERO))).isEqualTo(State.WAITING);
+    assertThat(delivered()).hasSize(1);
+  }
+
+  @Test
+  void aDuplicateLeadsToAJobThatIsOverdue() {
+    addJob(DELAY);
+    engine.log.failReadsWith(new BlipException.StorageFailed("unreadable"));
+    pass(DELAY.multipliedBy(2), false);
+    engine.log.failReadsWith(null);
+
+    assertThat(state(addJob(Duration.ZERO))).isEqualTo(State.SCHEDULED);
+  }
+
+  @Test
+  void aLaterJobDoesNotLeadToOneThatWasReleasedEarly() {
+    var admin = engine.broker.admin();
+    addJob(DELAY);
+    admin.deliverDelayed(admin.delayed(DelayedQuery.all()).getFirst().id());
+    pass(Duration.ofHours(1), false);
+    String later = addJob(DELAY);
+    admin.cancelDelayed(admin.delayed(DelayedQuery.all()).getFirst().id());
+    engine.settle();
+
+    assertThat(state(later)).isIn(State.DROPPED, State.UNKNOWN);
+  }
+
+  @Test
+  void aPublishIsRefusedWhileItsNamesakeCannotBeRead() {
+    add("first", "id", DELAY);
+    pass(Duration.ofHours(1), false);
+    engine.log.failReadsWith(new BlipException.StorageFailed("unreadable"));
+    var answer = engine.publish("t", Message.builder("again").dedupId("id").build());
+    engine.log.failReadsWith(null);
+
+    assertThat(answer.refusal).isEqualTo(ErrorCode.STORAGE_FAILED);
+    assertThat(delivered()).containsExactly("first");
   }
 
   @Test

@@ -34,7 +34,7 @@ public final class PublisherClocks {
   }
 
   /** A cluster stores its own times only once it has heard that every member can read them. */
-  private static boolean storesOwnTimes(Broker broker) {
+  public static boolean storesOwnTimes(Broker broker) {
     return broker.mostDurable() != Durability.REPLICATED
         || broker.table("clock").get("receipts") != null;
   }

@@ -142,7 +142,7 @@ record JobChange(
             registry
                 .delayed()
                 .candidates(jobs, id)
-                .filter(one -> search.isOriginal(one.message(), match))
+                .filter(one -> search.isWaitingOriginal(one.message(), match))
                 .findFirst();
       }
     }

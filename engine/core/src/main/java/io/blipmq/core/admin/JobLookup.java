@@ -128,7 +128,8 @@ record JobLookup(
             registry
                 .delayed()
                 .candidates(jobs, id)
-                .filter(one -> match != Match.STAMPED && search().isOriginal(one.message(), match))
+                .filter(one ->
+                    match != Match.STAMPED && search().isWaitingOriginal(one.message(), match))
                 .findFirst()
                 .map(one ->
                     JobStatus.of(State.SCHEDULED).withDue(Instant.ofEpochMilli(one.dueMillis())))

@@ -71,8 +71,19 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
             || jobs.settings().brokerTimestamps());
   }
 
-  /** Returns whether a message is the job of an id without a position. */
-  boolean isOriginal(Message message, Match match) {
+  /** Returns whether a message that still waits is the job of an id without a position. */
+  boolean isWaitingOriginal(Message message, Match match) {
+    long waited = registry.services().clock().ageMillis(message.receivedMillis());
+    return isOriginal(message, Math.max(waited, message.delayMillis()), match);
+  }
+
+  /** A release can come before or after the due time. A jump back of the clock hides the wait. */
+  private static long waitedMillis(Message visible) {
+    long waited = visible.visibleMillis() - visible.receivedMillis();
+    return !visible.isDelayed() || waited < 0 ? visible.delayMillis() : waited;
+  }
+
+  private boolean isOriginal(Message message, long waitedMillis, Match match) {
     if (message.headers().getOrNull(Publication.ONLY_FOR) != null
         || (JobId.fingerprint(message) != id.fingerprint()
             && JobId.alias(message) != id.fingerprint())) {
@@ -86,18 +97,17 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
     return switch (match) {
       case SAME_TIME ->
           message.createdMillis() == id.createdMillis()
-              || matches(dated.orElse(message.createdMillis()), message.delayMillis(), match);
+              || matches(dated.orElse(message.createdMillis()), waitedMillis, match);
       case EARLIER_IN_WINDOW, LATER_IN_WINDOW ->
-          deduplicated
-              && matches(dated.orElse(message.createdMillis()), message.delayMillis(), match);
+          deduplicated && matches(dated.orElse(message.createdMillis()), waitedMillis, match);
       case STAMPED -> dated.isEmpty();
     };
   }
 
-  private boolean matches(long createdMillis, long delayMillis, Match match) {
+  private boolean matches(long createdMillis, long waitedMillis, Match match) {
     long window = registry.config().dedupWindow().toMillis();
-    // A delayed job's id holds until it is due, and then for the window.
-    long heldMillis = Math.min(delayMillis, LogRecord.Delay.MAX_DELAY_MILLIS) + window;
+    // A delayed job's id holds while it waits, and then for the window.
+    long heldMillis = Math.min(waitedMillis, LogRecord.Delay.MAX_DELAY_MILLIS) + window;
     long earlier = id.createdMillis() - createdMillis;
     EngineClock clock = registry.services().clock();
     return switch (match) {
@@ -120,7 +130,8 @@ record JobSearch(Registry registry, MessageFinder finder, JobId id) {
   }
 
   Optional<Found> original(BrokerTopic jobs, Kind kind, Match match) {
-    return newest(jobs, kind, id.fingerprint(), message -> isOriginal(message, match));
+    return newest(
+        jobs, kind, id.fingerprint(), message -> isOriginal(message, waitedMillis(message), match));
   }
 
   /** Returns each partition's newest copy of a job that was resent to a group. */

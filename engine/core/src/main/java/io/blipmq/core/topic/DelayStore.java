@@ -11,7 +11,7 @@ public interface DelayStore {
 
   /**
    * Finds the waiting messages of a topic that may have the deduplication id of a message. Never
-   * blocks; a message that cannot be read is left out.
+   * blocks; the answer fails if the log cannot be read.
    */
   CompletableFuture<List<Message>> namesakes(BrokerTopic topic, Message message);
 

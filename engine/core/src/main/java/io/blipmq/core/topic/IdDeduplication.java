@@ -95,6 +95,12 @@ public final class IdDeduplication {
     var all = CompletableFuture.allOf(namesakes.toArray(CompletableFuture<?>[]::new));
     Runnable decide =
         () -> {
+          if (all.isCompletedExceptionally()) {
+            listener.refused(
+                ErrorCode.STORAGE_FAILED,
+                "a delayed message with this id could not be read from the journal; try again");
+            return;
+          }
           var waiting = namesakes.stream().flatMap(found -> found.resultNow().stream()).toList();
           publish(
               partition, publication, Set.copyOf(DedupId.of(topic.serial(), waiting)), listener);
@@ -115,10 +121,11 @@ public final class IdDeduplication {
       return;
     }
     var ignored =
-        read.thenRun(
-                () -> {
+        read.handle(
+                (done, unreadable) -> {
                   services.budget().release(cost);
                   decide.run();
+                  return null;
                 })
             .whenComplete((done, failure) -> {
               if (failure != null) {

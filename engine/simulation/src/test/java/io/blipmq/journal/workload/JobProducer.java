@@ -7,6 +7,7 @@ import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.api.Requester;
 import io.blipmq.core.topic.Publication;
+import io.blipmq.journal.PublisherClocks;
 import io.blipmq.journal.SimulationTrace;
 import io.blipmq.journal.SimulationWorld;
 import java.lang.reflect.Method;
@@ -32,8 +33,8 @@ final class JobProducer {
   private final int ttls;
   private final int results;
 
-  /** The last job that opened a window, by topic and deduplication id. */
-  private final Map<String, ModelJob> originals = new HashMap<>();
+  /** By topic and deduplication id. */
+  private final Map<String, DedupHold> holds = new HashMap<>();
 
   private final Map<String, ModelJob> byId = new HashMap<>();
 
@@ -63,7 +64,7 @@ final class JobProducer {
     Message.Builder message = anyMessage();
     for (int i = 0; i < count && queue.jobs.size() < MAX_JOBS; i++) {
       ModelJob job = create(topic, message);
-      send(job, job);
+      send(job, job, true);
     }
   }
 
@@ -71,25 +72,20 @@ final class JobProducer {
   private void enqueueWithId() {
     String topic = anyTopic();
     String id = "id" + random.nextInt(3);
-    ModelJob original = originals.get(topic + id);
-    long left =
-        original == null
-            ? Long.MIN_VALUE
-            : original.sentMillis + SimulationWorld.DEDUP_WINDOW.toMillis() - world.time().millis();
-    boolean duplicate = left > -1_000;
-    if (queue.jobs.size() >= MAX_JOBS
-        || (original != null && !original.stored && original.life == world.life())
-        || (original != null && world.time().changedSince(original.sentMillis))
-        || (duplicate && (left < 1_000 || !original.stored || original.untracked))) {
+    DedupHold hold = holds.computeIfAbsent(topic + id, _ -> new DedupHold(queue));
+    ModelJob original = hold.holder();
+    if (queue.jobs.size() >= MAX_JOBS || (original == null && !hold.isFree())) {
       return;
     }
-    Message.Builder message = duplicate ? original.message.toBuilder() : anyMessage();
+    Message.Builder message = original == null ? anyMessage() : original.message.toBuilder();
     ModelJob job = create(topic, message.header(Message.DEDUP_ID, id));
-    job.forbidden = duplicate;
-    if (!duplicate) {
-      originals.put(topic + id, job);
+    if (original == null) {
+      hold.add(job);
+      send(job, job, true);
+    } else {
+      job.forbidden = true;
+      send(job, original, hold.leadsTo(original));
     }
-    send(job, duplicate ? original : job);
   }
 
   private Message.Builder anyMessage() {
@@ -113,6 +109,7 @@ final class JobProducer {
     job.life = world.life();
     job.sentMillis = world.time().millis();
     job.dueMillis = job.sentMillis + job.message.delayMillis();
+    job.hasStoredTimes = PublisherClocks.storesOwnTimes(world.broker());
     queue.jobs.add(job);
     return job;
   }
@@ -153,8 +150,8 @@ final class JobProducer {
     }
   }
 
-  /** Publishes a job, whose id must lead to {@code original}. */
-  private void send(ModelJob job, ModelJob original) {
+  /** Publishes a job, whose id must lead to {@code original} if it is {@code traceable}. */
+  private void send(ModelJob job, ModelJob original, boolean traceable) {
     Message sent = withSeededTokens(KeptResults.addressed(job.topic, job.message));
     job.delayedId = JobId.of(sent, 0, Confirmation.UNKNOWN_OFFSET).text();
     SimulationTrace.say(
@@ -180,7 +177,9 @@ final class JobProducer {
               ModelJob other = byId.put(job.topic + id, original);
               world.check(
                   other == null || other.equals(original), "%s and %s share an id", other, job);
-              original.ids.add(id);
+              if (traceable) {
+                original.ids.add(id);
+              }
               job.stored = job.equals(original);
             }));
   }

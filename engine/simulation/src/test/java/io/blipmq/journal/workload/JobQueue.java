@@ -187,6 +187,16 @@ final class JobQueue {
     world.check(!job.forbidden, "%s was refused, canceled or a duplicate, but is stored", job);
     world.check(resent ? job.resent : job.copies.isEmpty(), "%s is stored twice", job);
     world.check(world.time().millis() >= job.dueMillis, "%s is visible before it is due", job);
+    if (!resent) {
+      job.visibleMillis = job.sentMillis + message.visibleMillis() - job.message.createdMillis();
+      world.check(
+          !job.message.isDelayed()
+              || !job.hasStoredTimes
+              || world.time().changedSince(job.sentMillis)
+              || (job.dueMillis <= job.visibleMillis && job.visibleMillis <= world.time().millis()),
+          "%s has a wrong time of release",
+          job);
+    }
     List<JobCopy> lane =
         message
             .key()

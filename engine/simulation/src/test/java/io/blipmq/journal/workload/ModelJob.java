@@ -26,6 +26,12 @@ final class ModelJob {
   long sentMillis;
   long dueMillis;
 
+  /** When its original became visible, by the broker's own note. */
+  long visibleMillis;
+
+  /** Whether the journal keeps that note, which a cluster does once all members can read it. */
+  boolean hasStoredTimes;
+
   /** Whether the job is confirmed, and no power cut can have undone that. */
   boolean stored;
 

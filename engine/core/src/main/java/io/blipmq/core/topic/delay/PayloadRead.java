@@ -33,7 +33,7 @@ final class PayloadRead extends CompletableFuture<LogPage> implements MessageLog
   }
 
   /**
-   * Prepares to get a delayed message, which is empty if it cannot be read. Requires the index's
+   * Prepares to get a delayed message, which is empty if the log has lost it. Requires the index's
    * monitor; the supplier must be called without it.
    */
   static Supplier<CompletableFuture<Optional<Message>>> of(EngineServices services, Delayed one) {
@@ -43,10 +43,8 @@ final class PayloadRead extends CompletableFuture<LogPage> implements MessageLog
         held != null
             ? CompletableFuture.completedFuture(Optional.of(held))
             : begin(services, one.topic(), offset, offset)
-                .handle((page, failure) ->
-                    page == null || page.size() == 0
-                        ? Optional.empty()
-                        : Optional.of(page.message(0)));
+                .thenApply(
+                    page -> page.size() == 0 ? Optional.empty() : Optional.of(page.message(0)));
   }
 
   @Override
