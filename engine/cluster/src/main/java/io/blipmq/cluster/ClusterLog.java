@@ -218,6 +218,11 @@ final class ClusterLog implements MessageLog {
   }
 
   @Override
+  public boolean makesRoomFor(long bytes) {
+    return store.journal().makesRoomFor(bytes);
+  }
+
+  @Override
   public LogSnapshot snapshot() {
     return store.journal().snapshot();
   }

@@ -50,6 +50,7 @@ import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.HistoryPagePool;
+import io.blipmq.core.topic.LogRoom;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.PageBudget;
 import io.blipmq.core.topic.Reclaimer;
@@ -131,7 +132,8 @@ public final class Broker implements AutoCloseable {
             new TopicObservers<>(),
             new UnwrittenResults(),
             new EngineReclaimer(),
-            new HistoryPagePool(budget));
+            new HistoryPagePool(budget),
+            new LogRoom());
     this.registry =
         new Registry(
             registryConfig(config, log.isPresent()), services, state, this::startMaintenance);

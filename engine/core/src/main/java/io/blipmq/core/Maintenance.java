@@ -61,6 +61,7 @@ final class Maintenance extends Timeout {
   void start() {
     if (started.compareAndSet(false, true)) {
       startedNanos = registry.services().nanos();
+      registry.services().logRoom().freeSpaceWith(this::freeSpace);
       schedule();
     }
   }

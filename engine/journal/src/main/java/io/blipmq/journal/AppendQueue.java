@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A queue with an entry object for each record would create garbage, and its atomic operation
  * would cost as much as the short lock.
  */
+@SuppressWarnings("NonAtomicVolatileUpdate") // the outstanding bytes change only under the lock
 final class AppendQueue {
   private static final Logger LOG = Logger.of(AppendQueue.class);
 
@@ -42,7 +43,9 @@ final class AppendQueue {
   private final SpaceLimit space;
   private final long spinNanos;
   private AppendBatch filling = new AppendBatch();
-  private long outstandingBytes;
+
+  /** Written under the lock. */
+  private volatile long outstandingBytes;
 
   /** The size of the retained values in {@code filling} since superseded ones were last dropped. */
   private long retainedBytes;
@@ -251,6 +254,11 @@ final class AppendQueue {
     synchronized (this) {
       return filling.isQuick() && filling.storedBytes() <= bytes ? swap(empty) : empty;
     }
+  }
+
+  /** Returns the size of the records that are not stored yet. Any thread; takes no lock. */
+  long outstandingBytes() {
+    return outstandingBytes;
   }
 
   /** Returns whether records are waiting. Takes no lock. */

@@ -299,6 +299,11 @@ public final class Journal implements MessageLog {
     definitions.tick();
   }
 
+  @Override
+  public boolean makesRoomFor(long bytes) {
+    return space.makesRoomFor(bytes, context.queue().outstandingBytes());
+  }
+
   /**
    * Sets the journal's identity. The nodes of a cluster share one, so that any of them can update a
    * backup. Any thread; does not block.

@@ -116,6 +116,7 @@ final class Reclaimer {
   private void reclaim(LogNeeds needs, List<LogNeeds.Pin> pins) throws IOException {
     long fallback = context.checkpoints().fallback(context.syncer().syncedId());
     remover.tidy(fallback);
+    long usedBytes = context.log().usedBytes();
     List<Long> ids = context.log().sealed();
     forgetOthers(ids);
     List<SegmentUsage> segments = new ArrayList<>();
@@ -143,7 +144,7 @@ final class Reclaimer {
       return;
     }
     weigh(pins, surveyed.get());
-    makeSpace(surveyed.get(), fallback, freeBytes, needs);
+    makeSpace(surveyed.get(), usedBytes, fallback, freeBytes, needs);
   }
 
   /** Tells each pin how much of its segment its topic needs. */
@@ -155,7 +156,8 @@ final class Reclaimer {
   }
 
   /** Evicts the history that takes too much space, and starts a compaction if one is worthwhile. */
-  private void makeSpace(List<SegmentUsage> segments, long fallback, long freeBytes, LogNeeds needs)
+  private void makeSpace(
+      List<SegmentUsage> segments, long usedBytes, long fallback, long freeBytes, LogNeeds needs)
       throws IOException {
     CompactionPolicy policy = space.compactionPolicy(freeBytes);
     List<SegmentUsage> old = segments.stream().filter(one -> one.id() < fallback).toList();
@@ -183,7 +185,9 @@ final class Reclaimer {
     long quietBytes = stuck ? 0 : space.maxQuietBytes(freeBytes, yieldingBytes);
     var history = new HistoryPolicy(segments, quietBytes, compacts);
     space.found(
-        policy.garbageBytes(segments.subList(old.size(), segments.size())), history.bytes());
+        policy.garbageBytes(segments.subList(old.size(), segments.size())),
+        history.bytes(),
+        usedBytes - history.freeableBytes());
     history.evict(
         space.historyShareBytes(freeBytes),
         space.sparedBytes(),

@@ -36,6 +36,7 @@ final class SpaceLimit {
   private final LogSegments log;
   private final Checkpoints checkpoints;
   private final Reserve reserve;
+  private final AwaitedRoom awaited;
 
   /** The size of the append that was refused last. */
   private volatile long refusedBytes;
@@ -54,6 +55,12 @@ final class SpaceLimit {
     this.log = log;
     this.checkpoints = checkpoints;
     this.reserve = reserve;
+    awaited = new AwaitedRoom(config, log);
+  }
+
+  /** See {@link AwaitedRoom#ask}. */
+  boolean makesRoomFor(long bytes, long unwrittenBytes) {
+    return awaited.ask(bytes, unwrittenBytes);
   }
 
   /** Returns the reason to refuse a record, if any. Only records with messages are refused. */
@@ -165,7 +172,12 @@ final class SpaceLimit {
 
   /** Returns whether publishes are refused, or soon will be. */
   boolean isShort() {
-    return reserve.isSpent() || (maxBytes > 0 && isNearLimit(log.usedBytes()));
+    return reserve.isSpent() || (maxBytes > 0 && isNearLimit(wantedBytes()));
+  }
+
+  /** Returns the size of the log with the messages that wait for room in it. */
+  private long wantedBytes() {
+    return log.usedBytes() + awaited.bytes();
   }
 
   /** Sets a description of what takes the most space; empty if unknown. */
@@ -198,8 +210,9 @@ final class SpaceLimit {
     return historyBytes;
   }
 
-  /** Sets the bytes that the last reclaim round found unneeded, and kept only as history. */
-  void found(long unneeded, long history) {
+  /** Sets the bytes that the last round found unneeded, kept only as history, and bound to stay. */
+  void found(long unneeded, long history, long kept) {
+    awaited.found(kept + sparedBytes());
     unneededBytes = unneeded;
     historyBytes = history;
   }
@@ -239,7 +252,7 @@ final class SpaceLimit {
   }
 
   CompactionPolicy compactionPolicy(long freeBytes) {
-    return new CompactionPolicy(segmentBytes, log.usedBytes(), capacityBytes(freeBytes));
+    return new CompactionPolicy(segmentBytes, wantedBytes(), capacityBytes(freeBytes));
   }
 
   /** Returns whether the log is too small to need an eviction or a compaction. */

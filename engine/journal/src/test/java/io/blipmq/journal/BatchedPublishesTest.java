@@ -38,6 +38,8 @@ final class BatchedPublishesTest implements PublishBatcher.Owner, PublishListene
       }
       batcher.flush();
       at.pump();
+      // Near the limit, publishes wait until a reclaim round has found nothing to free.
+      at.seconds(1);
     }
 
     assertThat(offsets.size() % 50).as("accepted from the last batch").isPositive();

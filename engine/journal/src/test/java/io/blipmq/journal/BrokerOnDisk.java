@@ -140,6 +140,13 @@ final class BrokerOnDisk {
     pump();
   }
 
+  /** Time goes on while the reading thread is stuck. */
+  void advanceWithoutReading(Duration by) {
+    time.advance(by);
+    broker.runTimers();
+    while (journal.stepWriter()) {}
+  }
+
   /** So many seconds, one by one, so that checkpoints and the look for space have their turns. */
   void seconds(int many) {
     for (int i = 0; i < 10 * many; i++) {

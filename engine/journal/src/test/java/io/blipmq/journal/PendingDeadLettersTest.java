@@ -81,6 +81,14 @@ final class PendingDeadLettersTest {
     }
   }
 
+  /** Publishes the journal's limit to a topic that nobody reads. */
+  private void crowdTheJournal() {
+    for (int i = 0; i < LIMIT / 2_000; i++) {
+      assertThat(at.publish("unread", "x".repeat(2_000))).isNull();
+      at.seconds(1);
+    }
+  }
+
   private long listed() {
     return at.call(() -> at.broker().admin().deadLetters("", 10)).stream()
         .mapToLong(DeadLetterSummary::count)
@@ -122,6 +130,14 @@ final class PendingDeadLettersTest {
   }
 
   @Test
+  void acknowledgedLettersStayBeyondTheShareWhileTheJournalHasRoom() {
+    die(40);
+    alert();
+    at.seconds(5);
+    assertThat(listed()).isEqualTo(40);
+  }
+
+  @Test
   void archivedLettersNeverFillTheJournalAndTheListHasOnlyThoseThatAreLeft() {
     for (int i = 0; i < 2 * LIMIT / 1_000; i++) {
       die(1);
@@ -130,7 +146,7 @@ final class PendingDeadLettersTest {
     at.seconds(5);
     at.restart();
     int left = (int) listed();
-    assertThat(left).isBetween(1, 30);
+    assertThat(left).isBetween(LIMIT / 4 / 1_000, LIMIT * 3 / 4 / 1_000);
     assertThat(resend()).isEqualTo(left);
     assertThat(work()).isEqualTo(range(published - left, published));
   }
@@ -143,10 +159,10 @@ final class PendingDeadLettersTest {
     die(40);
     alert();
     at.restart();
-    at.seconds(5);
+    crowdTheJournal();
     assertThat(listed()).isEqualTo(40);
     at.advance(Duration.ofMinutes(62));
-    at.seconds(5);
+    crowdTheJournal();
     assertThat(listed()).isLessThan(40);
   }
 

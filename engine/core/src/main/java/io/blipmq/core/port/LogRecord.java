@@ -49,6 +49,11 @@ public sealed interface LogRecord {
 
     /** Whether the record holds a resent dead letter; publishers cannot set {@link #ONLY_FOR}. */
     public boolean isResent() {
+      return areResent(messages);
+    }
+
+    /** Returns whether a record of these messages would be {@linkplain #isResent resent}. */
+    public static boolean areResent(List<Message> messages) {
       return messages.size() == 1 && messages.getFirst().headers().getOrNull(ONLY_FOR) != null;
     }
 

@@ -48,6 +48,15 @@ public interface MessageLog extends AutoCloseable {
   void reclaim(LogNeeds needs);
 
   /**
+   * Returns whether new messages of this size should wait, because the log is nearly full and
+   * {@link #reclaim} and checkpoints can change that. The log then aims to free that much. If it
+   * does not succeed within seconds, the answer becomes false. Any thread; does not block.
+   */
+  default boolean makesRoomFor(long bytes) {
+    return false;
+  }
+
+  /**
    * Returns a snapshot of all confirmed records. Takes milliseconds, but waits for the log, so call
    * it only on a thread that may wait.
    *

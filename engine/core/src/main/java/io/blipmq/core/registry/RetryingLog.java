@@ -378,6 +378,16 @@ public final class RetryingLog extends Timeout implements MessageLog {
   }
 
   @Override
+  public boolean makesRoomFor(long bytes) {
+    boolean waits = owed == null && log.makesRoomFor(bytes);
+    if (waits) {
+      // Nothing is freed in a log that is left untouched.
+      loneStart.end();
+    }
+    return waits;
+  }
+
+  @Override
   public LogSnapshot snapshot() {
     return log.snapshot();
   }

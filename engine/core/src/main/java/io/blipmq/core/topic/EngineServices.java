@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param unwritten the results of jobs that wait for room in the log
  * @param reclaimer frees memory when the budget is short
  * @param historyPages the pages for the history of busy topics
+ * @param logRoom lets publishers wait while the log frees space
  */
 public record EngineServices(
     Environment environment,
@@ -36,7 +37,8 @@ public record EngineServices(
     TopicObservers<Partition> observers,
     UnwrittenResults unwritten,
     Reclaimer reclaimer,
-    HistoryPagePool historyPages) {
+    HistoryPagePool historyPages,
+    LogRoom logRoom) {
 
   /** The monotonic clock, in nanoseconds. */
   public long nanos() {

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The publications that wait for room in a partition, and the time since which it refuses others. A
- * partition gets one when it first holds a publisher back. Shares the partition's lock.
+ * The publications that wait for room in a partition or in the log, and the time since which it
+ * refuses others. A partition gets one when it first holds a publisher back. Shares the partition's
+ * lock.
  */
 final class PublisherQueue {
   private final Partition partition;
@@ -21,6 +22,9 @@ final class PublisherQueue {
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
 
   private volatile boolean empty = true;
+
+  /** Whether the first publication waits only for {@link LogRoom}. */
+  private volatile boolean waitsForLog;
 
   /** The end offset and the time at which a publisher was first refused. */
   private long refusedAt = -1;
@@ -66,6 +70,23 @@ final class PublisherQueue {
     services.timers().schedule(waits, waits.sinceNanos + publication.deadlineNanos());
   }
 
+  /** Queues the first publication, which {@link LogRoom} holds. Requires the lock. */
+  void addForLog(Publication publication, PublishListener listener, long cost) {
+    waitsForLog = true;
+    add(publication, listener, cost);
+  }
+
+  boolean waitsForLog() {
+    return waitsForLog;
+  }
+
+  /** Returns the refusal of a publisher that cannot wait behind those that wait for the log. */
+  static String behindLog(String topic) {
+    return "the journal is freeing space, and earlier publishers of topic "
+        + topic
+        + " wait for it; try again, or allow a longer deadline";
+  }
+
   /** Notes that a publication was refused at the partition's end. Requires the lock. */
   void refused(long endOffset) {
     if (refusedAt != endOffset) {
@@ -97,17 +118,33 @@ final class PublisherQueue {
   private List<Waiting> storeFitting() {
     List<Waiting> admitted = new ArrayList<>();
     Waiting first = waiting.peekFirst();
+    boolean held = false;
     while (first != null && appender.mayEndWait(first.publication, first.cost)) {
+      held = isHeldForLog(first);
+      if (held) {
+        break;
+      }
       admitted.add(waiting.removeFirst());
       first.outcome =
           appender.endWait(first.publication, first.listener, services.nanos() - first.sinceNanos);
       first = waiting.peekFirst();
     }
+    waitsForLog = held;
     empty = first == null;
     return admitted;
   }
 
+  /** At its deadline a publication goes to the log, which may still have room for it. */
+  private boolean isHeldForLog(Waiting one) {
+    return !partition.isDeleted()
+        && services.nanos() - one.sinceNanos < one.publication.deadlineNanos()
+        && services.logRoom().holds(partition, one.publication, one.cost);
+  }
+
   private void giveUp(Waiting one) {
+    if (waitsForLog) {
+      admit();
+    }
     boolean removed =
         partition.locked(() -> {
           boolean found = waiting.remove(one);
@@ -118,11 +155,13 @@ final class PublisherQueue {
       services.budget().releaseMessages(one.cost);
       one.listener.refused(
           ErrorCode.QUEUE_FULL,
-          "topic "
-              + partition.topic().name()
-              + " or one of its subscriptions is full and made no room within "
-              + one.publication.deadlineNanos() / 1_000_000
-              + " ms; consume more, or raise its capacity");
+          waitsForLog
+              ? behindLog(partition.topic().name())
+              : "topic "
+                  + partition.topic().name()
+                  + " or one of its subscriptions is full and made no room within "
+                  + one.publication.deadlineNanos() / 1_000_000
+                  + " ms; consume more, or raise its capacity");
       appender.roomMade();
     }
   }

@@ -83,6 +83,21 @@ public final class HistoryPolicy {
     return chargedBytes(segments);
   }
 
+  /** Returns the bytes that a full log can free by eviction, deletion and compaction. */
+  public long freeableBytes() {
+    return segments.stream().mapToLong(this::freeableBytes).sum();
+  }
+
+  private long freeableBytes(SegmentUsage segment) {
+    if (segment.need() != LogNeeds.Need.REQUIRED) {
+      return segment.bytes();
+    }
+    long required = segment.liveBytes() - segment.bytesOf(segment.history().count());
+    return compacts && required <= segment.bytes() * CompactionPolicy.NEARLY_FULL.liveShare()
+        ? segment.bytes() - required
+        : 0;
+  }
+
   private long chargedBytes(List<SegmentUsage> some) {
     return some.stream().mapToLong(this::chargedBytes).sum();
   }

@@ -1,0 +1,145 @@
+package io.blipmq.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blipmq.api.Durability;
+import io.blipmq.api.ErrorCode;
+import io.blipmq.api.Message;
+import io.blipmq.api.QoS;
+import io.blipmq.api.SubscribeOptions;
+import io.blipmq.core.BrokerConfig;
+import io.blipmq.core.topic.Publication;
+import io.blipmq.core.topic.PublishListener;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Publishers that outrun the reclaiming of history: time passes only while they wait. */
+final class FloodTest {
+  private static final int SEGMENT = 16_384;
+  private static final int LIMIT = 8 * SEGMENT;
+  private static final int SIZE = 3_600;
+  private static final Duration STEP = Duration.ofMillis(5);
+
+  private final BrokerOnDisk at =
+      new BrokerOnDisk(
+          LogOnDisk.config("none").withSegmentBytes(SEGMENT).withMaxBytes(LIMIT),
+          BrokerConfig.defaults(8 << 20));
+  private final List<String> refusals = new ArrayList<>();
+  private int unanswered;
+
+  private final class Answer implements PublishListener {
+    long offset = -1;
+
+    @Override
+    public void confirmed(int partition, long first, int count, Durability durability) {
+      offset = first;
+      unanswered--;
+    }
+
+    @Override
+    public void refused(ErrorCode code, String reason) {
+      refusals.add(code + ": " + reason);
+      unanswered--;
+    }
+  }
+
+  private Answer send(String topic, Message message, long deadlineNanos) {
+    var answer = new Answer();
+    unanswered++;
+    at.broker().topic(topic).publish(Publication.of(List.of(message), deadlineNanos), answer);
+    return answer;
+  }
+
+  private Answer send(String topic, int bytes) {
+    return send(topic, Message.of("x".repeat(bytes)), Publication.DEADLINE_NANOS);
+  }
+
+  /** Returns how long the answers took. */
+  private Duration awaitAnswers() {
+    Duration waited = Duration.ZERO;
+    for (at.pump(); unanswered > 0; waited = waited.plus(STEP)) {
+      at.advance(STEP);
+    }
+    return waited;
+  }
+
+  private Answer sendUntilOneWaits() {
+    Answer last;
+    do {
+      last = send("import", SIZE);
+      at.pump();
+      assertThat(refusals).isEmpty();
+    } while (unanswered == 0);
+    return last;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 1, 3600", "4, 1, 3600", "4, 4, 3600", "1, 1, 45000"})
+  void unreadHistoryRefusesNoPublisher(int publishers, int topics, int bytes) {
+    for (int sent = 0; sent < 6 * LIMIT; sent += publishers * bytes) {
+      for (int i = 0; i < publishers; i++) {
+        send("import/" + i % topics, bytes);
+      }
+      assertThat(awaitAnswers()).isLessThan(Duration.ofSeconds(1));
+      assertThat(refusals).isEmpty();
+      assertThat(at.journal().stats().storedBytes()).isLessThanOrEqualTo(LIMIT);
+    }
+  }
+
+  @Test
+  void historyFromBeforeARestartGivesWay() {
+    sendUntilOneWaits();
+    at.restart();
+    unanswered = 0;
+    send("import", 3 * SIZE);
+    assertThat(awaitAnswers()).isLessThan(Duration.ofSeconds(1));
+    assertThat(refusals).isEmpty();
+  }
+
+  @Test
+  void noMessageOvertakesOneThatWaits() {
+    Answer first = sendUntilOneWaits();
+    Message quick = Message.builder("q").qos(QoS.AT_MOST_ONCE).build();
+    assertThat(at.broker().topic("import").publishAtOnce(quick)).isFalse();
+    Answer second = send("import", quick, Publication.DEADLINE_NANOS);
+    send("import", quick, 0);
+    awaitAnswers();
+    assertThat(second.offset).isEqualTo(first.offset + 1);
+    assertThat(refusals).singleElement().asString().startsWith("QUEUE_FULL: the journal is");
+  }
+
+  @Test
+  void aPublisherWaitsNoLongerThanItsDeadline() {
+    sendUntilOneWaits();
+    send("other", Message.of("x".repeat(5 * SIZE)), 1);
+    at.advance(STEP);
+    assertThat(refusals).singleElement().asString().startsWith("STORAGE_FULL");
+  }
+
+  @Test
+  void aBacklogThatFillsTheJournalIsRefusedPromptly() {
+    at.subscribe("jobs", SubscribeOptions.group("workers"));
+    while (refusals.isEmpty()) {
+      send("jobs", SIZE);
+      assertThat(awaitAnswers()).isLessThan(Duration.ofMillis(100));
+    }
+    send("jobs", SIZE);
+    assertThat(awaitAnswers()).isZero();
+    assertThat(refusals).hasSize(2).allMatch(reason -> reason.startsWith("STORAGE_FULL"));
+  }
+
+  @Test
+  void publishersStopWaitingIfNoSpaceIsFreed() {
+    sendUntilOneWaits();
+    for (int i = 0; i < 60; i++) {
+      at.advanceWithoutReading(Duration.ofMillis(100));
+    }
+    assertThat(unanswered).isZero();
+    send("import", 5 * SIZE);
+    assertThat(refusals).singleElement().asString().startsWith("STORAGE_FULL");
+  }
+}
