@@ -43,9 +43,11 @@ final class StandardMapping {
     ObjectMapper unchecked =
         builder
             .setDefaultTyping(types)
-            .addModule(new DataClassModule())
+            // A later module's modifiers run first, and AbsentPrimitives needs Jackson's own
+            // readers.
             .addModule(
                 new SimpleModule("whole-numbers").setDeserializerModifier(new WholeNumbers()))
+            .addModule(new DataClassModule())
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .build();
