@@ -195,7 +195,8 @@ final class Browser implements AutoCloseable {
         case "Runtime.consoleAPICalled" -> complaints.add(what.path("args").toString());
         case "Network.requestWillBeSent" -> {
           URI url = URI.create(what.path("request").path("url").asString().replaceFirst(",.*", ""));
-          if (url.getAuthority() != null) {
+          // The browser's start page loads built-in files, which are on no server.
+          if (url.getAuthority() != null && !"chrome".equals(url.getScheme())) {
             servers.add(url.getAuthority());
           }
         }
