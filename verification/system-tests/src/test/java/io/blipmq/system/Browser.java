@@ -191,7 +191,12 @@ final class Browser implements AutoCloseable {
       switch (event.path("method").asString("")) {
         case "" -> answers.add(text);
         case "Runtime.exceptionThrown" -> complaints.add(what.toString());
-        case "Log.entryAdded" -> complaints.add(what.path("entry").toString());
+        case "Log.entryAdded" -> {
+          // A test can focus a field before the browser has drawn it.
+          if (!what.path("entry").path("text").asString().startsWith("Autofocus processing was")) {
+            complaints.add(what.path("entry").toString());
+          }
+        }
         case "Runtime.consoleAPICalled" -> complaints.add(what.path("args").toString());
         case "Network.requestWillBeSent" -> {
           URI url = URI.create(what.path("request").path("url").asString().replaceFirst(",.*", ""));
