@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
@@ -203,7 +204,9 @@ public final class Requester implements AutoCloseable {
     return asked
         .publishAsync(request.build())
         .whenComplete((confirmation, refused) -> {
-          if (refused != null) {
+          Throwable reason = refused instanceof CompletionException ? refused.getCause() : refused;
+          // An unconfirmed request may have been accepted, so it ends with its own timeout.
+          if (refused != null && !(reason instanceof BlipException.TimedOut)) {
             answer.fail(refused);
           }
         })
