@@ -133,25 +133,30 @@ final class EmbeddedTopic implements Topic, BatchOffers<Message>, WaitCheck<Mess
   @Override
   public CompletableFuture<Confirmation> publishBatch(List<Message> given) {
     List<Message> messages = given.stream().map(Message::forPublishing).toList();
+    if (messages.size() == 1 && messages.getFirst().isDelayed()) {
+      throw notAUnit();
+    }
+    return offer(messages);
+  }
+
+  @Override
+  public CompletableFuture<Confirmation> offer(List<Message> messages) {
     if (messages.isEmpty()) {
       throw new BlipException.InvalidRequest("an empty batch; give at least one message");
     }
     for (Message message : messages) {
-      if (message.qos() != messages.get(0).qos() || message.isDelayed()) {
-        throw new BlipException.InvalidRequest(
-            "a batch mixes QoS or has a delay; publish such messages one by one");
+      if (message.qos() != messages.get(0).qos() || (message.isDelayed() && messages.size() > 1)) {
+        throw notAUnit();
       }
     }
     Confirmed answer = new Confirmed();
-    publish(messages, deadlineNanos, answer);
+    publish(List.copyOf(messages), deadlineNanos, answer);
     return answer;
   }
 
-  @Override
-  public CompletableFuture<?> offer(List<Message> messages) {
-    Confirmed answer = new Confirmed();
-    publish(List.copyOf(messages), deadlineNanos, answer);
-    return answer;
+  private static BlipException notAUnit() {
+    return new BlipException.InvalidRequest(
+        "a batch mixes QoS or has a delay; publish such messages one by one");
   }
 
   @Override
