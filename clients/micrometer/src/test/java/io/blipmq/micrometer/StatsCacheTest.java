@@ -2,6 +2,7 @@ package io.blipmq.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
@@ -10,6 +11,7 @@ import io.blipmq.api.DedupStats;
 import io.blipmq.api.DropStats;
 import io.blipmq.api.PublishOptions;
 import io.blipmq.api.Rates;
+import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
@@ -123,6 +125,16 @@ final class StatsCacheTest {
 
     @Override
     public Topics topics() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Admin admin() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Schedules schedules() {
       throw new UnsupportedOperationException();
     }
 

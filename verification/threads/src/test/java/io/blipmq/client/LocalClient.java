@@ -6,6 +6,7 @@ import io.blipmq.api.BrokerStats;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.PublishOptions;
+import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
@@ -67,6 +68,11 @@ public final class LocalClient implements BlipMQ {
   @Override
   public Admin admin() {
     return new RemoteAdmin(session);
+  }
+
+  @Override
+  public Schedules schedules() {
+    return new RemoteAdmin(session).schedules();
   }
 
   @Override
