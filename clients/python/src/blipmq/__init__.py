@@ -16,7 +16,8 @@ from ._handle import Cancellation, JobHandle, Status
 from ._job import Job
 from ._listing import JobPage, ListedJob
 from ._payload import Message
-from ._queue import Queue, Topic, run
+from ._queue import Queue, run
+from ._topic import Topic
 from ._worker import Worker
 
 # Export new names with `as`, and leave them out here: `import *` would hide a program's own `connect`.
