@@ -91,9 +91,8 @@ final class FailingDutiesTest {
           consumer.ack(one);
         }
       }
-      assertThat(got).as(which).contains("delayed", "scheduled", "later", "overdue");
-      // A failure in the middle of its return leaves a message unsettled until a restart.
-      assertThat(broker.lag()).as(which).isEqualTo(got.contains("unsettled") ? 0 : 1);
+      assertThat(got).as(which).contains("unsettled", "delayed", "scheduled", "later", "overdue");
+      assertThat(broker.lag()).as(which).isZero();
     }
   }
 

@@ -84,8 +84,32 @@ final class Redeliveries {
             && consumer.isolation.failed(unacked, cause == DeadLetters.Cause.DEADLINE);
     subscription.stalls.failed();
     unacked.attemptEnded();
+    endFlight(
+        unacked,
+        cause == DeadLetters.Cause.FAILED,
+        () -> retryOrBury(unacked, cause, detail, delayNanos, alone));
+  }
+
+  /** Takes an entry from its consumer. If the next step fails, the entry is delivered again. */
+  private void endFlight(UnackedMessage unacked, boolean byConsumer, Runnable nextStep) {
     rewind(unacked);
-    taken.move(unacked, EntryState.RETURNED, cause == DeadLetters.Cause.FAILED);
+    taken.move(unacked, EntryState.RETURNED, byConsumer);
+    try {
+      nextStep.run();
+    } finally {
+      if (unacked.state == EntryState.RETURNED) {
+        taken.requeue(unacked);
+      }
+    }
+  }
+
+  private void retryOrBury(
+      UnackedMessage unacked,
+      DeadLetters.Cause cause,
+      String detail,
+      long delayNanos,
+      boolean alone) {
+    ConsumerState consumer = Objects.requireNonNull(unacked.consumer);
     if (DropRules.isWithdrawn(unacked)) {
       taken.requeue(unacked);
       return;
@@ -118,13 +142,16 @@ final class Redeliveries {
   /** Takes an entry in flight back for a time, without counting a failed attempt. */
   void postpone(UnackedMessage unacked, long delayNanos) {
     subscription.answered();
-    rewind(unacked);
-    taken.move(unacked, EntryState.RETURNED, true);
-    if (!DropRules.isWithdrawn(unacked)) {
-      unacked.leaseEnded(false);
-      unacked.storeWait(delayNanos);
-    }
-    waitFor(unacked, delayNanos);
+    endFlight(
+        unacked,
+        true,
+        () -> {
+          if (!DropRules.isWithdrawn(unacked)) {
+            unacked.leaseEnded(false);
+            unacked.storeWait(delayNanos);
+          }
+          waitFor(unacked, delayNanos);
+        });
   }
 
   private void keepFailure(UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
@@ -200,10 +227,10 @@ final class Redeliveries {
       taken.requeue(unacked);
       return;
     }
-    cursor.counters().deadLettered++;
-    taken.move(unacked, EntryState.DEAD);
     String why = describe(unacked, cause, detail);
     subscription.failureLog().deadLetter(cursor.topic(), unacked, cause, why);
+    cursor.counters().deadLettered++;
+    taken.move(unacked, EntryState.DEAD);
     if (subscription.settings().deadLetters() && !cursor.readsDeadLetters()) {
       CompletableFuture<?> stored = DeadLetterWrite.start(unacked, cause, why);
       if (asker != null) {

@@ -197,6 +197,24 @@ final class RetentionStepTest extends BacklogFixture {
     assertThat(kept()).isEqualTo(1_000);
   }
 
+  @Test
+  void aRunningScanKeepsWhatANewRetentionAsksFor() {
+    create(keeping(100_000, Duration.ZERO));
+    add(5_000);
+    restart(RetentionStepTest::onlyTheFirst);
+    List<Runnable> reads = new ArrayList<>();
+    log().readOn(reads::add);
+    engine.broker.admin().alter(TOPIC, keeping(1_000, Duration.ZERO));
+    rounds();
+    assertThat(reads).hasSize(1);
+
+    engine.broker.admin().alter(TOPIC, keeping(100_000, Duration.ZERO));
+    log().readOn(Runnable::run);
+    reads.getFirst().run();
+    rounds();
+    assertThat(kept()).isEqualTo(5_000);
+  }
+
   @ParameterizedTest(name = "changed to {0} messages")
   @ValueSource(ints = {1_000, 100_000})
   void aReplayLeavesALongStretchToTheLastRetention(int last) {
