@@ -44,7 +44,7 @@ abstract class RedisFixture {
   }
 
   static GatewayConfig retrying(GatewayConfig base) {
-    return base.withRedis(new RedisConfig(Duration.ofHours(1), false, "m", false, false, true));
+    return base.withRedis(new RedisConfig(Duration.ofHours(1), false, "m", true));
   }
 
   final void kill() {

@@ -211,14 +211,12 @@ final class RedisStreamsIT {
   }
 
   @Test
-  void anAddTrimsADeclaredTopicOnlyIfTheOperatorAllowsIt() throws IOException {
+  void anAddTrimsNoDeclaredTopicWithoutThePermissionToManage() throws IOException {
     var keys =
         new KeyRing()
             .with("writer", List.of("s"), List.of())
             .with("app", List.of("s"), List.of("s"));
-    for (boolean allowed : List.of(false, true)) {
-      var redis = new RedisConfig(Duration.ofHours(1), true, "mymaster", allowed, false, true);
-      try (var running = RunningGateway.with(keys, config -> config.withRedis(redis));
+    try (var running = RunningGateway.with(keys, config -> config);
           var writer = new Client(running);
           var app = new Client(running)) {
         running.broker().admin().create("s", TopicOptions.defaults());
@@ -228,11 +226,10 @@ final class RedisStreamsIT {
         writer.call("XADD s MAXLEN 1 * n 2");
         assertThat(app.call("XLEN s")).isEqualTo("2");
         app.call("XADD s MAXLEN 1 * n 3");
-        assertThat(app.call("XLEN s")).isEqualTo(allowed ? "1" : "3");
+        assertThat(app.call("XLEN s")).isEqualTo("3");
         var _ = running.broker().subscribe("s", SubscribeOptions.group("native"), () -> {});
         app.call("XADD s MAXLEN 1 * n 4");
-        assertThat(app.call("XLEN s")).isEqualTo(allowed ? "2" : "4");
-      }
+        assertThat(app.call("XLEN s")).isEqualTo("4");
     }
   }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Going down gracefully. */
 final class ShutdownIT {
   private static GatewayConfig notDraining(GatewayConfig base) {
-    return base.withRedis(new RedisConfig(Duration.ofHours(1), false, "m", false, false, false));
+    return base.withRedis(new RedisConfig(Duration.ofHours(1), false, "m", false));
   }
 
   @Test

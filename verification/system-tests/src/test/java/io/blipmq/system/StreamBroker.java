@@ -38,10 +38,6 @@ final class StreamBroker implements AutoCloseable {
   private final List<Jedis> clients = new ArrayList<>();
 
   StreamBroker(Path folder, Duration ackDeadline) throws IOException {
-    this(folder, new RedisConfig(ackDeadline, true, "mymaster", false, false, true));
-  }
-
-  StreamBroker(Path folder, RedisConfig redis) throws IOException {
     var environment =
         new Environment(
             nanos::get, () -> Instant.EPOCH.plusNanos(nanos.get()), new Random(1), true);
@@ -50,7 +46,7 @@ final class StreamBroker implements AutoCloseable {
     var config =
         GatewayConfig.on(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .withEventLoops(2)
-            .withRedis(redis);
+            .withRedis(new RedisConfig(ackDeadline, true, "mymaster", true));
     gateway = Gateway.start(config, engine, Authenticator.OPEN);
   }
 

@@ -230,25 +230,20 @@ final class StreamDeliveryIT {
     assertThat(redis.xpending("s", "g").getTotal()).isZero();
   }
 
-  @ParameterizedTest(name = "redis.ack_undelivered = {0}")
-  @ValueSource(booleans = {false, true})
-  void xackSettlesAnUnrecordedDeliveryOnlyOnRequest(boolean enabled) throws IOException {
+  @Test
+  void xackSettlesNoUnrecordedDelivery() throws IOException {
     redis.xgroupDestroy("s", "g");
     broker.engine.subscribe("s", SubscribeOptions.group("g"), () -> {}).close();
     StreamEntryID before = add("s", "before");
     var _ = next("ann");
     Table marks = broker.engine.table("redis/delivered");
     marks.entries().keySet().forEach(row -> marks.remove(row, Table.NOBODY));
-    broker.close();
-    broker =
-        new StreamBroker(folder, new RedisConfig(HOUR, true, "mymaster", false, enabled, true));
-    redis = broker.client();
+    restart(HOUR);
     add("s", "after");
 
-    assertThat(redis.xack("s", "g", before)).isEqualTo(enabled ? 1 : 0);
     assertThat(redis.xack("s", "g", before)).isZero();
     assertThat(broker.engine.table("redis/delivered").entries()).isEmpty();
-    assertThat(text(next("bob"))).isEqualTo(enabled ? "after" : "before");
+    assertThat(text(next("bob"))).isEqualTo("before");
   }
 
   @Test

@@ -78,14 +78,12 @@ public final class RedisProtocol implements Protocol {
     if (table != null) {
       return;
     }
-    Keyspace keys =
-        Keyspace.open(
-            services.broker(), config.ackDeadline(), config.exact(), config.ackUndelivered());
+    Keyspace keys = Keyspace.open(services.broker(), config.ackDeadline(), config.exact());
     RedisContext context = new RedisContext(services, keys);
     Channels channels = new Channels(services.broker());
     CommandTable commands = new CommandTable(channels, sentinel, config.drainOnStop());
     commands.add(new ListCommands(context).all());
-    commands.add(new StreamCommands(context, config.trimDeclared()).all());
+    commands.add(new StreamCommands(context).all());
     commands.addScripts(keys.lists());
     commands.add(channels.commands());
     commands.add(new KeyCommands(context).all());

@@ -604,20 +604,6 @@ final class ConfigKeys {
           "Makes `LMOVE` and its variants final, as in Redis. If false, the broker"
               + " [retries](redis.md#retries) a value that was moved to a new key and not"
               + " removed.");
-  static final ConfigKey<Boolean> REDIS_TRIM_DECLARED =
-      key(
-          "redis.trim_declared",
-          truth(),
-          false,
-          "Lets `XADD` trim a declared topic that has no groups, if the client may publish to it"
-              + " and read it. Otherwise, that takes the permission to manage.");
-  static final ConfigKey<Boolean> REDIS_ACK_UNDELIVERED =
-      key(
-          "redis.ack_undelivered",
-          truth(),
-          false,
-          "Lets `XACK` settle entries that have no recorded delivery, as after an"
-              + " [upgrade](upgrading.md#data-of-earlier-releases).");
   static final ConfigKey<Boolean> REDIS_DRAIN_ON_STOP =
       key(
           "redis.drain_on_stop",

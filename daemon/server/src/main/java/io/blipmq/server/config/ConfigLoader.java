@@ -166,8 +166,6 @@ final class ConfigLoader {
                 millis(ConfigKeys.REDIS_ACK_DEADLINE_MS),
                 get(ConfigKeys.REDIS_EXACT),
                 get(ConfigKeys.REDIS_MASTER_NAME),
-                get(ConfigKeys.REDIS_TRIM_DECLARED),
-                get(ConfigKeys.REDIS_ACK_UNDELIVERED),
                 get(ConfigKeys.REDIS_DRAIN_ON_STOP)));
   }
 

@@ -317,13 +317,6 @@ public final class BrokerAccess {
         .allMatch(group -> group.pattern().equals(topic) && ownGroup.test(group.name()));
   }
 
-  /** Returns whether the caller may publish to and read a topic that no group reads. */
-  public boolean mayUseWithoutGroups(String topic) {
-    return caller.mayPublish(topic)
-        && caller.mayRead(topic)
-        && registry.subscriptions().reading(topic).stream().noneMatch(Subscription::named);
-  }
-
   /**
    * Returns whether somebody has declared a topic. Stamping a topic declares it too, so a stream
    * counts only if it was declared before.

@@ -67,7 +67,6 @@ public final class Group {
   private final Consumers consumers;
   private final DeliveredMark delivered;
   private final Duration ackDeadline;
-  private final boolean ackUndelivered;
   private final PendingList pending;
   private final CompletableFuture<?> restored;
 
@@ -84,7 +83,6 @@ public final class Group {
     this.reader = reader;
     this.engine = engine;
     this.ackDeadline = streams.keys.ackDeadline;
-    this.ackUndelivered = streams.keys.ackUndelivered;
     this.leases = engine.leases(new Leases.Terms(LeaseHolders.REDIS, ackDeadline, lease -> {}));
     this.pending = new PendingList(broker, engine, leases, reader);
     this.consumers = new Consumers(broker.budget(), streams.consumerBytes, pending::hasEntries);
@@ -268,7 +266,7 @@ public final class Group {
       if (pending.find(id) != null || offset < 0) {
         continue;
       }
-      if ((ackUndelivered || delivered.coversBeforeRestart(offset))
+      if (delivered.coversBeforeRestart(offset)
           ? engine.unsettled(offset, offset + 1) > 0
           : engine.wasDelivered(offset)) {
         late.add(id);
@@ -278,7 +276,7 @@ public final class Group {
         ignoredAckLogged = true;
         LOG.warn(
             "event=stream_ack_ignored topic={} group={} reason=\"the entry has no recorded"
-                + " delivery; if it was read before an upgrade, set redis.ack_undelivered\"",
+                + " delivery\"",
             engine.topic(),
             engine.name());
       }

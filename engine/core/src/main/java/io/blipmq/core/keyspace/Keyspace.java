@@ -29,17 +29,13 @@ public final class Keyspace {
   /** The ack deadline in groups that have none of their own. */
   final Duration ackDeadline;
 
-  /** Whether XACK settles entries that have no recorded delivery. */
-  final boolean ackUndelivered;
-
   final Expirations expirations;
   private final Watches watches;
   private final Table declared;
   private final Lists lists;
   private final Streams streams;
 
-  private Keyspace(Broker broker, Duration ackDeadline, boolean exact, boolean ackUndelivered) {
-    this.ackUndelivered = ackUndelivered;
+  private Keyspace(Broker broker, Duration ackDeadline, boolean exact) {
     this.broker = broker;
     this.engine = broker.access(LocalCaller.BROKER);
     this.ackDeadline = ackDeadline;
@@ -57,13 +53,7 @@ public final class Keyspace {
    * @param exact whether every move stores its value in a list, so that none is retried
    */
   public static Keyspace open(Broker broker, Duration ackDeadline, boolean exact) {
-    return open(broker, ackDeadline, exact, false);
-  }
-
-  /** Opens a keyspace, whose XACK settles any unsettled entry if {@code ackUndelivered} is set. */
-  public static Keyspace open(
-      Broker broker, Duration ackDeadline, boolean exact, boolean ackUndelivered) {
-    Keyspace keys = new Keyspace(broker, ackDeadline, exact, ackUndelivered);
+    Keyspace keys = new Keyspace(broker, ackDeadline, exact);
     broker.protocolState().housekeeping(keys::recover);
     return keys;
   }

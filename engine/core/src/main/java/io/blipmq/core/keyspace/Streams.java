@@ -233,10 +233,8 @@ public final class Streams {
    * stored, so a refusal is only logged, once for each stream. May read from the journal.
    *
    * @param offset the offset of the appended entry
-   * @param trimDeclared whether a declared topic counts like any other
    */
-  public void trimAfterAppend(
-      Caller caller, BrokerTopic topic, TrimRule rule, long offset, boolean trimDeclared) {
+  public void trimAfterAppend(Caller caller, BrokerTopic topic, TrimRule rule, long offset) {
     Stream stream = of(topic);
     try {
       long before = rule.offset(stream, offset + 1);
@@ -245,15 +243,13 @@ public final class Streams {
       }
       String key = topic.name();
       BrokerAccess access = broker.access(caller);
-      if (access.mayDestroy(key, keys.ownGroups(key))
-          || (trimDeclared && access.mayUseWithoutGroups(key))) {
+      if (access.mayDestroy(key, keys.ownGroups(key))) {
         stream.trim(before);
       } else if (stream.noteSkippedTrim()) {
         LOG.warn(
             "event=stream_trim_skipped topic={} reason=\"the client may add entries but not remove"
-                + " them; give its key the permission to manage{}\"",
-            key,
-            access.mayUseWithoutGroups(key) ? ", or set redis.trim_declared" : "");
+                + " them; give its key the permission to manage\"",
+            key);
       }
     } catch (BlipException e) {
       // The next append trims instead.

@@ -8,19 +8,12 @@ import java.time.Duration;
  * @param ackDeadline how long a client may hold a message without acknowledging it
  * @param exact whether every move stores its value in a list, so that none is retried
  * @param masterName the name under which Sentinel clients find the leader
- * @param trimDeclared whether XADD trims a declared topic without the permission to manage
- * @param ackUndelivered whether XACK settles entries that have no recorded delivery
  * @param drainOnStop whether blocking commands get no new jobs in a clean stop
  */
 public record RedisConfig(
-    Duration ackDeadline,
-    boolean exact,
-    String masterName,
-    boolean trimDeclared,
-    boolean ackUndelivered,
-    boolean drainOnStop) {
+    Duration ackDeadline, boolean exact, String masterName, boolean drainOnStop) {
   /** Returns the settings that apply if none are configured. */
   public static RedisConfig defaults() {
-    return new RedisConfig(Duration.ofHours(1), true, "mymaster", false, false, true);
+    return new RedisConfig(Duration.ofHours(1), true, "mymaster", true);
   }
 }

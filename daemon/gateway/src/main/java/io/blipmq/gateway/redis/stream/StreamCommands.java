@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The table of the stream commands, and what they share. Any thread. */
-public record StreamCommands(RedisContext context, boolean trimDeclared) {
+public record StreamCommands(RedisContext context) {
   public List<Command> all() {
     var writes = new WriteCommands(this);
     var ranges = new RangeCommands(this);

@@ -63,7 +63,7 @@ record WriteCommands(StreamCommands streams) {
     return streams.answer(
         client,
         () -> {
-          streams.engine().trimAfterAppend(caller, topic, rule, offset, streams.trimDeclared());
+          streams.engine().trimAfterAppend(caller, topic, rule, offset);
           return id;
         });
   }
