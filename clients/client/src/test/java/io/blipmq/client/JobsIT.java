@@ -10,7 +10,6 @@ import io.blipmq.api.Confirmation;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
-import io.blipmq.api.Job;
 import io.blipmq.api.JobId;
 import io.blipmq.api.JobStatus;
 import io.blipmq.api.ListenOptions;
@@ -465,20 +464,6 @@ final class JobsIT {
         reader.settle(new Settlement.Accept(List.of(delivery))).join();
       }
       embedded.topics().delete("r/a");
-    }
-  }
-
-  @Test
-  void anOlderBrokerGetsAnIdWithoutANonce() throws Exception {
-    Message job = Message.builder("a").delay(Duration.ofHours(1)).build();
-    try (ScriptedPeer older = ScriptedPeer.open()) {
-      var connected = older.connect();
-      try (BlipMQ client = connected.client()) {
-        Future<Job> enqueued = threads.submit(() -> client.enqueue("t", job));
-        connected.peer().confirm(connected.peer().expectPublish(), Confirmation.UNKNOWN_OFFSET);
-        assertThat(enqueued.get().id())
-            .isEqualTo(JobId.of(job, 0, Confirmation.UNKNOWN_OFFSET).text());
-      }
     }
   }
 

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** The ids that HTTP returns are those that the Java workers of every release compute. */
+/** The ids that HTTP returns are those that Java workers compute. */
 final class HttpJobIdsIT {
   private static final String T = "/api/v1/topics/t";
-  private static final String[] SHORT = {"Blipmq-Dedup-Id", "blip-auto-short-0123456789abcdef"};
+  private static final String[] GENERATED = {"Blipmq-Dedup-Id", "blip-auto-short-0123456789abcdef"};
   private static final String[] DELAYED = {"Blipmq-Delay-Ms", "1000"};
 
   @AutoClose private final RunningGateway server = RunningGateway.start();
@@ -39,7 +39,7 @@ final class HttpJobIdsIT {
     return http.get(T + "/messages/" + id).json().get("status").asString();
   }
 
-  /** The hash of releases 1.0.0 and 1.1.0. */
+  /** The hash that Java clients compute. */
   private static long hash(String text, String payload) {
     byte[] bytes = (text + "\n" + payload).getBytes(StandardCharsets.UTF_8);
     var high = new CRC32();
@@ -50,22 +50,22 @@ final class HttpJobIdsIT {
   }
 
   @Test
-  void aShortIdHasAFingerprintInNoRelease() {
-    String id = publish(SHORT);
+  void aGeneratedDeduplicationIdGivesTheIdItsFingerprint() {
+    String id = publish(GENERATED);
     JsonNode job = receive();
-    String dedupId = job.get("headers").get(Message.DEDUP_ID).asString();
 
-    assertThat(id).matches("0-0-\\w+").isEqualTo(job.get("id").asString());
-    assertThat(hash(dedupId, "")).as("the fingerprint of release 1.1.0").isZero();
-    assertThat(dedupId).as("workers pass no such id on").startsWith("blip-auto-");
+    assertThat(id)
+        .matches("0-0-\\w+-" + Long.toUnsignedString(hash(GENERATED[1], ""), 36))
+        .isEqualTo(job.get("id").asString());
+    assertThat(job.get("headers").get(Message.DEDUP_ID).asString()).isEqualTo(GENERATED[1]);
     assertThat(status(id)).isEqualTo("running");
   }
 
   @Test
-  void theDuplicateOfAShortIdLeadsToItsOwnOriginal() {
-    publish(SHORT);
-    publish(SHORT[0], SHORT[1] + "0");
-    String duplicate = publish(SHORT);
+  void aDuplicateLeadsToItsOwnOriginal() {
+    publish(GENERATED);
+    publish(GENERATED[0], GENERATED[1] + "0");
+    String duplicate = publish(GENERATED);
     receive();
 
     assertThat(duplicate).startsWith("d-");
@@ -74,20 +74,14 @@ final class HttpJobIdsIT {
   }
 
   @Test
-  void otherGeneratedIdsKeepTheirFingerprint() {
-    assertThat(publish(SHORT[0], "blip-auto-1"))
-        .matches("0-0-\\w+-" + Long.toUnsignedString(hash("blip-auto-1", ""), 36));
-  }
-
-  @Test
-  void aDelayedJobNeedsNoNonce() {
+  void aDelayedJobsIdHoldsItsNonce() {
     String id = publish(DELAYED);
     server.advance(Duration.ofSeconds(2));
     JsonNode job = receive();
 
-    assertThat(id).matches("d-\\w+-" + Long.toUnsignedString(hash("", "job"), 36));
+    String nonce = job.get("headers").get("blip-job-nonce").asString();
+    assertThat(id).matches("d-\\w+-" + Long.toUnsignedString(hash(nonce, "job"), 36));
     assertThat(job.get("id").asString()).isEqualTo(id);
-    assertThat(job.path("headers").has("blip-job-nonce")).isFalse();
   }
 
   @Test
@@ -110,13 +104,5 @@ final class HttpJobIdsIT {
         assertThat(http.post(T + "/messages/" + id + "/cancel", "").body()).contains(outcome);
       }
     }
-  }
-
-  @Test
-  void aDelayedJobKeepsItsNonceIfTheBrokerReplacesItsTime() {
-    http.send("PATCH", T, "{\"timestamps\":\"broker\"}").expect(200);
-    publish(DELAYED);
-    server.advance(Duration.ofSeconds(2));
-    assertThat(receive().path("headers").has("blip-job-nonce")).isTrue();
   }
 }

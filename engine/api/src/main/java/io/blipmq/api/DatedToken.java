@@ -8,10 +8,10 @@ import java.util.OptionalLong;
  * The correlation data of a job with a deduplication id. Stateless.
  *
  * <p>The token must differ between two jobs that use one deduplication id, or they would share a
- * result. But its hash is part of the job's id, which clients and brokers of all releases compute
- * themselves, and which must lead from a duplicate to its original. So each token is unique, and
- * ends with filler that gives it the hash which the deduplication id demands. The hash consists of
- * CRCs, so the filler is the solution of a linear system.
+ * result. But its hash is part of the job's id, which clients and brokers compute themselves, and
+ * which must lead from a duplicate to its original. So each token is unique, and ends with filler
+ * that gives it the hash which the deduplication id demands. The hash consists of CRCs, so the
+ * filler is the solution of a linear system.
  *
  * <pre>
  *   "blip" | Base64 of an i64 creation time and 7 random bytes | 20 characters of filler
@@ -79,11 +79,7 @@ final class DatedToken {
         ByteBuffer.allocate(DATA_BYTES)
             .putLong(DATA_BYTES - Long.BYTES, random)
             .putLong(0, createdMillis);
-    return filled(MARK + Base64.getEncoder().encodeToString(data.array()), hash);
-  }
-
-  /** Appends letters to a text, so that it has the given hash. */
-  static String filled(String start, long hash) {
+    String start = MARK + Base64.getEncoder().encodeToString(data.array());
     Change change = new Change();
     change.hash = hash ^ JobId.hash(start + FILLER);
     change.reduce(BASIS);

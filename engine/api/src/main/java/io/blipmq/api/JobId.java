@@ -118,14 +118,10 @@ public final class JobId {
 
   /**
    * Returns the fingerprint of a duplicate that differs from this message in whether it keeps its
-   * result, or the one that release 1.0.0 computes for a job with a nonce; 0 if there is neither.
+   * result; 0 if there is none.
    */
   public static long alias(Message message) {
     String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
-    String nonce = message.headers().getOrNull(NONCE);
-    if (dedupId.isEmpty() && !KeptResults.isWanted(message) && nonce != null) {
-      return nonce.startsWith(IdMarks.TWIN) ? 0 : hash(message.key().orElse(""), message.buffer());
-    }
     if (dedupId.isEmpty() || dedupId.startsWith(Message.GENERATED_ID_PREFIX)) {
       return 0;
     }
@@ -147,28 +143,6 @@ public final class JobId {
       headers = headers.with(NONCE, digits(nonce));
     }
     return message.toBuilder().headers(headers).build();
-  }
-
-  /**
-   * Appends filler to a deduplication id that asks for a short job id. Its hash becomes 0, so
-   * release 1.1.0 omits the fingerprint, as release 1.0.0 does.
-   */
-  static Message shortened(Message message) {
-    String dedupId = message.headers().get(Message.DEDUP_ID).orElse("");
-    if (!dedupId.startsWith(IdMarks.SHORT)
-        || IdMarks.hasFiller(dedupId)
-        || message.isDelayed()
-        || KeptResults.isWanted(message)) {
-      return message;
-    }
-    return message.toBuilder().dedupId(DatedToken.filled(dedupId + IdMarks.FILLER, 0)).build();
-  }
-
-  /** Removes the nonce, so that a broker of any release can resolve the message's id. */
-  static Message withoutNonce(Message message) {
-    return message.headers().getOrNull(NONCE) == null
-        ? message
-        : message.toBuilder().headers(message.headers().without(NONCE)).build();
   }
 
   static long hash(String text) {

@@ -1,6 +1,5 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.BrokerFeatures;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -37,7 +36,7 @@ public final class KeptResults {
    * makes the {@link JobId} of a delayed job unique.
    */
   public static Message addressed(String topic, Message job) {
-    Message message = JobId.shortened(JobId.renewed(job));
+    Message message = JobId.renewed(job);
     if (!isWanted(message)) {
       return message;
     }
@@ -63,26 +62,6 @@ public final class KeptResults {
         .header(Requester.RESPONSE_TOPIC, topic(topic))
         .header(Requester.CORRELATION_DATA, token)
         .build();
-  }
-
-  /**
-   * Like {@link #addressed(String, Message)}, but adds no {@link JobId#NONCE} for a broker up to
-   * 1.0.0, which could not resolve the job's id.
-   */
-  public static Message addressedFor(BlipMQ broker, String topic, Message job) {
-    Message message = addressed(topic, job);
-    return message.headers().getOrNull(JobId.NONCE) == null || resolvesNonces(broker)
-        ? message
-        : JobId.withoutNonce(message);
-  }
-
-  private static boolean resolvesNonces(BlipMQ broker) {
-    try {
-      return !(broker.admin() instanceof BrokerFeatures features) || features.resolvesNonces();
-    } catch (UnsupportedOperationException withoutAdministration) {
-      // An application's own implementation gets the message as it did in release 1.0.0.
-      return false;
-    }
   }
 
   /** Returns the token whose hash leads from a repeated publish to its original. */

@@ -1,6 +1,5 @@
 package io.blipmq.cli.messages;
 
-import io.blipmq.api.BlipMQ;
 import io.blipmq.api.KeptResults;
 import io.blipmq.api.Message;
 import io.blipmq.api.PublishOptions;
@@ -99,12 +98,12 @@ final class MessageOptions {
   }
 
   /** Adds the headers for a kept result, or those that give a delayed message its own id. */
-  Message addressed(BlipMQ broker, String topic, Message message) {
+  Message addressed(String topic, Message message) {
     if (keepResult) {
       return KeptResults.addressed(topic, message.toBuilder().keepResult().build());
     }
     return message.isDelayed() && !KeptResults.isWanted(message)
-        ? KeptResults.addressedFor(broker, topic, message)
+        ? KeptResults.addressed(topic, message)
         : message;
   }
 

@@ -122,7 +122,7 @@ public final class PubCommand implements Callable<Integer> {
     try (InputStream source = source(shell);
         BlipMQ broker = blipmq.connect(options.timeout())) {
       Topic topic = broker.topic(topicName, options.publishOptions());
-      return lines ? publishLines(broker, topic, source) : publishOne(broker, topic, source);
+      return lines ? publishLines(topic, source) : publishOne(topic, source);
     }
   }
 
@@ -138,18 +138,16 @@ public final class PubCommand implements Callable<Integer> {
     return asText || encoding != null;
   }
 
-  private int publishOne(BlipMQ broker, Topic topic, InputStream source)
-      throws IOException, InterruptedException {
+  private int publishOne(Topic topic, InputStream source) throws IOException, InterruptedException {
     byte[] payload = source.readNBytes(PublishReport.MAX_MESSAGE_BYTES + 1);
     PublishReport.checkSize("the message on standard input", payload.length);
-    Message message =
-        options.addressed(broker, topic.name(), options.message(payload, 0, payload.length));
+    Message message = options.addressed(topic.name(), options.message(payload, 0, payload.length));
     Confirmation confirmation = topic.publish(message);
     new PublishReport(blipmq).confirmed(topic.name(), message, confirmation, options.keepsResult());
     return ExitCode.OK;
   }
 
-  private int publishLines(BlipMQ broker, Topic topic, InputStream source) throws IOException {
+  private int publishLines(Topic topic, InputStream source) throws IOException {
     Interruption interruption = blipmq.shell().interruption();
     var notice = new TextNotice(blipmq);
     var publisher =
@@ -160,7 +158,7 @@ public final class PubCommand implements Callable<Integer> {
                 notice.check(line);
               }
               return options.addressed(
-                  broker, topic.name(), options.message(line.array(), line.start(), line.length()));
+                  topic.name(), options.message(line.array(), line.start(), line.length()));
             },
             interruption);
     LinePublisher.Outcome outcome =
@@ -201,8 +199,7 @@ public final class PubCommand implements Callable<Integer> {
         outcome =
             forwarder.publish(line ->
                 topic.publishAsync(
-                    options.addressed(
-                        broker, topic.name(), options.message(line, 0, line.length))));
+                    options.addressed(topic.name(), options.message(line, 0, line.length))));
       }
     }
     new PublishReport(blipmq).lines(topicName, outcome);

@@ -65,7 +65,7 @@ public final class PubFileCommand implements Callable<Integer> {
       Topic topic = broker.topic(topicName, options.publishOptions());
       progress("sending", payload.length, payload.length);
       Message message =
-          options.addressed(broker, topic.name(), options.message(payload, 0, payload.length));
+          options.addressed(topic.name(), options.message(payload, 0, payload.length));
       Confirmation confirmation = topic.publish(message);
       clearProgress();
       new PublishReport(blipmq)

@@ -1,22 +1,16 @@
 package io.blipmq.api.internal;
 
 /**
- * Marks in header values that let the Java clients of all releases compute the same job id. See
- * docs/decisions/job-status.md. Stateless.
+ * Reads the filler that releases up to 1.7.0 appended to some generated deduplication ids. Stored
+ * jobs have it, and their ids have no fingerprint. Stateless.
  */
 public final class IdMarks {
-  /** Begins a generated deduplication id whose job needs no fingerprint in its id. */
-  public static final String SHORT = "blip-auto-short-";
-
-  /** Precedes the filler that the broker appends to such a deduplication id. */
-  public static final char FILLER = '.';
-
-  /** Begins the nonce of a delayed job whose id without the nonce may belong to another job. */
-  public static final String TWIN = "twin-";
+  private static final String SHORT = "blip-auto-short-";
+  private static final char FILLER = '.';
 
   private IdMarks() {}
 
-  /** Returns whether the broker has appended filler to a deduplication id. */
+  /** Returns whether a deduplication id ends with filler. */
   public static boolean hasFiller(String dedupId) {
     return dedupId.startsWith(SHORT) && dedupId.indexOf(FILLER) >= 0;
   }

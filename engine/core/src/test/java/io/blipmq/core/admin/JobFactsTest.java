@@ -208,20 +208,6 @@ class JobFactsTest extends JobsFixture {
   }
 
   @Test
-  void theIdsThatAReleasedWorkerComputesResolve() {
-    String plain = JobId.of(job("now").build(), 0, 0).text();
-    String delayed = JobId.of(job("later").delayMillis(60_000).build(), 0, 0).text();
-    assertThat(enqueue(job("now").dedupId("blip-auto-1"))).isNotEqualTo(plain);
-    assertThat(enqueue(job("later").delayMillis(60_000))).isNotEqualTo(delayed);
-    assertThat(states(plain, delayed)).containsExactly(State.WAITING, State.SCHEDULED);
-    engine.advance(Duration.ofSeconds(61));
-    List<Got> jobs = worker.poll();
-    assertThat(jobs.getLast().message().headers().get(Message.DEDUP_ID)).isEmpty();
-    worker.ackAll(jobs);
-    assertThat(states(plain, delayed)).containsExactly(State.DONE, State.DONE);
-  }
-
-  @Test
   void anIdDoesNotNameTheJobOfAnotherPriority() {
     enqueue(job("normal").dedupId("blip-auto-1"));
     assertThat(states(JobId.of(job("urgent").dedupId("blip-auto-2").build(), 0, 0).text()))

@@ -6,14 +6,14 @@ import io.blipmq.api.JobStatus.State;
 import io.blipmq.core.JobsFixture;
 import org.junit.jupiter.api.Test;
 
-/** Deduplication ids that ask for a job id without a fingerprint. */
+/** Stored jobs whose deduplication id has filler. */
 final class ShortIdsTest extends JobsFixture {
   @Test
-  void aJobThatAnEarlierReleaseStoredWithoutFillerKeepsItsIdAndItsDuplicates() {
-    String id = publish(job("a").dedupId("blip-auto-short-1").build());
+  void aJobThatWasStoredWithFillerKeepsItsIdAndItsDuplicates() {
+    String id = publish(job("a").dedupId("blip-auto-short-1.HHHH").build());
     String duplicate = enqueue(job("a").dedupId("blip-auto-short-1"));
 
-    assertThat(id).matches("0-0-\\w+-\\w+");
+    assertThat(id).matches("0-0-\\w+");
     assertThat(duplicate).startsWith("d-");
     assertThat(id(take())).isEqualTo(id);
     assertThat(states(id, duplicate)).containsOnly(State.RUNNING);

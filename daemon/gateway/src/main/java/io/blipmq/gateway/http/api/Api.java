@@ -59,7 +59,6 @@ public final class Api {
     LiveFigures live = new LiveFigures();
     SessionRequests sessions = new SessionRequests(mqtt);
     byte[] description = description();
-    EqualJobs equalJobs = new EqualJobs();
     List<Route> own =
         List.of(
             Route.page(
@@ -80,8 +79,8 @@ public final class Api {
             without(HttpMethod.DELETE, ROOT + "/retained", managing(RetainedRequests::clear)),
             without(
                 HttpMethod.DELETE, ROOT + "/retained/{topic}", managing(RetainedRequests::forget)),
-            with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint(equalJobs))),
-            with(HttpMethod.POST, ROOT + "/messages", new MultiTopicEndpoint(equalJobs)),
+            with(HttpMethod.POST, TOPIC + "/messages", publishing(new PublishEndpoint())),
+            with(HttpMethod.POST, ROOT + "/messages", new MultiTopicEndpoint()),
             get(TOPIC + "/messages", new Endpoint.ForTokens(messages::read)),
             get(ROOT + "/events", new Endpoint.ForTokens(messages::follow)),
             with(HttpMethod.POST, ROOT + "/tokens", TokenEndpoint::handle),

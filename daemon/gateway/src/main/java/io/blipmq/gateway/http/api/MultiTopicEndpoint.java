@@ -44,12 +44,6 @@ final class MultiTopicEndpoint implements Endpoint {
 
   private static final int MAX_DETAIL_CHARS = 512;
 
-  private final EqualJobs equalJobs;
-
-  MultiTopicEndpoint(EqualJobs equalJobs) {
-    this.equalJobs = equalJobs;
-  }
-
   @Override
   public void handle(Exchange exchange) {
     if (exchange.access().principal().permissions().publish().isEmpty()) {
@@ -121,7 +115,6 @@ final class MultiTopicEndpoint implements Endpoint {
       }
       try {
         BrokerTopic topic = exchange.published().topic(line.topic(), exchange.access());
-        message = topic.settings().brokerTimestamps() ? message : equalJobs.identify(message);
         outcome.identified = withIds ? message : null;
         topic.publish(
             new Publication(List.of(message), atLeast, 0, 0, 0, Routing.byKey()), outcome);

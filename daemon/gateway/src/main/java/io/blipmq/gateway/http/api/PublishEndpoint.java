@@ -33,12 +33,6 @@ final class PublishEndpoint implements Endpoint {
   private static final long MAX_DEADLINE_MILLIS = 300_000;
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  private final EqualJobs equalJobs;
-
-  PublishEndpoint(EqualJobs equalJobs) {
-    this.equalJobs = equalJobs;
-  }
-
   @Override
   public void handle(Exchange exchange) {
     Request request = exchange.request();
@@ -59,10 +53,6 @@ final class PublishEndpoint implements Endpoint {
         MessageRequest.number(
             request, DEADLINE, MAX_DEADLINE_MILLIS, Publication.DEADLINE_NANOS / NANOS_PER_MILLI);
     BrokerTopic topic = exchange.published().topic(request.path("topic"), exchange.access());
-    // A broker's timestamp replaces the time that tells equal jobs apart.
-    if (!topic.settings().brokerTimestamps()) {
-      messages = messages.stream().map(equalJobs::identify).toList();
-    }
     Answer answer =
         new Answer(exchange, batch, !batch || request.query().flag("ids") ? messages : List.of());
     try {
