@@ -118,25 +118,23 @@ final class ReportsTest {
                 + "\"published\":2000000,\"publishers\":3,\"delayed\":1,\"published_per_second\":5,"
                 + "\"delivered_per_second\":7,\"expired\":4,\"dropped\":6,\"dropped_capacity\":1,"
                 + "\"dropped_retention\":2,\"dropped_memory\":3,\"dropped_unread\":0,\"dropped_damage\":0,"
-                + "\"name\":\"orders\",\"messages\":1000,"
                 + "\"retention\":{\"messages\":1000,\"bytes\":0,\"age_ms\":604800000},"
                 + "\"when_full\":\"block\","
                 + "\"capacity\":0,\"overflow\":\"drop_new\",\"default_ttl_ms\":0,\"partition\":["
                 + "{\"depth\":600,\"bytes\":30000,\"published\":1500000,\"first_offset\":100,"
-                + "\"next_offset\":700,\"messages\":600},{\"depth\":400,\"bytes\":20000,\"published\":500000,"
-                + "\"first_offset\":0,\"next_offset\":400,\"messages\":400}],\"subscriptions\":[{\"pattern\":\"orders\","
+                + "\"next_offset\":700},{\"depth\":400,\"bytes\":20000,\"published\":500000,"
+                + "\"first_offset\":0,\"next_offset\":400}],\"subscriptions\":[{\"pattern\":\"orders\","
                 + "\"group\":\"billing\",\"consumers\":1,\"lag\":20,\"in_flight\":3,"
                 + "\"delivered\":100,\"acknowledged\":80,\"redelivered\":4,\"expired\":5,"
                 + "\"dropped\":6,\"lost\":2,\"dead_lettered\":7,\"oldest_unsettled_ms\":1234,"
-                + "\"pinned_bytes\":67108864,\"paused\":false,\"name\":\"billing\"}]}",
+                + "\"pinned_bytes\":67108864,\"paused\":false}]}",
             "{\"topic\":\"news/today\",\"partitions\":1,\"depth\":5,\"bytes\":10,"
                 + "\"published\":5,\"publishers\":0,\"delayed\":0,\"published_per_second\":0,"
                 + "\"delivered_per_second\":0,\"expired\":0,\"dropped\":0,\"dropped_capacity\":0,"
                 + "\"dropped_retention\":0,\"dropped_memory\":0,\"dropped_unread\":0,\"dropped_damage\":0,"
-                + "\"name\":\"news/today\",\"messages\":5,"
                 + "\"when_full\":\"evict_oldest\",\"capacity\":0,\"default_ttl_ms\":0,"
                 + "\"partition\":[{\"depth\":5,"
-                + "\"bytes\":10,\"published\":5,\"first_offset\":0,\"next_offset\":5,\"messages\":5}],"
+                + "\"bytes\":10,\"published\":5,\"first_offset\":0,\"next_offset\":5}],"
                 + "\"subscriptions\":[]}");
   }
 

@@ -302,26 +302,23 @@ final class HttpBookmarksIT {
   }
 
   @Test
-  void theTypeOfAStreamHasNoParameter() {
+  void theTypeOfAStreamNamesItsCharset() {
     for (String target : List.of(ONE, "events?topics=t/a", "live")) {
       try (Events program = new Events(target);
           Events browser = new Events(target, "User-Agent: Mozilla/5.0")) {
-        assertThat(program.head).contains(": text/event-stream\r\n");
-        assertThat(browser.head).contains(": text/event-stream\r\n");
+        assertThat(program.head).contains(": text/event-stream; charset=utf-8\r\n");
+        assertThat(browser.head).contains(": text/event-stream; charset=utf-8\r\n");
       }
     }
   }
 
   @Test
-  void onlyAClientThatAssumesLatin1GetsEscapes() {
+  void textBeyondAsciiIsNotEscaped() {
     retain("a", "café 🙂");
     for (String target : List.of(ONE + "?from=earliest", ONE + "?retained=true")) {
-      try (Events python = new Events(target, "User-Agent: python-requests/2.32.3");
-          Events other = new Events(target)) {
-        assertThat(python.next(1)).isEqualTo(other.next(1)).containsExactly("café 🙂");
-        assertThat(python.lastText).isASCII();
-        assertThat(python.head).contains(": text/event-stream\r\n");
-        assertThat(other.lastText).contains("café");
+      try (Events events = new Events(target)) {
+        assertThat(events.next(1)).containsExactly("café 🙂");
+        assertThat(events.lastText).contains("café");
       }
     }
   }

@@ -413,24 +413,10 @@ final class HttpMessagesIT {
     group();
     http.post(T + "/messages", "a").expect(200);
     http.get(T + "/messages?group=g&ack_deadline_ms=10&max_retries=0").problem(400, 400);
+    http.get(T + "/messages?group=g", "Authorization", "Bearer k").problem(400, 400);
     assertThat(http.get(T + "/messages?from=earliest&wait=20s").payloads()).containsExactly("a");
     assertThat(http.send("HEAD", T + "/messages", "").expect(200).body()).isEmpty();
     assertThat(fetch("").getFirst().get("attempt").asInt()).isEqualTo(1);
-  }
-
-  @Test
-  void aGetReceivesForAGroupOnlyWithABearerToken() {
-    group();
-    http.post(T + "/messages", "a").expect(200);
-    String get = T + "/messages?group=g&wait=20&max_retries=1";
-    // The image of a foreign page can come with either of these.
-    http.get(get + "&access_token=k").problem(400, 400);
-    http.get(get, "Authorization", "Basic YTpi").problem(400, 400);
-    String[] bearer = {"Authorization", "Bearer k"};
-    assertThat(http.send("HEAD", get, "", bearer).expect(200).body()).isEmpty();
-    HttpPeer.Answer got = http.get(get, bearer);
-    assertThat(got.messages().getFirst().get("attempt").asInt()).isEqualTo(1);
-    assertThat(http.settle(T + "/ack", got.receipts(), "").json().get("settled").asInt()).isOne();
   }
 
   @Test

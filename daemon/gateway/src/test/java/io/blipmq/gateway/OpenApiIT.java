@@ -85,7 +85,6 @@ final class OpenApiIT {
     topics();
     messages();
     subscriptions();
-    deprecatedGroupPaths();
     backups();
     delayed();
     schedules();
@@ -295,21 +294,6 @@ final class OpenApiIT {
     call("purge", "post", purge, http.post(T + "/purge", ""));
     call("group", "delete", group, http.send("DELETE", g, ""));
     call("group", "delete", group, http.send("DELETE", g, ""), 410);
-  }
-
-  private void deprecatedGroupPaths() {
-    String group = "/api/v1/topics/{topic}/subscriptions/{group}";
-    String old = T + "/subscriptions/old";
-    call("group", "put", group, http.send("PUT", old, "{\"from\":\"latest\"}"));
-    assertThat(server.broker().hasGroup("t", "old")).isTrue();
-    call("seek", "post", group + "/seek", http.post(old + "/seek", "{\"from\":\"earliest\"}"));
-    http.post(T + "/messages", "fails").expect(200);
-    List<String> receipts = http.post(T + "/receive?group=old&wait=20", "").receipts();
-    http.settle(T + "/nack", receipts, ",\"dead_letter\":true").expect(200);
-    JsonNode resent = call("resend", "post", group + "/resend", http.post(old + "/resend", ""));
-    assertThat(resent.get("resent").asInt()).isOne();
-    call("group", "delete", group, http.send("DELETE", old, ""));
-    assertThat(server.broker().hasGroup("t", "old")).isFalse();
   }
 
   private void backups() {

@@ -17,7 +17,6 @@ import io.blipmq.core.topic.MessageScan;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
 import io.blipmq.gateway.connection.Audit;
-import io.blipmq.gateway.connection.config.RedisConfig;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -217,19 +216,19 @@ final class RedisStreamsIT {
             .with("writer", List.of("s"), List.of())
             .with("app", List.of("s"), List.of("s"));
     try (var running = RunningGateway.with(keys, config -> config);
-          var writer = new Client(running);
-          var app = new Client(running)) {
-        running.broker().admin().create("s", TopicOptions.defaults());
-        writer.call("AUTH writer");
-        app.call("AUTH app");
-        writer.call("XADD s * n 1");
-        writer.call("XADD s MAXLEN 1 * n 2");
-        assertThat(app.call("XLEN s")).isEqualTo("2");
-        app.call("XADD s MAXLEN 1 * n 3");
-        assertThat(app.call("XLEN s")).isEqualTo("3");
-        var _ = running.broker().subscribe("s", SubscribeOptions.group("native"), () -> {});
-        app.call("XADD s MAXLEN 1 * n 4");
-        assertThat(app.call("XLEN s")).isEqualTo("4");
+        var writer = new Client(running);
+        var app = new Client(running)) {
+      running.broker().admin().create("s", TopicOptions.defaults());
+      writer.call("AUTH writer");
+      app.call("AUTH app");
+      writer.call("XADD s * n 1");
+      writer.call("XADD s MAXLEN 1 * n 2");
+      assertThat(app.call("XLEN s")).isEqualTo("2");
+      app.call("XADD s MAXLEN 1 * n 3");
+      assertThat(app.call("XLEN s")).isEqualTo("3");
+      var _ = running.broker().subscribe("s", SubscribeOptions.group("native"), () -> {});
+      app.call("XADD s MAXLEN 1 * n 4");
+      assertThat(app.call("XLEN s")).isEqualTo("4");
     }
   }
 

@@ -33,9 +33,7 @@ final class OpenApi {
               .forEach(content -> members("", content.path("schema"), facts));
         }
       }
-      if (!route.operation().has("deprecated")) {
-        all.add(new Facts(route.method() + " " + route.path(), facts));
-      }
+      all.add(new Facts(route.method() + " " + route.path(), facts));
     }
     return all;
   }
@@ -44,9 +42,6 @@ final class OpenApi {
   List<String> unused(List<String> steps) {
     List<String> unused = new ArrayList<>();
     for (Route route : routes()) {
-      if (route.operation().has("deprecated")) {
-        continue;
-      }
       String name = route.method() + " " + route.path();
       Pattern call = Pattern.compile(name.replaceAll("\\{\\w+}", "[^/? ]+") + "([? ].*)?");
       List<String> calls = steps.stream().filter(call.asMatchPredicate()).toList();
@@ -54,7 +49,6 @@ final class OpenApi {
       Stream.of(route.shared(), route.operation())
           .flatMap(owner -> owner.path("parameters").valueStream())
           .map(this::resolve)
-          .filter(parameter -> !parameter.has("deprecated"))
           .filter(parameter -> !parameter.path("in").asString().equals("path"))
           .forEach(parameter -> words.add(parameter.path("name").asString().replace("*", "")));
       resolve(route.operation().path("requestBody"))

@@ -7,7 +7,6 @@ import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.topic.table.Table;
-import io.blipmq.gateway.connection.config.RedisConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -150,18 +150,15 @@ final class StatsReport {
     for (TopicStats topic : topics) {
       line.clear().beginObject().name("topic").value(topic.name());
       line.fields(StatsFields.of(topic));
-      // "name" and "messages" repeat "topic", "group" and "depth" for scripts of earlier releases.
-      line.name("name").value(topic.name()).name("messages").value(topic.depth());
       line.options(topic.options()).name("partition").beginArray();
       for (PartitionStats partition : topic.partitions()) {
-        line.beginObject().fields(StatsFields.of(partition));
-        line.name("messages").value(partition.depth()).endObject();
+        line.beginObject().fields(StatsFields.of(partition)).endObject();
       }
       line.endArray().name("subscriptions").beginArray();
       for (SubscriptionStats subscription : topic.subscriptions()) {
         line.beginObject().subscription(subscription);
         GroupSettingsCommand.write(line, settings.getOrDefault(subscription, NONE));
-        line.name("name").value(subscription.name()).endObject();
+        line.endObject();
       }
       line.endArray().endObject().writeLineTo(out);
     }

@@ -59,8 +59,6 @@ import picocli.CommandLine.Spec;
 public final class BenchCommand implements Callable<Integer> {
   private static final String CLEAR = "\r\u001b[K";
   private static final String PROGRESS = CLEAR + "sent %,d  received %,d  %,.0f/s";
-  private static final int FORMER_MIN_MESSAGE_BYTES = 8;
-
   private final Blipmq blipmq;
 
   @Option(
@@ -164,12 +162,6 @@ public final class BenchCommand implements Callable<Integer> {
       description = "Write a chart of the latencies to this file, SVG or HTML.")
   private @Nullable Path report;
 
-  @Option(names = "--batch", hidden = true)
-  private @Nullable Integer formerBatch;
-
-  @Option(names = "--prefetch", hidden = true)
-  private @Nullable Integer formerPrefetch;
-
   @Spec
   @SuppressWarnings("NullAway.Init") // picocli sets it before it calls the command
   private CommandSpec spec;
@@ -198,7 +190,6 @@ public final class BenchCommand implements Callable<Integer> {
     if (qos == 0 && journaled) {
       throw usage("QoS 0 messages are never written to the journal; use --qos 1, or omit --wal");
     }
-    acceptFormerOptions();
     if (blipmq.hasTlsOptions()) {
       blipmq.hint("bench ignores the TLS options, and does not encrypt its connections");
     }
@@ -209,21 +200,6 @@ public final class BenchCommand implements Callable<Integer> {
         "benchmarking an embedded broker; for a running one, use --target blip://"
             + blipmq.address());
     return runOwn();
-  }
-
-  /** Accepts options of earlier releases with a warning, so that old scripts keep running. */
-  private void acceptFormerOptions() {
-    if (formerBatch != null) {
-      blipmq.warn("--batch has no effect");
-    }
-    if (formerPrefetch != null) {
-      blipmq.warn("--prefetch has no effect");
-    }
-    int least = Plan.Shape.MIN_MESSAGE_BYTES;
-    if (messageBytes >= FORMER_MIN_MESSAGE_BYTES && messageBytes < least) {
-      blipmq.warn("--msg-size " + messageBytes + " is too small to measure with; using " + least);
-      messageBytes = least;
-    }
   }
 
   private int runOwn() throws IOException, InterruptedException {

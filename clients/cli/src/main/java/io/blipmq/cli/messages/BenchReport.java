@@ -117,7 +117,6 @@ final class BenchReport {
     json.name("topics").value(shape.topics());
     json.name("msg_size").value(shape.messageBytes());
     json.name("qos").value(shape.qos());
-    json.name("batch").value(1); // for scripts of earlier releases
     json.name("window").value(plan.flow().window());
     json.name("wanted_rate").value(plan.flow().rate());
     json.name("published").value(result.published());

@@ -5,7 +5,6 @@ import io.blipmq.api.Message;
 import io.blipmq.api.TopicName;
 import io.blipmq.core.topic.PrivateReplies;
 import io.blipmq.gateway.connection.auth.Principal;
-import io.blipmq.gateway.connection.auth.Token;
 import java.util.List;
 import java.util.Map;
 
@@ -178,7 +177,6 @@ public record Access(Principal principal, GatewayStats stats) {
 
   private BlipException refused(String what, String remedy) {
     stats.countNotPermitted();
-    stats.incidents().log(DetailEvent.NOT_PERMITTED, principal.name(), Token.redact(what));
     String client = (principal.holdsToken() ? "a token of " : "") + principal.name();
     return new BlipException.NotPermitted(client + " may not " + what + "; " + remedy);
   }

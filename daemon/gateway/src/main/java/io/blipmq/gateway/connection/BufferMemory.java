@@ -322,9 +322,6 @@ public final class BufferMemory {
                       + " exceeded the limit of %d")
                   .formatted(now, limit));
       stats.countEvicted();
-      stats
-          .incidents()
-          .log(DetailEvent.CONNECTION_EVICTED, ClientConnection.of(channel).address(), now, limit);
       // Closes from the pipeline's head, because a later handler might wait for a closing
       // handshake.
       var ignored = head().close();

@@ -127,12 +127,6 @@ public final class ClientConnection {
    */
   private void ended() {
     Ending why = Objects.requireNonNullElse(ending.get(), new Ending(Cause.CLOSED, ""));
-    Incidents target = incidents;
-    if (target != null && why.cause() == Cause.PROTOCOL_ERROR) {
-      target.log(DetailEvent.PROTOCOL_ERROR, address(), why.detail());
-    } else if (target != null && why.cause() == Cause.TLS_FAILED) {
-      target.log(DetailEvent.TLS_FAILED, address(), why.detail());
-    }
     if (announced || !QUIET_ENDS.contains(why.cause())) {
       report(
           Incidents.Action.DISCONNECTED,

@@ -3,12 +3,10 @@ package io.blipmq.gateway.connection;
 import io.blipmq.api.spi.Logger;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -27,7 +25,6 @@ public final class Incidents {
   private static final int MAX_DETAIL_CHARS = 500;
 
   private final LongSupplier nanos;
-  private final Map<DetailEvent, LineBudget> detailBudgets = new EnumMap<>(DetailEvent.class);
   private final AtomicReferenceArray<Tally> tallies =
       new AtomicReferenceArray<>(Action.values().length * CAUSES);
 
@@ -56,16 +53,6 @@ public final class Incidents {
 
   Incidents(LongSupplier nanos) {
     this.nanos = nanos;
-    for (DetailEvent event : DetailEvent.values()) {
-      detailBudgets.put(event, new LineBudget(nanos, BURST, LINE_INTERVAL));
-    }
-  }
-
-  /** Logs an event with the values of its fields, at a limited rate. */
-  public void log(DetailEvent event, Object... values) {
-    if (Objects.requireNonNull(detailBudgets.get(event)).take() >= 0) {
-      event.write(LOG, values);
-    }
   }
 
   /** Reports a lost message of a client that need not be connected, such as a will. */

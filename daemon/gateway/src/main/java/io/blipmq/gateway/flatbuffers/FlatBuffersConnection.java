@@ -1,14 +1,12 @@
 package io.blipmq.gateway.flatbuffers;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.ErrorCode;
 import io.blipmq.api.OverflowPolicy;
 import io.blipmq.api.QoS;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.WildcardHint;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.gateway.connection.Cause;
-import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.ProtocolViolation;
 import io.blipmq.gateway.connection.StreamConnection;
@@ -80,12 +78,7 @@ final class FlatBuffersConnection extends StreamConnection {
       reportRefusal(Cause.of(e.code()), String.valueOf(e.getMessage()));
       return;
     }
-    publish(
-        topic, command.message(), refused -> refused.ifPresent(code -> logRefused(topic, code)));
-  }
-
-  private void logRefused(BrokerTopic topic, ErrorCode code) {
-    services().stats().incidents().log(DetailEvent.MESSAGE_REFUSED, topic.name(), code.text());
+    publish(topic, command.message(), refused -> {});
   }
 
   @Override

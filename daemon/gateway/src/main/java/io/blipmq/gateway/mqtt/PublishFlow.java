@@ -8,7 +8,6 @@ import io.blipmq.api.Routing;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.Publication;
-import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.Mailbox;
 import io.blipmq.gateway.connection.PublishAnswers;
 import io.blipmq.gateway.mqtt.packet.ClientPacket;
@@ -269,10 +268,6 @@ final class PublishFlow {
       if (qos == 0) {
         if (refusal != null) {
           peer.services().stats().countRefusedUnanswered();
-          peer.services()
-              .stats()
-              .incidents()
-              .log(DetailEvent.PUBLISH_REFUSED, session.clientId, text());
         }
         return;
       }

@@ -8,7 +8,6 @@ import io.blipmq.api.spi.Logger;
 import io.blipmq.core.Broker;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.gateway.connection.Cause;
-import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayStats;
 import java.time.Duration;
 import java.util.HashMap;
@@ -84,7 +83,6 @@ final class QueueLimit extends Timeout {
   private void trim(Queue queue) {
     long dropped = broker.protocolState().trimQueue(queue.pattern(), queue.name(), most);
     stats.countQueueDropped(dropped);
-    stats.incidents().log(DetailEvent.QUEUE_LIMITED, queue.pattern(), queue.name(), dropped);
     stats
         .incidents()
         .dropped(

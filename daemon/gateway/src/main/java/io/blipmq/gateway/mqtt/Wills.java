@@ -11,7 +11,6 @@ import io.blipmq.core.topic.PublishListener;
 import io.blipmq.core.topic.table.Table;
 import io.blipmq.gateway.connection.Access;
 import io.blipmq.gateway.connection.Cause;
-import io.blipmq.gateway.connection.DetailEvent;
 import io.blipmq.gateway.connection.GatewayServices;
 import io.blipmq.gateway.connection.RemoteCaller;
 import io.blipmq.gateway.connection.auth.LoginReview;
@@ -237,7 +236,6 @@ final class Wills {
     @Override
     public void refused(ErrorCode code, String message) {
       if (code != ErrorCode.SHUTTING_DOWN) {
-        services.stats().incidents().log(DetailEvent.WILL_REFUSED, clientId, topic, message);
         services
             .stats()
             .incidents()

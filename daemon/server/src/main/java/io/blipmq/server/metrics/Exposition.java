@@ -1,15 +1,16 @@
 package io.blipmq.server.metrics;
 
+import static java.util.Map.entry;
+
 import io.blipmq.journal.SyncLatency;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Writes the Prometheus text format, version 0.0.4: families in the order of the calls, each with
- * HELP and TYPE. A family whose name has no prefix, and may mean something else in a Prometheus
- * that reads other programs too, is written a second time with {@code blipmq_} before it. One
- * thread.
+ * HELP and TYPE. A family that the original BlipMQ has under another name is written a second time,
+ * with that name. One thread.
  *
  * @see <a href="https://prometheus.io/docs/instrumenting/exposition_formats/">Exposition
  *     formats</a>
@@ -20,7 +21,21 @@ final class Exposition {
 
   private static final double NANOS = 1e9;
 
-  private static final Pattern PREFIXED = Pattern.compile("(blipmq|jvm|process)_.*");
+  private static final Map<String, String> ORIGINAL_NAMES =
+      Map.ofEntries(
+          entry("blipmq_topics", "topics"),
+          entry("blipmq_subscribers", "subscribers"),
+          entry("blipmq_messages_published_total", "messages_published_total"),
+          entry("blipmq_messages_delivered_total", "messages_delivered_total"),
+          entry("blipmq_messages_inflight", "messages_inflight"),
+          entry("blipmq_wal_appends_total", "wal_appends_total"),
+          entry("blipmq_wal_bytes_total", "wal_bytes_total"),
+          entry("blipmq_published_total", "blipmq_published"),
+          entry("blipmq_enqueued_total", "blipmq_enqueued"),
+          entry("blipmq_dropped_ttl_total", "blipmq_dropped_ttl"),
+          entry("blipmq_dropped_sub_queue_full_total", "blipmq_dropped_sub_queue_full"),
+          entry("blipmq_flush_bytes_total", "blipmq_flush_bytes"),
+          entry("blipmq_flush_batches_total", "blipmq_flush_batches"));
 
   /** The labels that tell nothing of the clients and their messages. Any other one is a name. */
   private static final Set<String> PUBLIC_LABELS =
@@ -51,12 +66,9 @@ final class Exposition {
     SUMMARY
   }
 
-  /**
-   * Writes a counter without labels. An old name that lacks {@code _total} is also written with it.
-   */
+  /** A counter without labels. */
   Exposition counter(String name, String help, long value) {
-    family(name, Type.COUNTER, help).sample(name, value);
-    return name.endsWith("_total") ? this : counter(name + "_total", help, value);
+    return family(name, Type.COUNTER, help).sample(name, value);
   }
 
   /** A gauge without labels. */
@@ -140,9 +152,9 @@ final class Exposition {
   }
 
   private void endFamily() {
-    if (!family.isEmpty() && !PREFIXED.matcher(family).matches()) {
-      String lines = text.substring(familyStart);
-      text.append(lines.replaceAll("(?m)^(# (?:HELP|TYPE) )?(?=" + family + ")", "$1blipmq_"));
+    String original = ORIGINAL_NAMES.get(family);
+    if (original != null) {
+      text.append(text.substring(familyStart).replace(family, original));
     }
     family = "";
   }

@@ -114,46 +114,46 @@ record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
   }
 
   private static void broker(Exposition out, BrokerStats stats, long delayed) {
-    out.gauge("topics", "Topics.", stats.topics())
-        .gauge("subscribers", "Subscriptions, named and unnamed.", stats.subscriptions())
-        .counter("messages_published_total", "Messages accepted.", stats.published())
+    out.gauge("blipmq_topics", "Topics.", stats.topics())
+        .gauge("blipmq_subscribers", "Subscriptions, named and unnamed.", stats.subscriptions())
+        .counter("blipmq_messages_published_total", "Messages accepted.", stats.published())
         .counter(
-            "messages_delivered_total",
+            "blipmq_messages_delivered_total",
             "Messages handed to consumers, redeliveries included.",
             stats.delivered())
-        .gauge("messages_inflight", "Deliveries not settled yet.", stats.inFlight())
-        .gauge("messages_delayed", "Messages that are not visible yet.", delayed)
-        .counter("blipmq_published", "Messages accepted.", stats.published())
+        .gauge("blipmq_messages_inflight", "Deliveries not settled yet.", stats.inFlight())
+        .gauge("blipmq_messages_delayed", "Messages that are not visible yet.", delayed)
+        .counter("blipmq_published_total", "Messages accepted.", stats.published())
         .counter(
-            "blipmq_enqueued",
+            "blipmq_enqueued_total",
             "Messages that became visible to subscriptions: accepted, and no longer delayed.",
             stats.published() - delayed)
         .counter(
-            "blipmq_dropped_ttl",
+            "blipmq_dropped_ttl_total",
             "Messages past their TTL, once per subscription that would have received them.",
             stats.expired())
         .counter(
-            "blipmq_dropped_sub_queue_full",
+            "blipmq_dropped_sub_queue_full_total",
             "Messages dropped for capacity, retention or memory, once per subscription.",
             stats.dropped())
         .counter(
-            "blipmq_dropped_capacity",
+            "blipmq_dropped_capacity_total",
             "Messages dropped because the subscription's backlog reached its capacity.",
             stats.drops().capacity())
         .counter(
-            "blipmq_dropped_retention",
+            "blipmq_dropped_retention_total",
             "Messages dropped by their topic's retention limit.",
             stats.drops().retention())
         .counter(
-            "blipmq_dropped_memory",
+            "blipmq_dropped_memory_total",
             "Messages dropped because they were only in memory and were evicted.",
             stats.drops().memory())
         .counter(
-            "blipmq_dropped_unread",
+            "blipmq_dropped_unread_total",
             "Messages that left their topic's history without being read.",
             stats.drops().unread())
         .counter(
-            "blipmq_dropped_damage",
+            "blipmq_dropped_damage_total",
             "Messages that subscriptions did not get because the journal could not read them.",
             stats.drops().damage())
         .gauge(
@@ -201,8 +201,11 @@ record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
             "Connections closed because buffers were full and theirs made no progress.",
             stats.evicted())
         .counter(
-            "blipmq_flush_bytes", "Bytes written to the sockets of clients.", stats.flushBytes())
-        .counter("blipmq_flush_batches", "Writes to the sockets of clients.", stats.flushBatches())
+            "blipmq_flush_bytes_total",
+            "Bytes written to the sockets of clients.",
+            stats.flushBytes())
+        .counter(
+            "blipmq_flush_batches_total", "Writes to the sockets of clients.", stats.flushBatches())
         .gauge(
             "blipmq_mqtt_sessions",
             "MQTT sessions that can outlive their connection.",
@@ -229,7 +232,7 @@ record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
             "Publishes, subscriptions and other requests that their API key does not permit.",
             stats.notPermitted())
         .counter(
-            "blipmq_dropped_not_permitted",
+            "blipmq_dropped_not_permitted_total",
             "Messages on their way to a session whose client came back with a key that does not"
                 + " permit them.",
             stats.deliveriesNotPermitted());
@@ -273,52 +276,56 @@ record MetricsPage(int maxSubscriptions, int maxTopics, boolean names) {
 
   private static void journal(Exposition out, JournalFigures journal) {
     LogStats stats = journal.stats();
-    out.counter("wal_appends_total", "Records appended to the journal.", stats.appends())
-        .counter("wal_bytes_total", "Bytes appended to the journal.", stats.bytes())
-        .counter("wal_writes_total", "Write calls, each for one or more records.", stats.writes())
+    out.counter("blipmq_wal_appends_total", "Records appended to the journal.", stats.appends())
+        .counter("blipmq_wal_bytes_total", "Bytes appended to the journal.", stats.bytes())
         .counter(
-            "wal_compactions_total",
+            "blipmq_wal_writes_total", "Write calls, each for one or more records.", stats.writes())
+        .counter(
+            "blipmq_wal_compactions_total",
             "Completed compactions of the journal.",
             stats.compactions().count())
         .counter(
-            "wal_compaction_written_bytes_total",
+            "blipmq_wal_compaction_written_bytes_total",
             "Bytes that compaction has copied.",
             stats.compactions().writtenBytes())
         .counter(
-            "wal_compaction_freed_bytes_total",
+            "blipmq_wal_compaction_freed_bytes_total",
             "Disk space that compaction has freed.",
             stats.compactions().freedBytes())
-        .gauge("wal_stored_bytes", "Disk space used by the journal.", stats.storedBytes())
+        .gauge("blipmq_wal_stored_bytes", "Disk space used by the journal.", stats.storedBytes())
         .gauge(
-            "wal_limit_bytes",
+            "blipmq_wal_limit_bytes",
             "Disk space limit for the journal; 0 if there is no limit.",
             stats.maxBytes())
         .gauge(
-            "wal_history_bytes", "Journal bytes kept only for future groups.", stats.historyBytes())
+            "blipmq_wal_history_bytes",
+            "Journal bytes kept only for future groups.",
+            stats.historyBytes())
         .gauge(
-            "wal_unneeded_bytes",
+            "blipmq_wal_unneeded_bytes",
             "Journal bytes kept only for a start from the last checkpoints.",
             stats.unneededBytes())
         .gauge(
-            "wal_since_checkpoint_bytes",
+            "blipmq_wal_since_checkpoint_bytes",
             "Journal bytes after the last checkpoint, which a start would read.",
             stats.sinceCheckpointBytes())
         .gauge(
-            "wal_healthy",
+            "blipmq_wal_healthy",
             "1 if the journal accepts writes (or is disabled), 0 if it refuses them.",
             journal.health().healthy() ? 1 : 0)
         .gauge(
-            "wal_damaged_stretches",
+            "blipmq_wal_damaged_stretches",
             "Damaged parts of the journal that were set aside and have not been moved away.",
             journal.damagedStretches())
         .gauge(
-            "wal_fsync_max_seconds",
+            "blipmq_wal_fsync_max_seconds",
             "The longest sync of the journal since the start.",
             stats.syncMaxNanos() / NANOS);
     journal
         .syncLatency()
         .ifPresent(latency ->
-            out.histogram("wal_fsync_seconds", "How long syncs of the journal took.", latency));
+            out.histogram(
+                "blipmq_wal_fsync_seconds", "How long syncs of the journal took.", latency));
   }
 
   private static void subscriptions(Exposition out, Rows all) {

@@ -100,9 +100,9 @@ final class StatusPagesTest {
         .containsEntry("blipmq_enqueued", 113.0)
         .containsEntry("blipmq_dropped_ttl", 16.0)
         .containsEntry("blipmq_dropped_sub_queue_full", 17.0)
-        .containsEntry("blipmq_dropped_capacity", 10.0)
-        .containsEntry("blipmq_dropped_retention", 4.0)
-        .containsEntry("blipmq_dropped_memory", 3.0)
+        .containsEntry("blipmq_dropped_capacity_total", 10.0)
+        .containsEntry("blipmq_dropped_retention_total", 4.0)
+        .containsEntry("blipmq_dropped_memory_total", 3.0)
         .containsEntry("blipmq_published_per_second", 1.5)
         .containsEntry("blipmq_delivered_per_second", 2.5)
         .containsEntry("blipmq_flush_bytes", 102.0)
@@ -116,21 +116,21 @@ final class StatusPagesTest {
         .containsEntry("blipmq_mqtt_refused_unanswered_total", 42.0)
         .containsEntry("blipmq_authentication_failures_total", 39.0)
         .containsEntry("blipmq_requests_not_permitted_total", 40.0)
-        .containsEntry("blipmq_dropped_not_permitted", 41.0)
-        .containsEntry("wal_fsync_seconds_bucket{le=\"0.001\"}", 4.0)
-        .containsEntry("wal_fsync_seconds_bucket{le=\"0.002\"}", 4.0)
-        .containsEntry("wal_fsync_seconds_bucket{le=\"+Inf\"}", 7.0)
-        .containsEntry("wal_fsync_seconds_sum", 2.5)
-        .containsEntry("wal_fsync_seconds_count", 7.0)
-        .containsEntry("wal_fsync_max_seconds", 0.026)
-        .containsEntry("wal_healthy", 1.0)
-        .containsEntry("wal_stored_bytes", 27.0)
-        .containsEntry("wal_limit_bytes", 28_000.0)
-        .containsEntry("wal_unneeded_bytes", 29.0)
-        .containsEntry("wal_compactions_total", 32.0)
-        .containsEntry("wal_compaction_written_bytes_total", 33.0)
-        .containsEntry("wal_compaction_freed_bytes_total", 34.0)
-        .containsEntry("wal_since_checkpoint_bytes", 30.0)
+        .containsEntry("blipmq_dropped_not_permitted_total", 41.0)
+        .containsEntry("blipmq_wal_fsync_seconds_bucket{le=\"0.001\"}", 4.0)
+        .containsEntry("blipmq_wal_fsync_seconds_bucket{le=\"0.002\"}", 4.0)
+        .containsEntry("blipmq_wal_fsync_seconds_bucket{le=\"+Inf\"}", 7.0)
+        .containsEntry("blipmq_wal_fsync_seconds_sum", 2.5)
+        .containsEntry("blipmq_wal_fsync_seconds_count", 7.0)
+        .containsEntry("blipmq_wal_fsync_max_seconds", 0.026)
+        .containsEntry("blipmq_wal_healthy", 1.0)
+        .containsEntry("blipmq_wal_stored_bytes", 27.0)
+        .containsEntry("blipmq_wal_limit_bytes", 28_000.0)
+        .containsEntry("blipmq_wal_unneeded_bytes", 29.0)
+        .containsEntry("blipmq_wal_compactions_total", 32.0)
+        .containsEntry("blipmq_wal_compaction_written_bytes_total", 33.0)
+        .containsEntry("blipmq_wal_compaction_freed_bytes_total", 34.0)
+        .containsEntry("blipmq_wal_since_checkpoint_bytes", 30.0)
         .containsEntry("blipmq_memory_used_bytes", 18.0)
         .containsEntry("blipmq_memory_limit_bytes", 19.0)
         .containsKeys("jvm_heap_used_bytes", "process_start_time_seconds");
@@ -272,7 +272,7 @@ final class StatusPagesTest {
 
     assertThat(samples())
         .containsEntry("blipmq_enqueued", 109.0)
-        .containsEntry("messages_delayed", 4.0);
+        .containsEntry("blipmq_messages_delayed", 4.0);
   }
 
   @Test
@@ -358,7 +358,7 @@ final class StatusPagesTest {
         .contains("\"status\":\"degraded\"", "\"healthy\":false", "disk \\\"full\\\"");
     assertThat(notReady.status().code()).isEqualTo(503);
     assertThat(text(notReady)).contains("the journal is not accepting messages: disk");
-    assertThat(samples()).containsEntry("wal_healthy", 0.0);
+    assertThat(samples()).containsEntry("blipmq_wal_healthy", 0.0);
   }
 
   @Test
@@ -376,7 +376,7 @@ final class StatusPagesTest {
                     SINGLE,
                     Map.of())))
         .contains("\"status\":\"degraded\"", "\"healthy\":true", "records 9 to 10 are lost\"]");
-    assertThat(samples()).containsEntry("wal_damaged_stretches", 1.0);
+    assertThat(samples()).containsEntry("blipmq_wal_damaged_stretches", 1.0);
   }
 
   @Test
@@ -469,7 +469,14 @@ final class StatusPagesTest {
             .map(line -> line.split(" ", 4)[2])
             .toList();
 
-    assertThat(old).contains("blipmq_published", "blipmq_flush_bytes");
+    assertThat(old)
+        .containsExactlyInAnyOrder(
+            "blipmq_published",
+            "blipmq_enqueued",
+            "blipmq_dropped_ttl",
+            "blipmq_dropped_sub_queue_full",
+            "blipmq_flush_bytes",
+            "blipmq_flush_batches");
     old.forEach(name -> assertThat(samples).containsEntry(name + "_total", samples.get(name)));
   }
 

@@ -4,10 +4,8 @@ import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
 import io.blipmq.wire.JsonWriter;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 
 /**
@@ -23,17 +21,15 @@ final class EventBuffer {
 
   private final EventCache cache;
   private final boolean payloads;
-  private final boolean asciiOnly;
 
   /** Replaced whenever it is taken, because this memory is not counted. */
   private List<byte[]> pieces = new ArrayList<>();
 
   private int size;
 
-  EventBuffer(EventCache cache, boolean payloads, boolean asciiOnly) {
+  EventBuffer(EventCache cache, boolean payloads) {
     this.cache = cache;
     this.payloads = payloads;
-    this.asciiOnly = asciiOnly;
   }
 
   private static byte[] ascii(String text) {
@@ -53,32 +49,8 @@ final class EventBuffer {
   }
 
   private void add(byte[] piece) {
-    byte[] sent = asciiOnly && !isAscii(piece) ? escape(ByteBuffer.wrap(piece)) : piece;
-    pieces.add(sent);
-    size += sent.length;
-  }
-
-  private static boolean isAscii(byte[] piece) {
-    for (byte one : piece) {
-      if (one < 0) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  /** Escapes the characters beyond ASCII, which an event has only in its JSON strings. */
-  static byte[] escape(ByteBuffer event) {
-    var escaped = new StringBuilder(event.remaining());
-    for (CharBuffer text = StandardCharsets.UTF_8.decode(event); text.hasRemaining(); ) {
-      char next = text.get();
-      if (next < 0x80) {
-        escaped.append(next);
-      } else {
-        escaped.append("\\u").append(HexFormat.of().toHexDigits(next));
-      }
-    }
-    return ascii(escaped.toString());
+    pieces.add(piece);
+    size += piece.length;
   }
 
   void id(String text) {

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 final class EventStream extends Mailbox.Letter implements SubscriberSink, Releasable {
   static final String TYPE = "text/event-stream";
 
+  /** Names the charset, because some clients read text without one as Latin-1. */
+  static final String CONTENT_TYPE = TYPE + "; charset=utf-8";
+
   private static final int POLL_MESSAGES = 256;
   private static final int PART_BYTES = 64 * 1024;
 
@@ -62,8 +65,7 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     this.request = request;
     this.heartbeatMillis = heartbeatMillis;
     this.cache = cache;
-    this.part =
-        new EventBuffer(cache, exchange.access().principal().payloads(), assumesLatin1(exchange));
+    this.part = new EventBuffer(cache, exchange.access().principal().payloads());
   }
 
   static void begin(Exchange exchange, EventRequest request, EventCache cache, Duration heartbeat) {
@@ -89,7 +91,8 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     exchange.hold(this);
     exchange.connection().countSubscriptions(() -> exchange.over() ? 0 : request.topics().size());
     exchange.stream(
-        TYPE, request.asksForBookmarks() ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
+        CONTENT_TYPE,
+        request.asksForBookmarks() ? Map.of(EventRequest.BOOKMARKS, "true") : Map.of());
     if (isBrowser(exchange)) {
       part.retry();
     }
@@ -102,14 +105,6 @@ final class EventStream extends Mailbox.Letter implements SubscriberSink, Releas
     subscriber().consumer().addCredit(2 * POLL_MESSAGES, 0);
     send();
     beatLater();
-  }
-
-  /**
-   * Returns whether the client reads text without a charset as Latin-1. Naming the charset is no
-   * remedy, because programs compare the whole header with {@link #TYPE}.
-   */
-  static boolean assumesLatin1(Exchange exchange) {
-    return exchange.request().header("User-Agent").orElse("").startsWith("python-requests/");
   }
 
   private static boolean isBrowser(Exchange exchange) {

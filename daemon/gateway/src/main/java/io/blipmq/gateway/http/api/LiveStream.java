@@ -49,7 +49,7 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
 
   void begin() {
     exchange.hold(this);
-    exchange.stream(EventStream.TYPE, Map.of());
+    exchange.stream(EventStream.CONTENT_TYPE, Map.of());
   }
 
   /** Offers a new update. Any thread. */
@@ -65,10 +65,7 @@ final class LiveStream extends Mailbox.Letter implements Releasable {
     if (login.isPresent() && !isLoggedIn(login.get())) {
       exchange.endStream();
     } else if (event != null && exchange.writable()) {
-      exchange.send(
-          EventStream.assumesLatin1(exchange)
-              ? Unpooled.wrappedBuffer(EventBuffer.escape(event.duplicate()))
-              : Unpooled.wrappedBuffer(event.duplicate()));
+      exchange.send(Unpooled.wrappedBuffer(event.duplicate()));
     }
   }
 

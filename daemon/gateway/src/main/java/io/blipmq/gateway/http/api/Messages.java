@@ -2,9 +2,7 @@ package io.blipmq.gateway.http.api;
 
 import io.blipmq.core.access.Receipts;
 import io.blipmq.gateway.connection.config.HttpConfig;
-import io.blipmq.gateway.http.ApiKey;
 import io.blipmq.gateway.http.Exchange;
-import io.blipmq.gateway.http.Request;
 import io.blipmq.gateway.http.Response;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpMethod;
@@ -31,13 +29,9 @@ record Messages(HttpConfig config, Receipts receipts, EventCache cache) {
       BrowseEndpoint.answer(exchange);
       return;
     }
-    if (!events && isDeprecatedReceive(exchange.request())) {
-      FetchParameters.checkReceive(exchange.request().query());
-    } else {
-      FetchParameters.checkRead(exchange.request().query(), events);
-    }
+    FetchParameters.checkRead(exchange.request().query(), events);
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
-      answerHead(exchange, events ? EventStream.TYPE : Response.JSON);
+      answerHead(exchange, events ? EventStream.CONTENT_TYPE : Response.JSON);
     } else if (events) {
       EventStream.begin(
           exchange, EventRequest.forTopic(exchange.request()), cache, config.heartbeat());
@@ -53,7 +47,7 @@ record Messages(HttpConfig config, Receipts receipts, EventCache cache) {
         EventRequest.forTopics(exchange.request(), exchange.access().principal());
     request.topics().forEach(exchange.access()::subscribeOwn);
     if (exchange.request().method().equals(HttpMethod.HEAD)) {
-      answerHead(exchange, EventStream.TYPE);
+      answerHead(exchange, EventStream.CONTENT_TYPE);
     } else {
       EventStream.begin(exchange, request, cache, config.heartbeat());
     }
@@ -67,14 +61,6 @@ record Messages(HttpConfig config, Receipts receipts, EventCache cache) {
 
   private static void answerHead(Exchange exchange, String type) {
     exchange.answer(Response.of(HttpResponseStatus.OK, type, Unpooled.EMPTY_BUFFER));
-  }
-
-  /**
-   * Whether this is the first release's way to receive for a group, with GET. It needs a bearer
-   * token; without one, an image tag on any web page could use up a group's messages.
-   */
-  private static boolean isDeprecatedReceive(Request request) {
-    return request.query().text("group").isPresent() && ApiKey.isInHeader(request.headers());
   }
 
   /** Delivers a group's messages, with a receipt for each. */

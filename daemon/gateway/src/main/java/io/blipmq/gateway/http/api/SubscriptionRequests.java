@@ -27,7 +27,6 @@ import io.blipmq.gateway.http.Values;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,29 +39,20 @@ import tools.jackson.core.JsonToken;
 final class SubscriptionRequests {
   private static final int MAX_POSITIONS = 100_000;
 
-  /** The path of a group in the first release. */
-  private static final String DEPRECATED_GROUP = Api.TOPIC + "/subscriptions/{group}";
-
   private SubscriptionRequests() {}
 
   static List<Route> routes() {
-    List<Route> routes =
-        new ArrayList<>(
-            List.of(
-                get(Api.TOPIC + "/subscriptions", watching(SubscriptionRequests::list)),
-                get(Api.GROUP, SubscriptionRequests::show),
-                get(Api.GROUP + "/jobs", GroupJobRequests::list),
-                get(Api.GROUP + "/attempts", watching(GroupJobRequests::attempts)),
-                without(HttpMethod.POST, Api.GROUP + "/pause", change(Admin::pause)),
-                without(HttpMethod.POST, Api.GROUP + "/resume", change(Admin::resume))));
-    for (String path : List.of(Api.GROUP, DEPRECATED_GROUP)) {
-      routes.add(with(HttpMethod.PUT, path, Api.reading(SubscriptionRequests::put)));
-      routes.add(without(HttpMethod.DELETE, path, managing(SubscriptionRequests::delete)));
-      routes.add(with(HttpMethod.POST, path + "/seek", Api.reading(SubscriptionRequests::seek)));
-      routes.add(
-          without(HttpMethod.POST, path + "/resend", managing(SubscriptionRequests::resend)));
-    }
-    return routes;
+    return List.of(
+        get(Api.TOPIC + "/subscriptions", watching(SubscriptionRequests::list)),
+        get(Api.GROUP, SubscriptionRequests::show),
+        get(Api.GROUP + "/jobs", GroupJobRequests::list),
+        get(Api.GROUP + "/attempts", watching(GroupJobRequests::attempts)),
+        without(HttpMethod.POST, Api.GROUP + "/pause", change(Admin::pause)),
+        without(HttpMethod.POST, Api.GROUP + "/resume", change(Admin::resume)),
+        with(HttpMethod.PUT, Api.GROUP, Api.reading(SubscriptionRequests::put)),
+        without(HttpMethod.DELETE, Api.GROUP, managing(SubscriptionRequests::delete)),
+        with(HttpMethod.POST, Api.GROUP + "/seek", Api.reading(SubscriptionRequests::seek)),
+        without(HttpMethod.POST, Api.GROUP + "/resend", managing(SubscriptionRequests::resend)));
   }
 
   private interface GroupChange {
