@@ -9,6 +9,6 @@ module io.blipmq.codecs {
 
   exports io.blipmq.codecs;
 
-  provides io.blipmq.api.codec.CodecProvider with
-      io.blipmq.codecs.StandardCodecs;
+  provides io.blipmq.api.internal.CodecProvider with
+      io.blipmq.codecs.StandardCodecs.Provider;
 }

@@ -17,6 +17,7 @@ import io.blipmq.api.internal.BrokerThread;
 import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.api.internal.MistakeLog;
 import io.blipmq.api.internal.WildcardHint;
+import io.blipmq.api.internal.listener.StandardBroker;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.StatsReply;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * which starts with {@link #connect} and ends with {@link #close}.
  */
 final class RemoteBroker
-    implements BlipMQ, ConnectionClaims, BridgeClient<SubscribeOptions, Consumer> {
+    implements StandardBroker, ConnectionClaims, BridgeClient<SubscribeOptions, Consumer> {
   /** How much longer than the session's own limit {@code close()} waits for the event loop. */
   private static final long CLOSING_SLACK_MILLIS = 2_000;
 

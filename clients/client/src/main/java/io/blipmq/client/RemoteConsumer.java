@@ -1,7 +1,6 @@
 package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Position;
 import io.blipmq.api.QoS;
@@ -11,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.api.internal.listener.StandardConsumer;
 import io.blipmq.wire.ClientFrame;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * A consumer of a remote broker. Thread-safe. A callback of one of this client's futures must not
  * call a blocking method, because it runs on the event loop.
  */
-final class RemoteConsumer implements Consumer, WorkTracker<Delivery> {
+final class RemoteConsumer implements StandardConsumer, WorkTracker<Delivery> {
   private static final long MAX_NANOS = Long.MAX_VALUE / 2;
 
   private final String pattern;

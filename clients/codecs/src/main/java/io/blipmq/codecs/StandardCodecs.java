@@ -1,28 +1,38 @@
 package io.blipmq.codecs;
 
 import io.blipmq.api.codec.Codec;
-import io.blipmq.api.codec.CodecProvider;
 import io.blipmq.api.codec.ContentCoding;
+import io.blipmq.api.internal.CodecProvider;
 import java.lang.reflect.Type;
 import java.util.Optional;
 
-/** Provides the codecs of this module to ServiceLoader. Applications do not use this class. */
-public final class StandardCodecs implements CodecProvider {
+/** Provides the codecs of this module to the factory methods of the API. Stateless. */
+final class StandardCodecs {
   /** The version of its annotations that this build's Jackson needs. */
   private static final String ANNOTATIONS_VERSION = "2.23";
 
-  /** Creates the provider. Called by ServiceLoader. */
-  public StandardCodecs() {}
+  private StandardCodecs() {}
 
-  @Override
-  public Optional<Codec<?>> codec(String contentType, Type type) {
-    if (contentType.equals(BinaryCodec.CONTENT_TYPE)) {
-      return Optional.of(BinaryCodec.of(type));
+  /** Public for ServiceLoader. The enclosing class hides it from applications. */
+  public static final class Provider implements CodecProvider<Codec<?>, ContentCoding> {
+    /** Creates the provider. */
+    public Provider() {}
+
+    @Override
+    public Optional<Codec<?>> codec(String contentType, Type type) {
+      if (contentType.equals(BinaryCodec.CONTENT_TYPE)) {
+        return Optional.of(BinaryCodec.of(type));
+      }
+      try {
+        return StandardMapping.codec(contentType, type).map(codec -> codec);
+      } catch (LinkageError mismatch) {
+        throw explained(mismatch);
+      }
     }
-    try {
-      return StandardMapping.codec(contentType, type).map(codec -> codec);
-    } catch (LinkageError mismatch) {
-      throw explained(mismatch);
+
+    @Override
+    public Optional<ContentCoding> coding(String name, int level) {
+      return name.equals("zstd") ? Optional.of(zstd(level)) : Optional.empty();
     }
   }
 
@@ -44,11 +54,6 @@ public final class StandardCodecs implements CodecProvider {
     var explained = new NoClassDefFoundError(remedy + " (" + mismatch + ")");
     explained.initCause(mismatch);
     return explained;
-  }
-
-  @Override
-  public Optional<ContentCoding> coding(String name, int level) {
-    return name.equals("zstd") ? Optional.of(zstd(level)) : Optional.empty();
   }
 
   private static ContentCoding zstd(int level) {

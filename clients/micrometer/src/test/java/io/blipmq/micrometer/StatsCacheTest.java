@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.api.Admin;
 import io.blipmq.api.BlipException;
-import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.Consumer;
 import io.blipmq.api.DedupStats;
@@ -15,6 +14,7 @@ import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
+import io.blipmq.api.internal.listener.StandardBroker;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -106,7 +106,7 @@ final class StatsCacheTest {
   }
 
   /** Answers with {@link #stats}, and does nothing else. */
-  private final class Asked implements BlipMQ {
+  private final class Asked implements StandardBroker {
     @Override
     public BrokerStats stats() {
       questions.incrementAndGet();

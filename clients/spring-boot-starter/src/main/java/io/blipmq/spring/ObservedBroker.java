@@ -9,11 +9,12 @@ import io.blipmq.api.Schedules;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
+import io.blipmq.api.internal.listener.StandardBroker;
 import java.time.Duration;
 import java.util.OptionalInt;
 
 /** A broker whose topics observe their publishes. Thread-safe. */
-final class ObservedBroker implements BlipMQ {
+final class ObservedBroker implements StandardBroker {
   private final BlipMQ broker;
   private final Observations observations;
 

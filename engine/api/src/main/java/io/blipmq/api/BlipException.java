@@ -50,13 +50,6 @@ public abstract sealed class BlipException extends RuntimeException {
     };
   }
 
-  /** Returns a copy with the calling thread's stack trace, and this exception as its cause. */
-  BlipException here() {
-    BlipException copy = of(code, String.valueOf(getMessage()));
-    copy.initCause(this);
-    return copy;
-  }
-
   /** The request is invalid. Correct it before trying again. */
   public static final class InvalidRequest extends BlipException {
     private static final long serialVersionUID = 1;

@@ -69,11 +69,6 @@ public record ListenOptions(
     return new ListenOptions(concurrency, order, told);
   }
 
-  /** Returns whether the program has asked to handle failures itself. */
-  boolean handlesFailures() {
-    return !onFailure.equals(UNCAUGHT);
-  }
-
   private static void report(Delivery ignored, Throwable thrown) {
     UncaughtExceptions.report(thrown);
   }

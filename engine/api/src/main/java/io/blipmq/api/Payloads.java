@@ -2,7 +2,7 @@ package io.blipmq.api;
 
 import io.blipmq.api.codec.Encoded;
 import io.blipmq.api.codec.Format;
-import io.blipmq.api.codec.ReferenceCodec;
+import io.blipmq.api.internal.ByReference;
 import org.jspecify.annotations.Nullable;
 
 /** Converts values to messages and back, and maps a format's description to headers. */
@@ -13,7 +13,7 @@ final class Payloads {
   private Payloads() {}
 
   static <T> Message.Builder encode(Format<T> format, T value) {
-    if (format.codec() instanceof ReferenceCodec<T>) {
+    if (format.codec() instanceof ByReference<?>) {
       return Message.holding(value);
     }
     Encoded encoded;

@@ -1,5 +1,6 @@
 package io.blipmq.api;
 
+import io.blipmq.api.internal.Puller;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,21 +31,21 @@ final class PendingDelivery<T> extends CompletableFuture<TypedDelivery<T>> {
     return pending;
   }
 
-  private final class Intake extends Puller {
+  private final class Intake extends Puller<Delivery> {
     Intake(Consumer consumer) {
-      super(consumer);
+      super(consumer::receiveAsync);
     }
 
     @Override
-    boolean wants() {
+    protected boolean wants() {
       return !received.isDone();
     }
 
     @Override
-    void got(Delivery delivery) {
+    protected void got(Delivery delivery) {
       Optional<TypedDelivery<T>> admitted = typed.admit(delivery);
       if (admitted.isPresent() && isDone()) {
-        var ignored = consumer.settle(Settlement.Retry.now(List.of(delivery)));
+        var ignored = typed.settle(Settlement.Retry.now(List.of(delivery)));
       } else if (admitted.isPresent()) {
         received.complete(admitted);
         PendingDelivery.super.complete(admitted.get());
@@ -52,7 +53,7 @@ final class PendingDelivery<T> extends CompletableFuture<TypedDelivery<T>> {
     }
 
     @Override
-    void ended(@Nullable Throwable reason) {
+    protected void ended(@Nullable Throwable reason) {
       received.complete(Optional.empty());
       if (reason != null) {
         PendingDelivery.super.completeExceptionally(reason);

@@ -1,6 +1,6 @@
 package io.blipmq.api;
 
-import io.blipmq.api.internal.CronExpression;
+import io.blipmq.api.internal.cron.CronExpression;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,7 +2,7 @@ package io.blipmq.api;
 
 import io.blipmq.api.codec.Format;
 import io.blipmq.api.codec.MalformedPayloadException;
-import io.blipmq.api.codec.ReferenceCodec;
+import io.blipmq.api.internal.ByReference;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +41,7 @@ public final class TypedDelivery<T> {
     return known;
   }
 
+  @SuppressWarnings("unchecked") // a codec of T passes objects of T
   private T read() {
     Message message = delivery.message();
     try {
@@ -48,8 +49,8 @@ public final class TypedDelivery<T> {
       if (reference == null) {
         return Payloads.decode(format, message);
       }
-      if (format.codec() instanceof ReferenceCodec<T> codec) {
-        return codec.cast(reference);
+      if (format.codec() instanceof ByReference<?> codec) {
+        return (T) codec.cast(reference);
       }
       throw new MalformedPayloadException(
           "it holds an object in place of bytes; read it with Codec.reference()");

@@ -11,10 +11,7 @@
  * <p>The package consists of value types (such as {@link io.blipmq.api.Message}, {@link
  * io.blipmq.api.Delivery} and the options), the interfaces that a broker implements, and one sealed
  * family of exceptions, {@link io.blipmq.api.BlipException}. Implementations are found with {@link
- * java.util.ServiceLoader} through {@link io.blipmq.api.spi.BrokerProvider}.
- *
- * <p>{@link io.blipmq.api.Consumer} offers several ways to receive messages. A broker implements
- * only a few basic ones; this package builds iterators, publishers and listeners on top of them.
+ * java.util.ServiceLoader}.
  *
  * <p>{@link io.blipmq.api.TypedTopic} and {@link io.blipmq.api.TypedConsumer} are thin wrappers
  * that carry objects instead of bytes, using the formats of {@link io.blipmq.api.codec}.

@@ -43,7 +43,7 @@ public final class OtherThreads {
   }
 
   /** Runs a step on a new thread, and returns what it reports as uncaught. */
-  static List<Throwable> uncaughtIn(Runnable step) {
+  public static List<Throwable> uncaughtIn(Runnable step) {
     List<Throwable> uncaught = new ArrayList<>();
     runOn(
         "reporter",
@@ -54,7 +54,7 @@ public final class OtherThreads {
     return uncaught;
   }
 
-  static void eventually(Callable<Boolean> condition) {
+  public static void eventually(Callable<Boolean> condition) {
     await()
         .dontCatchUncaughtExceptions()
         .pollInSameThread()

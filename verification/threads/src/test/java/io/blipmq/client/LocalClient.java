@@ -1,7 +1,6 @@
 package io.blipmq.client;
 
 import io.blipmq.api.Admin;
-import io.blipmq.api.BlipMQ;
 import io.blipmq.api.BrokerStats;
 import io.blipmq.api.ConnectOptions;
 import io.blipmq.api.Consumer;
@@ -11,6 +10,7 @@ import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BrokerThread;
+import io.blipmq.api.internal.listener.StandardBroker;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelPromise;
@@ -24,7 +24,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /** The real client on an in-memory channel. It stands in for {@link RemoteBroker} only. */
-public final class LocalClient implements BlipMQ {
+public final class LocalClient implements StandardBroker {
   /** The smallest allowed. */
   private static final int BUFFER_BYTES = 65_536;
 

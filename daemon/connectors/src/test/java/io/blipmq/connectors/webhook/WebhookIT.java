@@ -14,6 +14,7 @@ import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.GroupSettings;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
+import io.blipmq.api.internal.listener.StandardConsumer;
 import io.blipmq.connectors.tls.Sockets;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -343,8 +344,8 @@ final class WebhookIT {
             "subscribe",
             consumer ->
                 intercepted(
-                    Consumer.class,
-                    (Consumer) consumer,
+                    StandardConsumer.class,
+                    (StandardConsumer) consumer,
                     "receiveAsync",
                     next -> receives.incrementAndGet() == 2 ? failsLate : next));
     Endpoint endpoint =

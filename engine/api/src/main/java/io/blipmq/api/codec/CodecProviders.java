@@ -1,5 +1,6 @@
 package io.blipmq.api.codec;
 
+import io.blipmq.api.internal.CodecProvider;
 import io.blipmq.api.internal.Providers;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -30,8 +31,11 @@ final class CodecProviders {
     return ReadingZstd.CODING;
   }
 
-  private static <A> Optional<A> first(Function<CodecProvider, Optional<A>> how) {
-    return Providers.first(CodecProvider.class, List.of("io.blipmq.codecs.StandardCodecs"), how);
+  @SuppressWarnings("unchecked") // the service has one provider, with these types
+  private static <A> Optional<A> first(
+      Function<CodecProvider<Codec<?>, ContentCoding>, Optional<A>> how) {
+    var service = (Class<CodecProvider<Codec<?>, ContentCoding>>) (Class<?>) CodecProvider.class;
+    return Providers.first(service, List.of("io.blipmq.codecs.StandardCodecs$Provider"), how);
   }
 
   private static final class ReadingZstd {

@@ -1,5 +1,6 @@
 package io.blipmq.api.codec;
 
+import io.blipmq.api.internal.ByReference;
 import java.util.Optional;
 
 /**
@@ -8,18 +9,14 @@ import java.util.Optional;
  *
  * @param <T> the type of the objects
  */
-public final class ReferenceCodec<T> implements Codec<T> {
+final class ReferenceCodec<T> implements Codec<T>, ByReference<T> {
   private final Optional<Class<T>> type;
 
   ReferenceCodec(Optional<Class<T>> type) {
     this.type = type;
   }
 
-  /**
-   * Casts an object to the type that this codec's consumers expect.
-   *
-   * @throws MalformedPayloadException if the object has a different type
-   */
+  @Override
   @SuppressWarnings("unchecked") // without a type the caller of Codec.reference() vouches for it
   public T cast(Object reference) {
     if (type.isPresent() && !type.get().isInstance(reference)) {

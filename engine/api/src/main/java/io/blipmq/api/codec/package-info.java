@@ -10,9 +10,8 @@
  *
  * <p>This package is independent of topics and brokers; {@link io.blipmq.api} builds typed topics
  * on it. It implements strings, bytes, references and gzip. JSON, MessagePack, CBOR, the compact
- * binary layout for records and zstd come from the blipmq-codecs artifact, through {@link
- * io.blipmq.api.codec.CodecProvider}. The layouts are specified in docs/codecs.md for consumers in
- * other languages.
+ * binary layout for records and zstd come from the blipmq-codecs artifact. The layouts are
+ * specified in docs/codecs.md for consumers in other languages.
  *
  * <p>All types are immutable and thread-safe, and custom codecs and codings must be too. Invalid
  * arguments cause an {@link java.lang.IllegalArgumentException}. Bytes that cannot be decoded

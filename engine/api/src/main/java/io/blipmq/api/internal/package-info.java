@@ -8,8 +8,9 @@
  *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
  *   brokers    Providers, BrokerFeatures, BrokerTables, RetainedSource
  *   bridges    BridgeHost, BridgeClient, Patterns
- *   jobs       IdMarks; CronExpression ──▶ CronDays ──▶ CronField
- *   consumers  WorkTracker ──▶ CancelSignals; UncaughtExceptions
+ *   jobs       IdMarks
+ *   codecs     CodecProvider, ByReference
+ *   consumers  Puller ──▶ WorkTracker ──▶ CancelSignals; UncaughtExceptions
  *   threads    LibraryThreads ──▶ BrokerThread; Listeners; GuardedBy, NonBlocking, WaitCheck
  * </pre>
  *

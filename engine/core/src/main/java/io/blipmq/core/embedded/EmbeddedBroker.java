@@ -14,6 +14,7 @@ import io.blipmq.api.TopicName;
 import io.blipmq.api.Topics;
 import io.blipmq.api.internal.BrokerTables;
 import io.blipmq.api.internal.Listeners;
+import io.blipmq.api.internal.listener.StandardBroker;
 import io.blipmq.core.Broker;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.Worker;
@@ -27,7 +28,7 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link BlipMQ} that is a broker in this process. */
-public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
+public final class EmbeddedBroker implements StandardBroker, BrokerTables<Message> {
   private final Broker broker;
   private final Listeners<Delivery> listeners = new Listeners<>();
   private final SlowReaders slowReaders;
@@ -79,7 +80,7 @@ public final class EmbeddedBroker implements BlipMQ, BrokerTables<Message> {
   @Override
   public String browserToken(Duration ttl, String... topics) {
     return tokens == null
-        ? BlipMQ.super.browserToken(ttl, topics)
+        ? StandardBroker.super.browserToken(ttl, topics)
         : tokens.apply(List.of(topics), ttl);
   }
 

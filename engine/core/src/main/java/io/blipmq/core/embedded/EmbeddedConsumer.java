@@ -1,7 +1,6 @@
 package io.blipmq.core.embedded;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.Consumer;
 import io.blipmq.api.Delivery;
 import io.blipmq.api.Gap;
 import io.blipmq.api.Message;
@@ -14,6 +13,7 @@ import io.blipmq.api.internal.CancelSignals;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.api.internal.Listeners;
 import io.blipmq.api.internal.WorkTracker;
+import io.blipmq.api.internal.listener.StandardConsumer;
 import io.blipmq.api.internal.subscriber.ReceiveQueue;
 import io.blipmq.api.internal.subscriber.RetainedTopics;
 import io.blipmq.core.Broker;
@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The engine calls the methods of the sink only while this consumer polls it, under the lock.
  */
 final class EmbeddedConsumer extends ReceiveQueue
-    implements Consumer, SubscriberSink, WorkTracker<Delivery> {
+    implements StandardConsumer, SubscriberSink, WorkTracker<Delivery> {
   private static final int MAX_PREFETCH = 256;
 
   private static final Duration RESTART_PERIOD = Duration.ofMillis(500);

@@ -17,6 +17,7 @@ import io.blipmq.api.Requester;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.Topic;
+import io.blipmq.api.internal.listener.StandardConsumer;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -191,7 +192,7 @@ final class ListenerThreadsTest {
           }
           return method.invoke(consumer, args);
         };
-    Class<?>[] types = {Consumer.class};
+    Class<?>[] types = {StandardConsumer.class};
     var wrapper = (Consumer) Proxy.newProxyInstance(types[0].getClassLoader(), types, wrapping);
     wrapper.onMessage(this::see);
     publish("a");
