@@ -53,7 +53,8 @@ public abstract class Requester implements AutoCloseable {
    *     waiting, with {@link BlipException.Closed} if this requester is closed, or with the publish
    *     error if the request cannot be published
    */
-  public abstract CompletableFuture<Delivery> requestAsync(String topic, Message message, Duration timeout);
+  public abstract CompletableFuture<Delivery> requestAsync(
+      String topic, Message message, Duration timeout);
 
   /**
    * Closes this requester. Pending requests fail with {@link BlipException.Closed}. Closing it

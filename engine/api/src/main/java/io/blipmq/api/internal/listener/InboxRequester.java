@@ -62,7 +62,8 @@ final class InboxRequester extends Requester {
   /** The reason why the reply subscription has ended; null while it is active. */
   private volatile @Nullable BlipException end;
 
-  private InboxRequester(BlipMQ broker, String inbox, byte[] id, Consumer answers, AtomicLong gaps) {
+  private InboxRequester(
+      BlipMQ broker, String inbox, byte[] id, Consumer answers, AtomicLong gaps) {
     this.gaps = gaps;
     this.broker = broker;
     this.probe = new ConsumerProbe(broker);
@@ -94,7 +95,8 @@ final class InboxRequester extends Requester {
     CompletableFuture<InboxRequester> opened =
         LibraryThreads.isBrokerThread()
             ? CompletableFuture.completedFuture(open(broker, DEFAULT_INBOX))
-            : CompletableFuture.supplyAsync(() -> open(broker, DEFAULT_INBOX), LibraryThreads::dispatch);
+            : CompletableFuture.supplyAsync(
+                () -> open(broker, DEFAULT_INBOX), LibraryThreads::dispatch);
     try {
       if (!Futures.await(opened, timeout.toNanos())) {
         throw timedOut(topic, timeout, "; it was not sent, because the broker did not respond");

@@ -1,6 +1,6 @@
 /**
- * The ways to receive that the embedded broker and the client share: listeners, iterators,
- * Reactive Streams publishers and requesters. This package is not part of the API.
+ * The ways to receive that the embedded broker and the client share: listeners, iterators, Reactive
+ * Streams publishers and requesters. This package is not part of the API.
  *
  * <pre>
  *   StandardBroker ───┬─▶ InboxRequester ─▶ ConsumerProbe
