@@ -13,17 +13,15 @@ from .._api import path
 from .._client import Client
 from .._keyed import optional
 from .._payload import Json, Message
-from ._publishing import DEDUP_ID, LARGE_TASK, line_of, publish
+from ._publishing import LARGE_TASK, line_of, publish
 
+# Without this header, a worker of 1.7.0 would store the message in these queues itself.
 STORED_IN = "celery-stored-in"
 
 
 class Broadcast(NamedTuple):
     message: Json
     routing_key: str
-    dedup_id: str | None
-    # The queues in which the producer has stored the message as well.
-    stored_in: list[str]
 
 
 def broadcast(client: Client, topic: str, message: Json, stored_in: Collection[str]) -> None:
@@ -42,6 +40,5 @@ def end_of(client: Client, topic: str) -> str:
 def follow(client: Client, topic: str, start: str, cancelled: threading.Event) -> Iterator[Broadcast]:
     for fields in client.events(path("topics", topic, "messages", **{"from": start}), cancelled):
         with contextlib.suppress(ValueError, KeyError, TypeError):
-            message, headers = loads(Message(fields).payload), Message(fields).headers
-            routing_key = message["properties"]["delivery_info"]["routing_key"]
-            yield Broadcast(message, routing_key, headers.get(DEDUP_ID), loads(headers.get(STORED_IN, "[]")))
+            message = loads(Message(fields).payload)
+            yield Broadcast(message, message["properties"]["delivery_info"]["routing_key"])

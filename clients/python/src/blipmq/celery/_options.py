@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
-from urllib.parse import quote
+from urllib.parse import quote, urlsplit
 
 from celery.exceptions import ImproperlyConfigured
 
@@ -22,19 +22,17 @@ class Source(NamedTuple):
 
 
 class Options:
-    """A namespace has no stored tasks and no workers of 1.0.0, so it turns every other option on."""
+    """Raises ImproperlyConfigured for an invalid value. Like Kombu, it ignores the options that it does not know."""
 
     def __init__(self, given: Mapping[str, Any] | None) -> None:
         given = given or {}
         self.namespace: str | None = given.get("namespace")
         if self.namespace is not None and not (isinstance(self.namespace, str) and self.namespace):
             raise ImproperlyConfigured(f"the transport option namespace is {self.namespace!r}; use a name like 'shop'")
-        self.priorities = self._flag(given, "priorities")
-        self.native_chords = self._flag(given, "native_chords")
-        self.native_join = self._flag(given, "native_join")
-        self.shared_bindings = self._flag(given, "shared_bindings")
-        self.keep_results = self._flag({"keep_results": True, **given}, "keep_results")
-        self.queue_order: str | None = given.get("queue_order_strategy") if self.priorities else None
+        self.keep_results = given.get("keep_results", True)
+        if not isinstance(self.keep_results, bool):
+            raise ImproperlyConfigured(f"the transport option keep_results is {self.keep_results!r}; use True or False")
+        self.queue_order: str | None = given.get("queue_order_strategy")
         seconds = given.get("publish_timeout", NAMESPACE_PUBLISH_SECONDS if self.namespace else None)
         if seconds is not None and not (isinstance(seconds, (int, float)) and seconds >= 0):
             raise ImproperlyConfigured(f"the transport option publish_timeout is {seconds!r}; use 0 or more seconds")
@@ -44,28 +42,30 @@ class Options:
         #: How many hexadecimal digits of a result's key choose its topic.
         self.result_digits = 1 if self.namespace else 2
 
+    def check_separation(self, setting: str, urls: Sequence[str], key_prefix: object = None) -> None:
+        """Refuses the settings that separate applications on Redis, unless a namespace does that here."""
+        paths = [name for url in urls if (name := urlsplit(url.strip()).path.strip("/")) not in ("", "0")]
+        if (paths or key_prefix) and not self.namespace:
+            found = f"the path /{paths[0]} of {setting}" if paths else "global_keyprefix"
+            raise ImproperlyConfigured(
+                f"{found} does not separate applications in BlipMQ; give each application its own"
+                " broker_transport_options = {'namespace': 'NAME'}, which starts empty, or remove that setting to keep"
+                " the tasks and results that are stored without a namespace"
+            )
+
     def topic(self, kind: str, name: str) -> str:
         return f"{self._root}/{kind}/{_level(name)}"
 
     def task_topic(self, queue: str, priority: int) -> str:
-        """Without a namespace, priority 0 stays in the topic that every release reads."""
+        """Without a namespace, priority 0 has the queue's own topic."""
         topic = self.topic("queues", queue)
-        priority = priority if self.priorities else 0
         return f"{topic}/{priority}" if priority or self.namespace else topic
 
     def sources(self, queue: str) -> list[Source]:
         """Returns where a queue's tasks are, most urgent first."""
         topic = self.topic("queues", queue)
         ranked = Source(f"{topic}/+", tuple(f"{topic}/{priority}" for priority in PRIORITIES))
-        if self.namespace:
-            return [ranked]
-        return [Source(topic), ranked] if self.priorities else [Source(topic)]
-
-    def _flag(self, given: Mapping[str, Any], name: str) -> bool:
-        value = given.get(name, bool(self.namespace))
-        if not isinstance(value, bool):
-            raise ImproperlyConfigured(f"the transport option {name} is {value!r}; use True or False")
-        return value
+        return [ranked] if self.namespace else [Source(topic), ranked]
 
 
 def _level(name: str) -> str:

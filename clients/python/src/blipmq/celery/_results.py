@@ -1,7 +1,7 @@
 """Stores the states of tasks as messages.
 
 Each state is a message whose key names the task. The messages are spread over a fixed set of
-topics, so that a broker without an index of keys searches few of them.
+topics, so that a search without the index of keys reads few of them.
 """
 
 from __future__ import annotations

@@ -6,7 +6,6 @@ import logging
 import re
 import weakref
 from typing import Any
-from urllib.parse import urlsplit
 
 from celery import bootsteps, signals
 
@@ -62,28 +61,15 @@ class KeepResults(bootsteps.StartStopStep):
 
 
 class WarnOfSharing(bootsteps.StartStopStep):
-    """Reports the signs that a worker without a namespace shares its queues with another application."""
+    """Reports an unknown task, which suggests that a worker without a namespace shares its queues."""
 
     requires = ("celery.worker.consumer.connection:Connection",)
     _has_met_unknown_task = False
 
     def start(self, consumer: Any) -> None:
         transport = consumer.connection.transport
-        if transport.driver_type != "blipmq" or transport.options.namespace:
-            return
-        signals.task_unknown.connect(self._warn_of_unknown_task, sender=consumer)
-        ignored = []
-        if name := urlsplit(transport.urls[0]).path.strip("/"):
-            ignored.append(f"the path /{name} of broker_url")
-        if consumer.connection.transport_options.get("global_keyprefix"):
-            ignored.append("global_keyprefix")
-        if ignored:
-            log.warning(
-                "BlipMQ ignores %s, so this worker DISCARDS the tasks of other applications that use the same queue"
-                " names. Give each application its own broker_transport_options = {'namespace': 'NAME'}; tasks and"
-                " results that are already stored stay outside the namespace.",
-                " and ".join(ignored),
-            )
+        if transport.driver_type == "blipmq" and not transport.options.namespace:
+            signals.task_unknown.connect(self._warn_of_unknown_task, sender=consumer)
 
     def _warn_of_unknown_task(self, name: str, **_: object) -> None:
         if not self._has_met_unknown_task:

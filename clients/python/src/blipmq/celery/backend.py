@@ -16,7 +16,7 @@ from celery.exceptions import TimeoutError as ResultTimeout
 from celery.result import ResultSet
 from kombu.utils.encoding import ensure_bytes
 
-from .._errors import Refused, Unavailable
+from .._errors import Unavailable
 from .._keyed import KeyedReader
 from .._leases import log
 from .._payload import Json, Message
@@ -38,7 +38,7 @@ OnInterval = Callable[[], object] | None
 class Backend(KeyValueStoreBackend):
     """The result backend for `blipmq://` and `blipmqs://` URLs."""
 
-    supports_autoexpire = True
+    supports_autoexpire = supports_native_join = True
 
     def __init__(self, url: str | None = None, **options: Any) -> None:
         super().__init__(url=url, **options)
@@ -47,11 +47,11 @@ class Backend(KeyValueStoreBackend):
         if self.app.conf.broker_use_ssl:
             warn_of_borrowed_tls(self._urls, self.app.conf.broker_url)
         self._options = Options(self.app.conf.broker_transport_options)
+        # Celery itself applies the backend's global_keyprefix to every key.
+        self._options.check_separation("result_backend", self._urls)
         self._reader = KeyedReader(self._client)
         self._results = ResultStore(self._client, self._reader, self._options)
         self._chords = ChordLog(self._client, self._reader, self._options, self.expires)
-        if self._options.native_join:
-            self.supports_native_join = True
 
     def __reduce__(self, args: tuple[object, ...] = (), kwargs: Json | None = None) -> Any:
         return super().__reduce__(args, {**(kwargs or {}), "url": self.url})
@@ -134,9 +134,6 @@ class Backend(KeyValueStoreBackend):
         on_interval: OnInterval = None,
     ) -> Iterator[tuple[str, Any]]:
         """Yields a group's tasks as they end. Nested groups come last, so that the timeout covers them."""
-        if not self._options.native_join:
-            yield from super().iter_native(result, timeout, interval, no_ack, on_message, on_interval)
-            return
         members = {each.id: each for each in result.results if not isinstance(each, ResultSet)}
         awaited = {each.id: each for each in _tasks_of(result) if not each._cache and not each.ignored}
         for task_id, member in members.items():
@@ -211,16 +208,13 @@ class Backend(KeyValueStoreBackend):
             now = time.monotonic()
             if now >= deadline:
                 raise ResultTimeout("The operation timed out.")
-            # A broker that cannot wait is polled, quickly at first.
+            # A broker that is too busy to wait is polled, quickly at first.
             polling = 0 if any(newest) else min(interval, 0.002 + (now - began) / 4) - (now - asked)
             time.sleep(min(max(polling, len(pending) * PAUSE_SECONDS_PER_TASK), deadline - now))
 
-    # Chords. The sender's option decides whether a chord is native, and its parts ask the broker.
+    # Chords. One that has no log is finished already, or is left to its task `celery.chord_unlock`.
 
     def apply_chord(self, header_result_args: Any, body: Any, **kwargs: Any) -> None:
-        if not self._options.native_chords:
-            super().apply_chord(header_result_args, body, **kwargs)
-            return
         chord, results = header_result_args
         # Looking into a header that is a generator would keep its first parts from starting early.
         lazy = type(results) not in (list, tuple)
@@ -232,7 +226,7 @@ class Backend(KeyValueStoreBackend):
 
     def add_to_chord(self, chord_id: str, result: Any) -> None:
         if not self._chords.is_open(chord_id):
-            raise NotImplementedError("add_to_chord requires an unfinished chord, sent with the option native_chords")
+            raise NotImplementedError("add_to_chord requires an unfinished chord")
         self._chords.append(chord_id, ADD, result.id)
 
     def on_chord_part_return(self, request: Any, state: str, result: object, **kwargs: Any) -> None:
@@ -240,13 +234,7 @@ class Backend(KeyValueStoreBackend):
         if not chord or not task_id:
             return
         what = f"continue chord {chord}"
-        try:
-            if not insist(what, lambda: self._chords.is_open(chord)):
-                return
-        except Refused as refusal:
-            # Without native chords, a worker needs no permission to read their topics.
-            if refusal.code != 403 or self._options.native_chords:
-                raise
+        if not insist(what, lambda: self._chords.is_open(chord)):
             return
         part = {"id": task_id, "index": request.group_index, "status": state}
         outcome = ensure_bytes(self.encode({**part, "result": self.encode_result(result, state)}))
