@@ -6,7 +6,7 @@ import os
 import signal
 from pathlib import Path
 
-from blipmq import Queue, Reject
+from blipmq import Queue
 
 NAME = os.environ["QUEUE"]
 
@@ -18,15 +18,6 @@ def terminate_a_child(job):
     child.terminate()
     child.join()
     return child.exitcode
-
-
-@Queue(NAME + "c").worker
-def signal_a_child(job):
-    child = os.fork()
-    if child == 0:
-        signal.raise_signal(signal.SIGTERM)
-        os._exit(0)
-    return os.waitpid(child, 0)[1]
 
 
 @Queue(NAME + "a").worker
@@ -67,7 +58,4 @@ async def use_a_shared_object(job):
     """Waiting binds the event to the running loop."""
     asyncio.get_running_loop().call_soon(shared.set)
     shared.clear()
-    try:
-        await shared.wait()
-    except RuntimeError as error:
-        raise Reject("a library has wrapped the error") from error
+    await shared.wait()

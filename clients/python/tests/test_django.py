@@ -185,17 +185,15 @@ class DjangoTest(BrokerTest):
         self.assertEqual((result.status, result.errors), ("SUCCESSFUL", []))
         self.assertEqual(result.return_value, 4)
 
-    def test_child_sigterm_lets_a_task_end_its_child(self):
-        self.worker("--child-sigterm")
+    def test_a_task_can_end_its_child(self):
+        self.worker()
         self.assertEqual(finished(self.task("end_child").enqueue()).return_value, -15)
 
     def test_the_manuals_task_and_test_use_the_pytest_fixture(self):
         blocks = re.findall(r"```python\n(.*?)```", (HERE.parents[2] / "docs/django.md").read_text(), re.DOTALL)
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "shop").mkdir()
-        # On a busy machine, a new broker's first answers can take longer than the manual's timeout.
-        patience = "TASKS['default']['OPTIONS']['TIMEOUT'] = 60\n"
-        (folder / "settings.py").write_text("INSTALLED_APPS = []\n" + blocks[0].replace("shop", self.name) + patience)
+        (folder / "settings.py").write_text("INSTALLED_APPS = []\n" + blocks[0].replace("shop", self.name))
         (folder / "shop/tasks.py").write_text(blocks[1])
         (folder / "test_shop.py").write_text(blocks[-1])
         variables = {"DJANGO_SETTINGS_MODULE": "settings", "BLIPMQ_LAUNCHER": LAUNCHER}
@@ -345,5 +343,5 @@ class DjangoTest(BrokerTest):
         manage("runserver", "--noreload", address)
         target = "tasks/" + until(lambda: fetch("users/guest", b""))["task"]
         self.assertEqual(fetch(target), {"status": "READY", "value": None})
-        manage("blipmq_worker", "--child-sigterm")
+        manage("blipmq_worker")
         self.assertEqual(until(lambda: fetch(target)["value"]), "Welcome, guest!")

@@ -39,9 +39,9 @@ class JobsTest(BrokerTest):
         self.assertEqual([self.queue.job(job.id).result(PATIENCE) for job in jobs], values)
         self.assertEqual(ids, [job.id for job in jobs])
 
-    def test_only_priorities_need_a_fingerprint_in_the_id(self):
-        self.assertRegex(self.queue.enqueue(1).id, r"^0-0-\w+$")
-        self.assertRegex(Queue(self.name, self.client, priorities=["low"]).enqueue(1).id, r"^0-0-\w+-\w+$")
+    def test_the_ids_of_two_queues_have_different_fingerprints(self):
+        ids = [Queue(self.name + each, self.client).enqueue(1).id for each in "ab"]
+        self.assertEqual(len({each.split("-")[3] for each in ids}), 2)
 
     def test_a_job_is_postponed_retried_and_canceled(self):
         self.configure(self.name, max_retries=0, ack_deadline_ms=3000)
@@ -278,15 +278,11 @@ class JobsTest(BrokerTest):
         self.assertIn("too large to store", "".join(logs.output))
 
     def test_a_forked_child_can_be_terminated(self):
-        self.program("-m", "blipmq", "worker", "--child-sigterm", "process_app", BLIPMQ_API_KEY="secret")
+        self.program("-m", "blipmq", "worker", "process_app", BLIPMQ_API_KEY="secret")
         self.assertEqual(self.queue.enqueue(1, keep_result=True).result(PATIENCE), -signal.SIGTERM)
 
-    def test_a_forked_child_survives_a_stop_signal_by_default(self):
-        self.program("-m", "blipmq", "worker", "process_app", BLIPMQ_API_KEY="secret")
-        self.assertEqual(Queue(self.name + "c", self.client).enqueue(1, keep_result=True).result(PATIENCE), 0)
-
     def test_queues_can_share_an_event_loop(self):
-        worker = self.program("-m", "blipmq", "worker", "--shared-loop", "process_app", BLIPMQ_API_KEY="secret")
+        worker = self.program("-m", "blipmq", "worker", "process_app", BLIPMQ_API_KEY="secret")
         first, second = (Queue(self.name + each, self.client).enqueue(1, keep_result=True) for each in "ab")
         self.assertEqual(first.result(PATIENCE), second.result(PATIENCE))
         worker.process.send_signal(signal.SIGTERM)
@@ -329,7 +325,7 @@ class JobsTest(BrokerTest):
         topic = Topic(self.name, self.client)
         topic.publish({"n": 1}, key="k")
         self.queue.schedule(self.name, "0 6 * * MON, WED", "report", zone="europe/berlin")
-        self.client.request("POST", path("schedules", self.name, "run"))
+        self.client.request("POST", path("schedules", f"{self.name}+{self.name}", "run"))
         messages = topic.follow("earliest")
         self.assertEqual(
             [(each.key, each.data) for each in (next(messages), next(messages))], [("k", {"n": 1}), (None, "report")]

@@ -1,4 +1,4 @@
-"""Workers as processes: as the first process of a container, and with the traps that options cure."""
+"""Workers as processes: as the first process of a container, with forked children, and at exit."""
 
 import os
 import signal
@@ -7,7 +7,7 @@ import sys
 import unittest
 from pathlib import Path
 
-from blipmq import JobFailed, Queue
+from blipmq import Queue
 from support import PATIENCE, BrokerTest
 
 CONTAINER = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
@@ -36,28 +36,39 @@ class ProcessTest(BrokerTest):
         os.kill(worker, signal.SIGINT)
         self.assertEqual(container.process.wait(PATIENCE), 130)
 
-    def stop(self, worker):
-        """Returns all that a worker has written."""
-        worker.process.terminate()
-        worker.expect("send the signal again")
-        return "\n".join(worker.seen)
+    def test_queues_share_async_objects_and_children_can_be_terminated(self):
+        for flags in ((), ("--shared-loop", "--child-sigterm")):
+            worker = self.program("-m", "blipmq", "worker", *flags, "process_app")
+            self.assertEqual([self.call(suffix) for suffix in ("e", "f", "")], [None, None, -signal.SIGTERM])
+            worker.process.terminate()
+            self.assertEqual(worker.process.wait(PATIENCE), 0)
 
-    def test_a_child_that_ignores_sigterm_names_the_flag_once(self):
-        worker = self.program("-m", "blipmq", "worker", "process_app")
-        Queue(self.name, self.client).enqueue("terminates a child just after the fork, and hangs")
-        worker.expect("ignored SIGTERM, so terminate() does not end it; use --child-sigterm")
-        self.assertEqual(self.call("c"), 0)
-        self.assertEqual(self.stop(worker).count("--child-sigterm"), 1)
+    def test_a_program_that_ends_finishes_its_running_job(self):
+        program = """if True:
+            import os, threading, time
+            from blipmq import Queue
+            started = threading.Event()
 
-    def test_an_object_of_another_loop_names_the_flag_once(self):
-        worker = self.program("-m", "blipmq", "worker", "process_app")
-        self.call("e")
-        for _ in range(2):
-            with self.assertRaisesRegex(JobFailed, "wrapped"):
-                self.call("f")
-        self.assertEqual(self.stop(worker).count("use --shared-loop"), 1)
+            def handle(job):
+                started.set()
+                while not worker._stopping:
+                    time.sleep(0.01)
+                return job.attempt
 
-    def test_the_flags_cure_both(self):
-        worker = self.program("-m", "blipmq", "worker", "--shared-loop", "--child-sigterm", "process_app")
-        self.assertEqual([self.call(suffix) for suffix in ("e", "f", "")], [None, None, -signal.SIGTERM])
-        self.assertNotIn("WARNING", self.stop(worker))
+            worker = Queue(os.environ["QUEUE"]).work(handle)
+            started.wait()
+        """
+        worker = self.program("-c", program)
+        self.assertEqual(self.call(""), 1)
+        self.assertEqual(worker.process.wait(PATIENCE), 0)
+
+    def test_a_stuck_handler_does_not_keep_a_program_from_ending(self):
+        program = """if True:
+            import os, threading
+            from blipmq import Queue
+            started = threading.Event()
+            Queue(os.environ["QUEUE"]).work(lambda job: started.set() or threading.Event().wait(), timeout=0.01)
+            started.wait()
+        """
+        Queue(self.name, self.client).enqueue(1)
+        self.assertEqual(self.program("-c", program).process.wait(PATIENCE), 0)

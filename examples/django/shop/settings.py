@@ -6,4 +6,4 @@ ROOT_URLCONF = "shop.urls"
 DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.sqlite3"}}
 
 INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "blipmq.django"]
-TASKS = {"default": {"BACKEND": "blipmq.django.Backend", "OPTIONS": {"NAMESPACE": "shop", "TIMEOUT": 1.5}}}
+TASKS = {"default": {"BACKEND": "blipmq.django.Backend", "OPTIONS": {"NAMESPACE": "shop"}}}

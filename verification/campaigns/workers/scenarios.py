@@ -187,14 +187,11 @@ def a_block_ends_at_the_timeout(stage: Stage) -> None:
 def a_hung_job_is_retried_in_another_slot(stage: Stage) -> None:
     stage.start(timeout=1)
     same(stage.runs(stage.begin("hold")), [2])
-    if stage.kind in PACKAGES:
-        option = "onStuck" if stage.kind == "node" else "on_stuck"
-        stage.until("the advice", lambda: f"is still running; set {option} to prevent that" in stage.log())
     stage.kill()
 
 
 def a_stuck_slot_is_replaced_for_other_jobs(stage: Stage) -> None:
-    stage.start(concurrency=1, timeout=1, on_stuck="replace")
+    stage.start(concurrency=1, timeout=1)
     hung, other = stage.begin("hold", "ok")
     stage.noted("end", other)
     stage.until("the refused retry", lambda: "earlier attempt" in (stage.handles[hung].last_error() or ""))
@@ -234,7 +231,7 @@ TABLE = [
     [
         (a_worker_that_is_cut_off_starts_nothing, KEYED),
         (a_blocked_worker_returns_its_prefetched_jobs, PACKAGES),
-        (a_hung_job_is_retried_in_another_slot, KEYED),
+        (a_hung_job_is_retried_in_another_slot, ("java",)),
         (a_stuck_slot_is_replaced_for_other_jobs, PACKAGES),
         (a_stuck_worker_exits, PACKAGES),
     ],

@@ -16,8 +16,9 @@ def main() -> None:
     commands = parser.add_subparsers(dest="command", required=True)
     worker = commands.add_parser("worker", help="run the functions marked with @queue.worker")
     worker.add_argument("modules", nargs="+", metavar="MODULE", help="a module to import, such as app or app.py")
-    worker.add_argument("--shared-loop", action="store_true", help="run all async handlers in one event loop")
-    worker.add_argument("--child-sigterm", action="store_true", help="let SIGTERM end processes that handlers fork")
+    # Accepted, and without effect: every worker behaves this way.
+    worker.add_argument("--shared-loop", action="store_true", help=argparse.SUPPRESS)
+    worker.add_argument("--child-sigterm", action="store_true", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     for module in arguments.modules:
         name = os.path.normpath(module).removesuffix(".py").replace(os.sep, ".")
@@ -34,7 +35,7 @@ def main() -> None:
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s")
     log.info("working on %s", ", ".join(each.pattern for each in declared))
     try:
-        run(shared_loop=arguments.shared_loop, child_sigterm=arguments.child_sigterm)
+        run()
     except BlipError as error:
         sys.exit(f"blipmq: {error}")
 

@@ -85,11 +85,13 @@ def _report(error: BaseException) -> None:
 
 
 class Pool:
-    """Runs tasks in up to `limit` threads, which end when they are idle and never delay an exit."""
+    """Runs tasks in up to `limit` threads, which never delay an exit."""
 
     def __init__(self, name: str, limit: int) -> None:
         self._name = name
-        self._limit = limit
+        self.limit = limit
+        #: Whether idle threads stay, and with them their thread-local values.
+        self.keeps_threads = False
         self._tasks: queue.SimpleQueue[Task] = queue.SimpleQueue()
         self._lock = threading.Lock()
         self._threads = 0
@@ -99,7 +101,7 @@ class Pool:
         with self._lock:
             self._unfinished += 1
             self._tasks.put(task)
-            if self._threads < min(self._unfinished, self._limit):
+            if self._threads < min(self._unfinished, self.limit):
                 self._start_thread()
 
     def _start_thread(self) -> None:
@@ -134,7 +136,7 @@ class Pool:
                 attempt(self._tasks.get(timeout=IDLE_SECONDS))
             except queue.Empty:
                 with self._lock:
-                    if self._threads > self._unfinished:
+                    if self._threads > self._unfinished and not self.keeps_threads:
                         self._threads -= 1
                         return
             else:

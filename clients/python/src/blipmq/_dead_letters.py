@@ -106,7 +106,7 @@ class DeadLetters:
 
         Asking the broker needs another permission, so the usual names serve where they can.
         """
-        check_group(self.client, self.pattern, self.group, with_priorities(self.pattern), refuse=True)
+        check_group(self.client, self.pattern, self.group, with_priorities(self.pattern))
         known = self.priority if is_pattern(self.pattern) else [self.pattern]
         names = {topic: f"$dlq/{topic}/{self.group}" for topic in known}
         are_usual = bool(names) and all(len(name.encode()) <= MAX_TOPIC_BYTES for name in names.values())

@@ -25,12 +25,12 @@ def related_patterns(name: str) -> list[str]:
     return with_priorities(name) + ([f"{parent}/+"] if slash and last != "+" else [])
 
 
-def check_group(client: Client, name: str, group: str, patterns: Iterable[str], *, refuse: bool) -> None:
-    """Warns if one of the patterns has the group. With `refuse`, raises instead unless `name` has it too."""
+def check_group(client: Client, name: str, group: str, patterns: Iterable[str]) -> None:
+    """Raises ValueError if one of the patterns has the group, or warns if `name` has it too."""
     for pattern in patterns:
         if _has_group(client, pattern, group):
             text = f"the group {group} reads {pattern}, which Queue({name!r}) does not manage; use Queue({pattern!r})"
-            if refuse and not _has_group(client, name, group):
+            if not _has_group(client, name, group):
                 raise ValueError(text)
             warn_once(text)
 

@@ -1,15 +1,16 @@
-"""A queue's recurring jobs. A schedule's name is unique within the broker, so queues can collide."""
+"""A queue's recurring jobs.
+
+A schedule's name is unique within the broker, so a queue stores its own as `queue+name`. A schedule
+that is stored under the bare name and publishes to the queue is the same one, and never gets a twin.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from contextlib import suppress
 from dataclasses import dataclass
 
 from ._api import member, path
-from ._background import warn_once
 from ._client import Client
-from ._errors import Refused, WrongAnswer
+from ._errors import Refused
 from ._payload import Json
 
 
@@ -17,45 +18,41 @@ from ._payload import Json
 class Schedules:
     client: Client
     queue: str
-    topics: Collection[str]
+    has_priorities: bool
 
-    def declare(self, name: str, scoped: bool, body: Json) -> None:
-        full = self._full(name, scoped)
-        before = unscoped = None
-        # Only the warnings depend on this.
-        with suppress(Refused, WrongAnswer):
-            before = self._topic_of(full)
-            unscoped = self._topic_of(name) if scoped else None
-        self.client.request("PUT", path("schedules", full), body)
-        if unscoped in self.topics:
-            warn_once(
-                f"queue {self.queue} also has the schedule {name} without scoped=True, so both add jobs;"
-                f" call delete_schedule({name!r})"
-            )
-        if before is not None and before not in self.topics and not (scoped and self._is_own(before)):
-            remedy = "give one of them another name" if scoped else "pass scoped=True to give each queue its own"
-            warn_once(
-                f"queue {self.queue} has taken over the schedule {full}, which adds no more jobs to {before}; {remedy}"
-            )
+    def declare(self, name: str, body: Json, *, rename: bool) -> None:
+        full, has_bare = self._full(name), self._is_own(name)
+        # A new name would lose the schedule's progress and its pause.
+        keeps_name = has_bare and not rename and not self._is_own(full)
+        self.client.request("PUT", path("schedules", name if keeps_name else full), body)
+        if has_bare and not keeps_name:
+            self._request("DELETE", name)
 
-    def delete(self, name: str, scoped: bool) -> bool:
-        name = self._full(name, scoped)
-        if self._topic_of(name) not in self.topics:
-            return False
-        self._request("DELETE", name)
-        return True
+    def delete(self, name: str, *, only_bare: bool) -> bool:
+        own = [name] if self._is_own(name) else []
+        if not only_bare and self._request("GET", self._full(name)):
+            own.append(self._full(name))
+        for each in own:
+            self._request("DELETE", each)
+        return bool(own)
 
-    def _is_own(self, topic: str) -> bool:
-        """Whether the topic can be that of a priority which the queue had earlier."""
-        return topic.rpartition("/")[0] == self.queue
-
-    def _full(self, name: str, scoped: bool) -> str:
+    def _full(self, name: str) -> str:
         # No topic's name has a plus sign, so the first one ends the queue's name.
-        return f"{self.queue}+{name}" if scoped else name
+        return f"{self.queue}+{name}"
 
-    def _topic_of(self, name: str) -> str | None:
-        found = self._request("GET", name)
-        return None if found is None else str(member(found, "topic"))
+    def _is_own(self, name: str) -> bool:
+        """Whether a schedule exists, and publishes to the queue or to a priority that its workers read."""
+        try:
+            found = self._request("GET", name)
+        except Refused as refusal:
+            # The API key does not cover another queue's topic.
+            if refusal.code != 403:
+                raise
+            return False
+        if found is None:
+            return False
+        topic = str(member(found, "topic"))
+        return topic == self.queue or (self.has_priorities and topic.rpartition("/")[0] == self.queue)
 
     def _request(self, method: str, name: str) -> Json | None:
         try:

@@ -7,6 +7,7 @@ or a tick) takes the worker's lock, notes what has happened, and calls `_advance
 from __future__ import annotations
 
 import asyncio
+import atexit
 import functools
 import inspect
 import os
@@ -14,12 +15,11 @@ import threading
 import time
 from collections import deque
 from collections.abc import Hashable, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from contextlib import suppress
 from types import TracebackType
 from typing import Literal, get_args
 
-from . import _traps
 from ._api import member, path
 from ._background import PerProcess, Pool, exit_at_once, log, reactor
 from ._client import Client, transport_of
@@ -53,7 +53,7 @@ _exiting = PerProcess(threading.Event)
 
 
 class Worker:
-    """Runs a handler for a group's jobs, in threads or, if it is async, in one event loop.
+    """Runs a handler for a group's jobs, in threads or, if it is async, in an event loop that all workers share.
 
     Use it with `with` or `async with`, or call `start` and `stop`.
     """
@@ -86,8 +86,7 @@ class Worker:
         self._is_async = inspect.iscoroutinefunction(handler)
         self._concurrency = concurrency
         self._timeout = timeout
-        self._on_stuck = on_stuck or "wait"
-        self._one_slot_per_job = on_stuck is not None
+        self._on_stuck = on_stuck or "replace"
         self._lock = threading.RLock()
         self._waiting: deque[Held] = deque()
         self._running: set[Held] = set()
@@ -107,8 +106,7 @@ class Worker:
         self._drained_at: float | None = None
         self._ended: Future[None] | None = None
         self._error: BaseException | None = None
-        self._shared_loop: asyncio.AbstractEventLoop | None = None
-        self._own_loop: asyncio.AbstractEventLoop | None = None
+        self._callers_loop: asyncio.AbstractEventLoop | None = None
 
     def start(self) -> Worker:
         """Starts working in the background."""
@@ -128,12 +126,8 @@ class Worker:
                     filter=self._filter,
                 )
                 self._leases.extender.on_canceled = self._canceled
-                # Python waits for an executor's threads when it exits, but not for a Pool's.
-                self._pool: ThreadPoolExecutor | Pool = (
-                    ThreadPoolExecutor(self._concurrency, "blipmq-job")
-                    if self._on_stuck == "wait"
-                    else Pool("blipmq-job", self._concurrency + MAX_REPLACED)
-                )
+                self._pool = Pool("blipmq-job", self._concurrency)
+                self._pool.keeps_threads = True
                 _workers.get().add(self)
                 self._tick(self._ended)
         return self
@@ -142,7 +136,8 @@ class Worker:
         """Takes no more jobs, and waits for the running ones. Raises the error that ended the worker."""
         if (ended := self._ended) is not None and self._pid == os.getpid():
             self._begin_stop()
-            if not ended.done() and self._shared_loop and self._shared_loop is asyncio._get_running_loop():
+            uses_loop = self._is_async or self._callers_loop
+            if not ended.done() and uses_loop and (running := asyncio._get_running_loop()) and running is self._loop():
                 raise RuntimeError("stop() would block the loop that runs the jobs; use async with, or await astop()")
             ended.result()
         self._ended, error, self._error = None, self._error, None
@@ -244,9 +239,11 @@ class Worker:
         log.error("the worker for %s has stopped: %s", self.pattern, error)
         self._error, self._stopping = error, True
 
+    def _slots(self) -> int:
+        return self._concurrency + (min(len(self._stuck), MAX_REPLACED) if self._on_stuck == "replace" else 0)
+
     def _free_slots(self) -> int:
-        replaced = min(len(self._stuck), MAX_REPLACED) if self._on_stuck == "replace" else 0
-        return self._concurrency + replaced - len(self._running)
+        return self._slots() - len(self._running)
 
     def _room(self) -> int:
         """Returns how many jobs to fetch now."""
@@ -287,11 +284,9 @@ class Worker:
             if held.parked:
                 # This comes before the check, so the keeper never returns a job that passes it.
                 self._leases.keeper.start(held.receipt, held.ticket)
-            if held.job.attempt > 1 and not self._one_slot_per_job:
-                _traps.check_slots(held, self._running)
             if held.job.lost or held.job.canceled or self._is_overdue(held) or (held.parked and held.has_expired):
                 self._release(held)
-            elif self._one_slot_per_job and _in_handlers.get().setdefault(held.identity, held) is not held:
+            elif _in_handlers.get().setdefault(held.identity, held) is not held:
                 self._release_successors(held)
                 self._leases.keeper.drop([held.receipt])
                 self._repeats.append(held)
@@ -308,19 +303,17 @@ class Worker:
             if self._is_async:
                 self._loop().call_soon_threadsafe(self._create_task, held)
             else:
+                self._pool.limit = self._slots()
                 self._pool.submit(functools.partial(self._serve, held))
             self._running.add(held)
         except RuntimeError as error:
-            # The event loop is closed, or Python is exiting.
+            # The event loop is closed, or no thread can start.
             _in_handlers.get().pop(held.identity, None)
             self._release(held)
             self._stop_for(error)
 
     def _loop(self) -> asyncio.AbstractEventLoop:
-        if self._shared_loop:
-            return self._shared_loop
-        self._own_loop = self._own_loop or start_loop()
-        return self._own_loop
+        return self._callers_loop or _shared_loop.get()
 
     def _is_overdue(self, held: Held) -> bool:
         limit = min(MAX_WAIT_SECONDS, self._leases.extender.interval)
@@ -394,18 +387,14 @@ class Worker:
         if self._leases.unsettled and time.monotonic() - self._drained_at < self._leases.patience:
             return
         self._leases.close(timeout=0)
-        if isinstance(self._pool, ThreadPoolExecutor):
-            self._pool.shutdown(wait=False)
-        if self._own_loop:
-            self._own_loop.call_soon_threadsafe(self._own_loop.stop)
-            self._own_loop = None
+        self._pool.keeps_threads = False
         _workers.get().discard(self)
         if exiting and not _workers.get():
             exit_at_once(1)
         ended.set_result(None)
 
     def _serve(self, held: Held | None) -> None:
-        """Runs a job, and for a moment the next ones. Only the pool notices that Python is exiting."""
+        """Runs a job, and for a moment the next ones."""
         until = time.monotonic() + PREFETCH_SECONDS
         while held is not None:
             held = self._call(held, until)
@@ -415,10 +404,8 @@ class Worker:
             close_broken_connections()
             result = self._handler(held.job)
             if result is not None and inspect.iscoroutine(result):
-                with self._lock:
-                    loop = self._loop()
                 close_broken_async_connections()
-                result = asyncio.run_coroutine_threadsafe(result, loop).result()
+                result = asyncio.run_coroutine_threadsafe(result, self._loop()).result()
         except BaseException as error:  # noqa: BLE001 - whatever a handler raises fails its job
             return self._finished(held, None, error)
         return self._finished(held, result, None, until)
@@ -459,8 +446,6 @@ class Worker:
         if error is not None and held.timed_out_at is None and needs_logging(error):
             with suppress(Exception):
                 log.error("attempt %d of job %s in %s failed", job.attempt, job.id, job.topic, exc_info=error)
-                if self._own_loop and sum(bool(each._own_loop) for each in tuple(_workers.get())) > 1:
-                    _traps.check_loops(error)
         with self._lock:
             # A handler that has seen `lost` may have returned without doing its work.
             if error is None and not job.lost:
@@ -479,8 +464,7 @@ class Worker:
             self._job_seconds = max(self._last_finished - held.since, 0.75 * self._job_seconds, 1e-6)
             self._running.discard(held)
             self._stuck.discard(held)
-            if self._one_slot_per_job:
-                del _in_handlers.get()[held.identity]
+            del _in_handlers.get()[held.identity]
             taken = self._start_jobs(take_one=self._last_finished < until)
             if taken is None:
                 self._advance()
@@ -501,8 +485,8 @@ class Worker:
             )
 
 
-def start_loop() -> asyncio.AbstractEventLoop:
-    """Runs a new event loop in its own thread, until the loop is stopped."""
+def _start_loop() -> asyncio.AbstractEventLoop:
+    """Runs a new event loop in its own thread, for as long as the process lasts."""
     loop = asyncio.new_event_loop()
 
     def run() -> None:
@@ -510,8 +494,21 @@ def start_loop() -> asyncio.AbstractEventLoop:
             # asyncio lets these escape from any task that a handler has created.
             with suppress(SystemExit, KeyboardInterrupt):
                 loop.run_forever()
-                loop.close()
-                return
 
     threading.Thread(target=run, name="blipmq-async", daemon=True).start()
     return loop
+
+
+# A client, pool or lock belongs to the loop that first uses it, and any handlers may share one.
+_shared_loop = PerProcess(_start_loop)
+
+
+@atexit.register
+def _finish_jobs() -> None:
+    """Lets the jobs in threads finish if a program ends without stopping its workers."""
+    workers = [each for each in tuple(_workers.get()) if not (each._is_async or each._callers_loop)]
+    for worker in workers:
+        worker._begin_stop()
+    for worker in workers:
+        if (ended := worker._ended) and (worker._running or worker._leases.unsettled):
+            ended.result()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from argparse import ArgumentParser
+from argparse import SUPPRESS, ArgumentParser
 from typing import get_args
 
 from django.core.management.base import BaseCommand, CommandError
@@ -38,7 +38,8 @@ class Command(BaseCommand):
             default="replace",
             help="what to do about a thread that outlasts its timeout (default: replace)",
         )
-        parser.add_argument("--child-sigterm", action="store_true", help="let SIGTERM end processes that tasks fork")
+        # Accepted, and without effect: every worker behaves this way.
+        parser.add_argument("--child-sigterm", action="store_true", help=SUPPRESS)
 
     def handle(
         self,
@@ -48,7 +49,6 @@ class Command(BaseCommand):
         concurrency: int,
         timeout: float,
         on_stuck: OnStuck,
-        child_sigterm: bool = False,
         **_: object,
     ) -> None:
         tasks = task_backends[backend] if backend in task_backends.settings else None
@@ -69,6 +69,6 @@ class Command(BaseCommand):
         logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(message)s", handlers=[console])
         self.stdout.write(f"working on {', '.join(names)}")
         try:
-            run(child_sigterm=child_sigterm)
+            run()
         except BlipError as error:
             raise CommandError(str(error)) from error
