@@ -1,9 +1,9 @@
 // Publish, subscribe, request and reply, with the names that Java has.
 
-import { Client, type ClientOptions } from './client.js';
-import { checkHandler, Consumer, millisOf, type OnMessage, type Wait } from './consumer.js';
+import { Client, CLIENT_OPTIONS, type ClientOptions } from './client.js';
+import { checkHandler, Consumer, millisOf, type OnMessage } from './consumer.js';
 import type { Delivery } from './delivery.js';
-import { Closed, Refused, Unavailable } from './errors.js';
+import { Closed, ProxyRefused, Refused, Unavailable } from './errors.js';
 import { type Gap, warningFor } from './events.js';
 import { GroupFeed, MAX_TIMER_MILLIS, StreamFeed } from './feeds.js';
 import { describe } from './job.js';
@@ -17,7 +17,7 @@ import { MAX_RESULT_BYTES, RESULT_TTL_MILLIS } from './settlements.js';
 export interface ConnectOptions extends ClientOptions {
   /** The topic for the replies to requests. Default: `replies`. */
   inbox?: string;
-  /** Lets publishes to all topics share requests, in the order of the calls. One topic's burst then delays the others. */
+  /** Has no effect, because publishes always keep their order. */
   publicationOrder?: boolean;
 }
 
@@ -37,7 +37,7 @@ export interface SubscribeOptions {
   filter?: string;
   /** Delivers the topics' current values first, and again after a reconnect or a gap. */
   retained?: boolean;
-  /** With `retained`, delivers an empty message when a value expires or leaves the filter. Default: true. */
+  /** Has no effect. With `retained`, an empty message always reports a value that expires or leaves the filter. */
   removals?: boolean;
   /** `latest`, `earliest`, `offset:N` or `time:T`. An existing group continues from its position. */
   start?: string;
@@ -60,33 +60,35 @@ export type Subscribing<Data> = Promise<Consumer<Data>> & AsyncIterable<Delivery
 const BROKER_PUBLISH_OPTIONS = [...PUBLISH_OPTIONS, 'qos', 'retain', 'timeout'];
 const SUBSCRIBE_OPTIONS = ['group', 'filter', 'retained', 'removals', 'start', 'onGap', 'onError', 'timeout'];
 const LIMITS = "the broker's max_message_size_bytes limits a payload, and http.max_body_bytes its Base64 form";
+const ROUTE = 'a proxy must pass on POST /api/v1/messages';
 
 /** Returns a broker, which connects on first use. */
 export function connect(address?: ClientOptions['address'] | ConnectOptions, options: ConnectOptions = {}): Broker {
   const isAddress = typeof address === 'string' || Array.isArray(address);
   const all = { ...options, ...(isAddress ? { address } : (address as ConnectOptions | undefined)) };
-  refuseUnknown(all, ['address', 'apiKey', 'tls', 'timeout', 'inbox', 'publicationOrder']);
-  return new Broker(new Client(all), all.inbox ?? 'replies', all.publicationOrder);
+  refuseUnknown(all, [...CLIENT_OPTIONS, 'inbox', 'publicationOrder']);
+  const { apiKey, tls, timeout } = all;
+  return new Broker(new Client({ address: all.address, apiKey, tls, timeout }), all.inbox);
 }
 
 /** The result of `connect`. Only its consumers and unfinished calls keep the process alive. */
 export class Broker {
   readonly #client: Client;
   readonly #requester: Requester;
-  readonly #consumers = new Set<{ close(): Promise<void> }>();
+  readonly #consumers = new Set<Consumer>();
   readonly #publisher: Publisher;
   #isClosed = false;
 
   /** @internal */
-  constructor(client: Client, inbox: string, publicationOrder = false) {
+  constructor(client: Client, inbox = 'replies') {
     this.#client = client;
-    this.#publisher = new Publisher(client, publicationOrder);
+    this.#publisher = Publisher.of(client);
     this.#requester = new Requester(client, inbox);
   }
 
   /**
    * Publishes a string as text, bytes as they are, or any other value as JSON, and resolves with the
-   * confirmation. Concurrent calls for one topic share requests, and keep their order.
+   * confirmation. Concurrent calls share requests, and keep their order.
    */
   async publish(topic: string, data: unknown, options: BrokerPublishOptions = {}): Promise<void> {
     refuseUnknown(options, BROKER_PUBLISH_OPTIONS);
@@ -95,7 +97,7 @@ export class Broker {
     const line = encodePlain(data, options);
     if (qos === 0) line.qos = 0;
     if (retain) line.headers['blip-retain'] = 'true';
-    const limit = options.timeout === undefined ? undefined : limitOf(options);
+    const limit = options.timeout === undefined ? undefined : limitOf(options.timeout);
     await this.#publish(topic, line, { patience: limit, limit });
   }
 
@@ -122,7 +124,7 @@ export class Broker {
     this.#checkOpen();
     const given = typeof options === 'object' ? options : {};
     refuseUnknown(given, ['timeout', 'key', 'headers']);
-    const timeout = limitOf(options);
+    const timeout = limitOf(typeof options === 'object' ? options.timeout : options);
     const line = encodePlain(data, { ...given, ttl: timeout });
     const send = (patience: number) => this.#publish(topic, line, { patience, mayOvertake: true });
     return (await this.#requester.request(topic, line, timeout, send)) as Delivery<Data>;
@@ -138,12 +140,27 @@ export class Broker {
     await this.#publish(topic, line, { mayOvertake: true });
   }
 
-  /** Closes all consumers, fails the requests that wait for a reply, and waits for the publishes that are under way. */
+  /**
+   * Closes all consumers as `Consumer.close` does, fails the requests that wait for a reply, and waits
+   * for the publishes that are under way.
+   */
   async close(): Promise<void> {
+    const finishing = [...this.#consumers].filter((consumer) => consumer.beginClosing());
+    // A handler can publish to another one, so each round finishes one more link of such a chain.
+    for (let rounds = finishing.length, published = -1; rounds > 0 && published < this.#publisher.published; rounds--) {
+      published = this.#publisher.published;
+      await this.#publisher.flush();
+      await Promise.all(finishing.map((consumer) => consumer.finishBacklog()));
+    }
+    await this.unsubscribeAll();
+    await this.#publisher.flush();
+  }
+
+  /** @internal */
+  async unsubscribeAll(): Promise<void> {
     this.#isClosed = true;
     this.#requester.close();
-    await Promise.all([...this.#consumers].map((consumer) => consumer.close()));
-    await this.#publisher.flush();
+    await Promise.all([...this.#consumers].map((consumer) => consumer.unsubscribe()));
   }
 
   async #publish(topic: string, line: Line, timing: Timing): Promise<void> {
@@ -154,7 +171,8 @@ export class Broker {
       await this.#publisher.publish(topic, line, timing);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
-      throw new Refused(error.code, error.message.replace(/^line 1: /, '') + (error.code === 413 ? ` (${LIMITS})` : ''));
+      const advice = error.code === 413 ? ` (${LIMITS})` : error instanceof ProxyRefused ? `; ${ROUTE}` : '';
+      throw new Refused(error.code, error.message.replace(/^line 1: /, '') + advice);
     }
   }
 
@@ -162,19 +180,19 @@ export class Broker {
     this.#checkOpen();
     checkTopic(topic);
     refuseUnknown(options, SUBSCRIBE_OPTIONS);
-    const { group, filter, start, retained = false, removals = true, onGap = warningFor(topic) } = options;
+    const { group, filter, start, retained = false, onGap = warningFor(topic) } = options;
     if (group !== undefined && (retained || options.onGap)) {
       throw new TypeError('a group gets neither retained values nor gaps; omit retained and onGap, or the group');
     }
     checkHandler(onGap);
     if (handler) checkHandler(handler);
     const client = this.#client;
-    const timeout = millisOf(options, client.timeout);
+    const timeout = millisOf(options.timeout, client.timeout);
     // A listener that throws must not leave the consumer's state half changed.
     const onError = (error: unknown, message?: Delivery) => queueMicrotask(() => (options.onError ?? report)(error, message));
     const feed =
       group === undefined
-        ? new StreamFeed(client, topic, { from: start, filter, retained, removals: retained && removals })
+        ? new StreamFeed(client, topic, { from: start, filter, retained })
         : new GroupFeed({ client, pattern: topic, group, filter, priority: [], plain: true }, start, onError);
     const consumer: Consumer<Data> = new Consumer(topic, feed, { retained, onGap, onError, onClose: () => this.#consumers.delete(consumer) });
     this.#consumers.add(consumer);
@@ -182,7 +200,7 @@ export class Broker {
     await feed.until(() => feed.isSubscribed || feed.end, timeout);
     if (feed.isSubscribed) return handler ? consumer.onMessage(handler) : consumer;
     const error = feed.end ?? new Unavailable(`cannot subscribe to ${topic}: ${feed.failure?.message ?? 'no answer in time'}`);
-    await consumer.close();
+    await consumer.unsubscribe();
     throw error;
   }
 
@@ -191,8 +209,8 @@ export class Broker {
   }
 }
 
-function limitOf(wait: Wait): number {
-  const timeout = millisOf(wait, 30_000);
+function limitOf(millis: number | undefined): number {
+  const timeout = millisOf(millis, 30_000);
   if (timeout <= 0 || timeout > MAX_TIMER_MILLIS) throw new RangeError(`timeout is ${timeout}; use 1 millisecond to 24 days`);
   return timeout;
 }

@@ -1,17 +1,25 @@
 // A subscription's messages, for a loop or a handler.
 
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { types } from 'node:util';
 import type { Delivery } from './delivery.js';
 import { BlipError, Closed, Reject, RetryLater, Timeout } from './errors.js';
 import { Gap } from './events.js';
-import { type Feed, GroupFeed } from './feeds.js';
+import { type Feed, GroupFeed, StreamFeed } from './feeds.js';
+import { refuseUnknown } from './options.js';
 
 /** How long after its timeout `receive` still waits for a batch that is on its way. */
 const GRACE_MILLIS = 1_000;
 
-/** The pauses before a handler gets a retained value again. */
+/** The pauses before a handler without a group gets a message again. */
 const RETRY_MILLIS = [100, 200, 400];
+
+/** Closing gives up on a backlog if the handler finishes no message for this long. */
+const STALL_MILLIS = 30_000;
+
+/** The consumer whose handler has made the current call. A handler must not wait for itself. */
+const handling = new AsyncLocalStorage<Consumer>();
 
 export type OnMessage<Data = unknown> = (message: Delivery<Data>) => unknown;
 
@@ -26,6 +34,7 @@ interface Settings {
 }
 
 export function millisOf(wait: Wait | undefined, otherwise: number): number {
+  if (typeof wait === 'object') refuseUnknown(wait, ['timeout']);
   const millis = (typeof wait === 'object' ? wait.timeout : wait) ?? otherwise;
   if (typeof millis !== 'number' || Number.isNaN(millis)) throw new TypeError(`timeout is ${millis}; use milliseconds`);
   return millis;
@@ -44,6 +53,8 @@ export class Consumer<Data = unknown> {
   /** Whether the first complete set of current values has been taken. */
   #isSynced = false;
   #missingValue: BlipError | undefined;
+  #isHandling = false;
+  #lastFinished = 0;
 
   /** @internal */
   constructor(topic: string, feed: Feed, settings: Settings) {
@@ -70,14 +81,15 @@ export class Consumer<Data = unknown> {
   }
 
   /**
-   * Calls and awaits the handler for one message at a time. In a group, returning acknowledges the
-   * message, and throwing retries it.
+   * Calls and awaits the handler for one message at a time. Returning acknowledges the message, and
+   * throwing retries it: by the group's settings, or else three times, before the next message.
    */
   onMessage(handler: OnMessage<Data>): this {
     checkHandler(handler);
     this.#checkNoHandler();
     // The handler may use variables that its caller has yet to assign.
-    this.#listening = nextTurn().then(() => this.#listen(handler));
+    const listen = () => this.#listen(handler);
+    this.#listening = nextTurn().then(() => (this.#losesBacklog() ? handling.run(this, listen) : listen()));
     return this;
   }
 
@@ -97,10 +109,54 @@ export class Consumer<Data = unknown> {
     if (feed.end) throwUnlessClosed(feed.end);
   }
 
-  /** Ends the subscription and its loop, and sends a group's settlements. A running handler finishes by itself. */
+  /**
+   * Like `unsubscribe`, but a handler without a group first gets the messages that the broker has for it
+   * by now. It does not if it has called `close` itself, or has begun at an earlier position.
+   */
   async close(): Promise<void> {
+    if (this.beginClosing()) await this.finishBacklog();
+    await this.unsubscribe();
+  }
+
+  /** Ends the subscription and its loop at once, and sends a group's settlements. A running handler finishes by itself. */
+  async unsubscribe(): Promise<void> {
     await this.#feed.close();
     this.#settings.onClose();
+  }
+
+  /**
+   * Returns true if the handler must finish its backlog. Otherwise it takes no more messages from now on.
+   *
+   * @internal
+   */
+  beginClosing(): boolean {
+    if (this.#listening && this.#losesBacklog() && handling.getStore() !== this) return true;
+    void this.unsubscribe();
+    return false;
+  }
+
+  /**
+   * Resolves once the handler has had the messages that the broker has now, or has stalled.
+   *
+   * @internal
+   */
+  async finishBacklog(): Promise<void> {
+    const feed = this.#feed as StreamFeed;
+    const began = performance.now();
+    feed.catchUp();
+    while (!feed.end && (feed.isCatchingUp || feed.events.length > 0 || this.#isHandling)) {
+      const left = Math.max(began, this.#lastFinished) + STALL_MILLIS - performance.now();
+      if (left > 0) {
+        await feed.change(left);
+      } else {
+        this.#settings.onError(new Timeout(`the handler of ${this.topic} makes no progress, so closing leaves messages unhandled`));
+        await this.unsubscribe();
+      }
+    }
+  }
+
+  #losesBacklog(): boolean {
+    return this.#feed instanceof StreamFeed && this.#feed.isLive;
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<Delivery<Data>> {
@@ -122,15 +178,19 @@ export class Consumer<Data = unknown> {
     let hasAsked = false;
     while (!(onlyRetained && this.#isSynced)) {
       const event = feed.take();
+      if (event === 'syncing') continue;
       if (event === 'synced') {
         this.#isSynced = true;
         feed.notify();
       } else if (event instanceof Gap) {
+        this.#isHandling = true;
         await this.#report(event);
       } else if (event) {
+        this.#isHandling = true;
         return feed.deliver(event, this.#listening !== undefined);
       } else {
         if (feed.end) throw feed.end;
+        this.#idle();
         const left = deadline - performance.now();
         if (left > 0 || !hasAsked) feed.ask(Math.max(0, left));
         const patience = left + (feed.isFetching ? GRACE_MILLIS : 0);
@@ -141,6 +201,12 @@ export class Consumer<Data = unknown> {
       }
     }
     return undefined;
+  }
+
+  #idle(): void {
+    if (!this.#isHandling) return;
+    this.#isHandling = false;
+    this.#feed.notify();
   }
 
   async #report(gap: Gap): Promise<void> {
@@ -154,27 +220,30 @@ export class Consumer<Data = unknown> {
 
   async #listen(handler: OnMessage<Data>): Promise<void> {
     try {
-      for (;;) await this.#handle(handler, (await this.#receive(Infinity))!);
+      for (;;) {
+        await this.#handle(handler, (await this.#receive(Infinity))!);
+        this.#lastFinished = performance.now();
+      }
     } catch (error) {
-      await this.close();
+      await this.unsubscribe();
       throwUnlessClosed(error);
     }
   }
 
-  async #handle(handler: OnMessage<Data>, message: Delivery<Data>, retries = 0): Promise<void> {
-    try {
-      await handler(message);
-      message.ack();
-    } catch (cause) {
-      const inGroup = this.#feed instanceof GroupFeed;
-      if (!(inGroup && cause instanceof RetryLater)) this.#settings.onError(cause, message);
-      if (inGroup) message.nack(cause);
-      if (!this.#settings.retained || cause instanceof Reject) return;
-      if (retries < RETRY_MILLIS.length && !this.#feed.end) {
-        await sleep(RETRY_MILLIS[retries]);
-        await this.#handle(handler, message, retries + 1);
-      } else if (!this.#isSynced) {
-        this.#missingValue = new BlipError(`the handler failed on the value of ${message.topic}`, { cause });
+  async #handle(handler: OnMessage<Data>, message: Delivery<Data>): Promise<void> {
+    const feed = this.#feed;
+    for (let retries = 0; ; ) {
+      try {
+        await handler(message);
+        return message.ack();
+      } catch (cause) {
+        if (!(cause instanceof RetryLater)) this.#settings.onError(cause, message);
+        if (feed instanceof GroupFeed) return message.nack(cause);
+        if (cause instanceof Reject) return;
+        const pause = cause instanceof RetryLater ? cause.delay : RETRY_MILLIS[retries++];
+        if (pause !== undefined && !(await feed.until(() => feed.end, Math.max(1, pause)))) continue;
+        if (!this.#isSynced) this.#missingValue = new BlipError(`the handler failed on the value of ${message.topic}`, { cause });
+        return;
       }
     }
   }

@@ -115,7 +115,7 @@ function matches(pattern: string, topic: string): boolean {
  */
 async function topicsOf(source: Source): Promise<[string, string][]> {
   const { pattern, priority, group } = source;
-  await checkGroup(source, withPriorities(pattern), { refuse: true });
+  await checkGroup(source, withPriorities(pattern));
   let names = new Map((isPattern(pattern) ? priority : [pattern]).map((topic) => [topic, `$dlq/${topic}/${group}`]));
   const areUsual = names.size > 0 && [...names.values()].every((name) => Buffer.byteLength(name) <= MAX_TOPIC_BYTES);
   try {

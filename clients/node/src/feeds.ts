@@ -3,7 +3,7 @@
 import { type Client, isTemporary, NO_GROUP, path } from './client.js';
 import { Delivery, type Settle } from './delivery.js';
 import { Closed, Refused, Reject, RetryLater, Unavailable } from './errors.js';
-import { EventReader, type StreamEvent, type StreamOptions } from './events.js';
+import { EventReader, Gap, type StreamEvent, type StreamOptions } from './events.js';
 import { describe } from './job.js';
 import { Leases, type Source, TICK_MILLIS } from './leases.js';
 import { warn } from './options.js';
@@ -16,6 +16,10 @@ export const MAX_TIMER_MILLIS = 2 ** 31 - 1;
 
 /** How many messages are watched for a missing `ack`. Some of them return to other consumers. */
 const MAX_WATCHED = 32;
+
+function hasExpired(event: StreamEvent | undefined): boolean {
+  return typeof event === 'object' && 'expires' in event && performance.now() >= (event.expires ?? Infinity);
+}
 
 /** The events that wait for a consumer. */
 export abstract class Feed {
@@ -92,46 +96,114 @@ export abstract class Feed {
  * @internal
  */
 export class StreamFeed extends Feed {
-  readonly #stop = new AbortController();
+  /** Whether it has begun with new messages, and not at an earlier position. */
+  readonly isLive: boolean;
+  readonly #client: Client;
+  readonly #topic: string;
   readonly #reader: EventReader;
-  #onEmptied: (() => void) | undefined;
+  readonly #stop = new AbortController();
+  readonly #stopFollowing = new AbortController();
+  /** Resolves when the last of the reads so far has ended. */
+  #reading: Promise<void>;
+  #catchUps = 0;
+  /** Whether the consumer has asked for events since the last batch. A broken stream stays closed until it does. */
+  #isAsked = false;
+  #onAsked: (() => void) | undefined;
 
   constructor(client: Client, topic: string, options: StreamOptions) {
     super();
-    this.#reader = new EventReader({ ...options, marks: true, isAwaited: true, onLate: () => this.markLate() });
-    this.#read(client, topic).catch((error: unknown) => this.fail(error));
+    this.isLive = (options.from ?? 'latest') === 'latest';
+    this.#client = client;
+    this.#topic = topic;
+    const beforeReconnect = async () => this.#isAsked || this.#stopFollowing.signal.aborted || this.#nextAsk();
+    this.#reader = new EventReader({ ...options, onLate: () => this.markLate(), beforeReconnect });
+    this.#reading = this.#follow().catch((error: unknown) => this.fail(error));
   }
 
   get failure(): Error | undefined {
     return this.#reader.failure;
   }
 
+  get isCatchingUp(): boolean {
+    return this.#catchUps > 0;
+  }
+
   ask(): void {
-    this.#onEmptied?.();
-    this.#onEmptied = undefined;
+    this.#isAsked = true;
+    this.#onAsked?.();
+    this.#onAsked = undefined;
+  }
+
+  override take(): StreamEvent | undefined {
+    if (!hasExpired(this.events[0])) return super.take();
+    while (hasExpired(this.events[0])) this.events.shift();
+    return new Gap(true, 'they expired while they waited for the consumer');
   }
 
   deliver<Data>(fields: Fields): Delivery<Data> {
     return new Delivery(fields);
   }
 
+  /** Stops following the topic, and reads only the messages that the broker has now. */
+  catchUp(): void {
+    this.#catchUps++;
+    if (this.#reader.hasBookmark || this.failure) this.#stopFollowing.abort();
+    this.#reading = this.#reading.then(async () => {
+      const isComplete = await this.#readBacklog().catch(() => false);
+      if (!isComplete) await this.#offer([new Gap(false, 'the broker could not be reached while the consumer was closing')]);
+      this.#catchUps--;
+      this.notify();
+    });
+  }
+
   override close(): Promise<void> {
+    this.#stopFollowing.abort();
     this.#stop.abort();
     this.ask();
     return super.close();
   }
 
-  async #read(client: Client, topic: string): Promise<void> {
-    for await (const batch of client.events(topic, this.#reader, this.#stop.signal)) {
-      if (batch.length === 0 && this.isSubscribed) continue;
-      this.isFetching = true;
-      if (this.events.length > 0) await new Promise<void>((resolve) => (this.#onEmptied = resolve));
-      this.isFetching = false;
-      if (this.end) return;
-      this.isSubscribed = true;
-      this.events = batch;
-      this.notify();
+  async #follow(): Promise<void> {
+    for await (const batch of this.#client.events(this.#topic, this.#reader, this.#stopFollowing.signal)) {
+      if (batch.length > 0 || !this.isSubscribed) await this.#offer(batch);
+      if (this.end || (this.isCatchingUp && this.#reader.hasBookmark)) return;
     }
+  }
+
+  /**
+   * Returns whether it has reached the backlog's end. A stream has no mark for that end. But one that is
+   * resumed with removals first gets the stored messages, and then `syncing`.
+   */
+  async #readBacklog(): Promise<boolean> {
+    const reader = this.#reader;
+    if (this.end || !reader.hasBookmark) return false;
+    reader.opened();
+    for await (const text of this.#client.resume(this.#topic, reader, { ...reader.query, removals: 'true' }, this.#stop.signal)) {
+      const batch: StreamEvent[] = [];
+      for (const event of reader.parse(text)) {
+        if (event === 'syncing') return this.#offer(batch).then(() => true);
+        const isRemoval = typeof event === 'object' && 'retained' in event;
+        if (!isRemoval || reader.options.retained) batch.push(event);
+      }
+      if (batch.length > 0) await this.#offer(batch);
+    }
+    return false;
+  }
+
+  /** Hands over a batch once the consumer has taken the previous one. */
+  async #offer(batch: StreamEvent[]): Promise<void> {
+    this.isFetching = true;
+    if (this.events.length > 0) await this.#nextAsk();
+    this.isFetching = false;
+    if (this.end) return;
+    this.isSubscribed = true;
+    this.#isAsked = false;
+    this.events = batch;
+    this.notify();
+  }
+
+  #nextAsk(): Promise<void> {
+    return new Promise((resolve) => (this.#onAsked = resolve));
   }
 }
 
@@ -148,6 +220,8 @@ export class GroupFeed extends Feed {
   readonly #leases: Leases;
   #isPausing = false;
   #hasGivenUp = false;
+  /** Whether the filter is the group's, and not one that the program has asked for. */
+  #hasAdoptedFilter = false;
   /** The size of the last batch, and when it arrived. */
   #count = 0;
   #arrived = 0;
@@ -173,6 +247,8 @@ export class GroupFeed extends Feed {
   override take(): StreamEvent | undefined {
     // A consumer that blocks the event loop also blocks the timer.
     if (this.#count > 0 && performance.now() - this.#arrived > MAX_WAIT_MILLIS) this.#releaseAll();
+    // The broker decides what becomes of an expired message. Its key's later messages go back with it.
+    if (hasExpired(this.events[0])) this.#releaseAll();
     return super.take();
   }
 
@@ -227,9 +303,9 @@ export class GroupFeed extends Feed {
         // A PUT replaces the filter for all consumers; a receive with another one is refused.
         const isKept = Boolean(filter) && (await this.#exists(target));
         await client.direct('PUT', target, { from, filter: isKept ? undefined : filter });
-        // A request without the stored filter would turn it off on an older broker.
-        const used = (this.#source.filter ??= (await client.direct<{ filter?: string }>('GET', target)).filter);
-        if (used && used !== filter) warn(`the group ${group} keeps its filter ${used}; pass it as filter, or '' to remove it`);
+        // A broker of release 1.7.0 turns the group's filter off for a consumer that does not send it.
+        this.#source.filter ??= (await client.direct<{ filter?: string }>('GET', target)).filter;
+        this.#hasAdoptedFilter = filter === undefined;
         this.isSubscribed = true;
         this.failure = undefined;
       } catch (error) {
@@ -251,7 +327,9 @@ export class GroupFeed extends Feed {
       this.#overdue = setTimeout(() => this.#releaseAll(), MAX_WAIT_MILLIS).unref();
       if (this.end) this.#releaseAll();
     } catch (error) {
-      if (mayPass(error, true) && !(error instanceof Refused && error.code === OTHER_FILTER)) void this.#pause(error as Error);
+      const isOtherFilter = error instanceof Refused && error.code === OTHER_FILTER;
+      if (isOtherFilter && this.#hasAdoptedFilter && this.#source.filter) this.#source.filter = undefined;
+      else if (mayPass(error, true) && !isOtherFilter) void this.#pause(error as Error);
       else this.fail(error);
     }
     this.isFetching = false;

@@ -20,12 +20,12 @@ export function relatedPatterns(name: string): string[] {
   return [...withPriorities(name), ...(siblings === name ? [] : [siblings])];
 }
 
-/** Warns if one of the patterns has the group. With `refuse`, throws instead unless the queue has it too. */
-export async function checkGroup(source: Source, patterns: readonly string[], { refuse }: { refuse: boolean }): Promise<void> {
+/** Throws if one of the patterns has the group. Only warns if the queue has it too. */
+export async function checkGroup(source: Source, patterns: readonly string[]): Promise<void> {
   for (const pattern of patterns) {
     if (!(await hasGroup({ ...source, pattern }))) continue;
     const text = `the group ${source.group} reads ${pattern}, which new Queue('${source.pattern}') does not manage; use new Queue('${pattern}')`;
-    if (refuse && !(await hasGroup(source))) throw new RangeError(text);
+    if (!(await hasGroup(source))) throw new RangeError(text);
     warn(text);
   }
 }

@@ -3,6 +3,7 @@
 import { ANSWER_MILLIS, NO_GROUP, path } from './client.js';
 import { JobFailed, Refused, Timeout, Unavailable } from './errors.js';
 import type { Source } from './leases.js';
+import { refuseUnknown } from './options.js';
 import { type Fields, Message } from './payload.js';
 import { ENDED, type Item, type Report, ResultWatch, type Status, statusPath } from './results.js';
 import { NO_RESULT_KEY } from './settlements.js';
@@ -27,7 +28,7 @@ export type Cancellation = 'not_started' | 'may_have_started' | 'running' | 'end
 export class JobHandle<Result = unknown> {
   readonly topic: string;
   readonly id: string;
-  /** Whether the broker knew the `dedupId` already, and so added no job. Undefined if that is not known. */
+  /** Whether the broker knew the `dedupId` already, and so added no job. Undefined for a handle from `Queue.job`. */
   readonly duplicate: boolean | undefined;
   readonly #source: Source;
   /** The topics to search for a job whose priority is not known. */
@@ -53,13 +54,13 @@ export class JobHandle<Result = unknown> {
   }
 
   /** Waits until the job is done. Throws JobFailed with the worker's error, or Timeout. */
-  async wait({ timeout = Infinity } = {}): Promise<void> {
-    await this.#done(timeout);
+  async wait(options: { timeout?: number } = {}): Promise<void> {
+    await this.#done(options);
   }
 
   /** Like `wait`, and returns the handler's value. The job must have `keepResult`. */
-  async result({ timeout = Infinity } = {}): Promise<Result> {
-    const { result, detail = NO_RESULT } = await this.#done(timeout);
+  async result(options: { timeout?: number } = {}): Promise<Result> {
+    const { result, detail = NO_RESULT } = await this.#done(options);
     if (!result) throw new JobFailed(`job ${this.id} is done, but has no result: ${(await this.#note()) ?? detail}`);
     return new Message<Result>(result).data;
   }
@@ -101,7 +102,9 @@ export class JobHandle<Result = unknown> {
     return read();
   }
 
-  async #done(timeout: number): Promise<Report> {
+  async #done(options: { timeout?: number }): Promise<Report> {
+    refuseUnknown(options, ['timeout']);
+    const { timeout = Infinity } = options;
     let report: Report | undefined;
     let cause: unknown;
     try {

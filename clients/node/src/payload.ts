@@ -26,7 +26,7 @@ export interface Fields {
   offset?: number;
   created?: string;
   ttl_ms?: number;
-  /** When a leased message's TTL ends, by `performance.now()`. This package adds it. */
+  /** When the message's TTL ends, by `performance.now()`. This package adds it. */
   expires?: number;
   attempt?: number;
   failures?: number;
@@ -59,13 +59,10 @@ const MAX_ESCAPED_LENGTH = 1 << 16;
 /** Marks the deduplication ids that the packages generate. Each is valid for one message only. */
 export const GENERATED_ID_PREFIX = 'blip-auto-';
 
-/** Asks for a job id that the Java workers of all releases compute. Only its topic tells it from others. */
-export const SHORT_ID_PREFIX = `${GENERATED_ID_PREFIX}short-`;
-
 /** The headers that ask something of the broker. It knows them only in lowercase. */
 const BROKER_HEADERS = new Set(['blip-retain', 'blip-dedup-id', 'blip-deliver-at', 'blip-keep-result']);
 
-/** Warns of a broker's header with capitals. It stays an ordinary header, as in release 1.0.0. */
+/** Warns of a broker's header with capitals. It is an ordinary header. */
 function checked(headers: Record<string, string>): Record<string, string> {
   for (const name of Object.keys(headers)) {
     const lower = name.toLowerCase();
@@ -80,12 +77,35 @@ function asBytes(data: unknown): Buffer | undefined {
   return undefined;
 }
 
-/** Removes a received message's generated id, and its generated content type if that does not fit. */
+/** Returns the JSON text, or throws if it would lose a value. */
+function toJson(data: unknown): string {
+  const text = JSON.stringify(data) ?? 'null';
+  // A replacer is slow, and JSON writes every value that it cannot hold in one of these two ways.
+  if (text.includes('null') || text.includes('{}')) JSON.stringify(data, refuseLossy);
+  return text;
+}
+
+function refuseLossy(this: Record<string, unknown>, name: string, value: unknown): unknown {
+  const lost = lossOf(this[name], value);
+  if (lost) throw new TypeError(`JSON cannot hold ${lost}${name && ` in "${name}"`}; convert it to a plain value`);
+  return value;
+}
+
+function lossOf(original: unknown, converted: unknown): string | undefined {
+  if (typeof converted === 'number') return Number.isFinite(converted) ? undefined : `the number ${converted}`;
+  if (converted === null) return types.isDate(original) ? 'an invalid Date' : undefined;
+  if (typeof converted !== 'object' || Array.isArray(converted) || types.isBoxedPrimitive(converted)) return undefined;
+  const type = Object.prototype.toString.call(converted).slice('[object '.length, -1);
+  return type === 'Object' || Object.keys(converted).length > 0 ? undefined : `the ${type}`;
+}
+
+/** Removes a received message's generated id, and the description of its payload if that does not fit. */
 function withoutGenerated(headers: PublishOptions['headers'], bytes: Buffer | undefined): Record<string, string> {
   const kept = { ...headers };
   if (!String(kept['blip-dedup-id']).startsWith(GENERATED_ID_PREFIX)) return kept;
   delete kept['blip-dedup-id'];
   if (!bytes) {
+    delete kept['content-encoding'];
     if (kept['content-type'] === BYTES_TYPE) delete kept['content-type'];
   } else if (kept['content-type'] === JSON_TYPE && !('content-encoding' in kept)) {
     try {
@@ -101,7 +121,7 @@ function withoutGenerated(headers: PublishOptions['headers'], bytes: Buffer | un
 export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: PublishOptions = {}): Line {
   const bytes = asBytes(data);
   const line: Line = {
-    payload: bytes ? bytes.toString('base64') : (JSON.stringify(data) ?? 'null'),
+    payload: bytes ? bytes.toString('base64') : toJson(data),
     key,
     headers: { 'content-type': bytes ? BYTES_TYPE : JSON_TYPE, ...(headers && withoutGenerated(checked(headers), bytes)) },
   };
@@ -112,7 +132,7 @@ export function encode(data: unknown, { key, delay, ttl, dedupId, headers }: Pub
   if (!Number.isFinite(line.delay_ms ?? 0)) {
     throw new TypeError(`delay is ${String(delay)}; use milliseconds or a Date, or undefined for no delay`);
   }
-  if (Number.isNaN(line.ttl_ms)) warn(`a ttl of ${ttl} is ignored; use milliseconds`);
+  if (Number.isNaN(line.ttl_ms)) throw new TypeError(`ttl is ${ttl}; use milliseconds, or undefined for no limit`);
   if (dedupId !== undefined) line.headers['blip-dedup-id'] = dedupId;
   return line;
 }
@@ -160,8 +180,8 @@ export class Message<Data = unknown> {
   }
 
   /**
-   * The payload by its content type: a JSON value, a string for text, or else a Buffer. A payload
-   * without a content type is taken as the first of these three that fits.
+   * The payload by its content type: a JSON value, a string for text, or else a Buffer. Without a
+   * content type, only an object or an array is JSON, and any other UTF-8 is text.
    */
   get data(): Data {
     return (this.#decoded ??= { data: this.#decode() as Data }).data;
@@ -176,16 +196,16 @@ export class Message<Data = unknown> {
       const text = () => (plain ? this.#fields.payload : bytes().toString());
       if (type === JSON_TYPE || type.endsWith('+json')) return JSON.parse(text());
       if (type.startsWith('text/')) return text();
-      return type === '' && plain ? guess(text()) : bytes();
+      return type === '' && plain ? structureOrText(text()) : bytes();
     } catch (cause) {
       throw new Reject(`the payload is not valid ${type || 'gzip'}: ${String(cause)}`, { cause });
     }
   }
 }
 
-function guess(text: string): unknown {
+function structureOrText(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return /^\s*[[{]/.test(text) ? JSON.parse(text) : text;
   } catch {
     return text;
   }

@@ -68,12 +68,12 @@ export class Requester {
   }
 
   async #read(): Promise<void> {
-    this.#reader = new EventReader({ filter: `header.${CORRELATION_DATA} ^= '${this.#id}'`, unref: true, isAwaited: true });
+    this.#reader = new EventReader({ filter: `header.${CORRELATION_DATA} ^= '${this.#id}'`, unref: true });
     for await (const batch of this.#client.events(this.#inbox, this.#reader, this.#stop.signal)) {
       if (!this.#isSubscribed) for (const { send } of this.#waiting.values()) send();
       this.#isSubscribed = true;
       for (const event of batch) {
-        if (event === 'synced' || event instanceof Gap) continue;
+        if (typeof event === 'string' || event instanceof Gap) continue;
         this.#waiting.get(event.headers?.[CORRELATION_DATA] ?? '')?.resolve(new Delivery(event));
       }
     }

@@ -1,56 +1,53 @@
-// A queue's recurring jobs. A schedule's name is unique within the broker, so queues can collide.
+// A queue's recurring jobs.
+//
+// The broker has one set of names, so a schedule is stored as `queue+name`. One that is stored
+// under its bare name belongs to the queue of its topic, and keeps that name and its progress.
 
 import { type Client, isMissing, member, path } from './client.js';
-import { Refused, WrongAnswer } from './errors.js';
-import { warn } from './options.js';
+import { ProxyRefused, Refused } from './errors.js';
 
 export class Schedules {
   readonly #client: Client;
   readonly #queue: string;
-  readonly #topics: readonly (string | undefined)[];
+  readonly #hasPriorities: boolean;
+  /** The names declared with `scoped`. Deleting one without it removes only the schedule with the bare name. */
+  readonly #scoped = new Set<string>();
 
-  constructor(client: Client, queue: string, priority: readonly string[]) {
+  constructor(client: Client, queue: string, hasPriorities: boolean) {
     this.#client = client;
     this.#queue = queue;
-    this.#topics = [queue, ...priority];
+    this.#hasPriorities = hasPriorities;
   }
 
   async declare(name: string, scoped: boolean, body: object): Promise<void> {
-    const full = this.#full(name, scoped);
-    // Only the warnings depend on this.
-    const find = (each: string) =>
-      this.#topicOf(each).catch((error: unknown) => {
-        if (error instanceof Refused || error instanceof WrongAnswer) return undefined;
-        throw error;
-      });
-    const before = await find(full);
-    const unscoped = scoped ? await find(name) : undefined;
-    await this.#client.request('PUT', path(['schedules', full]), body);
-    const queue = `queue ${this.#queue}`;
-    if (this.#topics.includes(unscoped)) {
-      warn(`${queue} also has the schedule ${name} without scoped: true, so both add jobs; call deleteSchedule('${name}')`);
-    }
-    if (before !== undefined && !this.#topics.includes(before) && !(scoped && this.#isOwn(before))) {
-      const remedy = scoped ? 'give one of them another name' : 'pass scoped: true to give each queue its own';
-      warn(`${queue} has taken over the schedule ${full}, which adds no more jobs to ${before}; ${remedy}`);
-    }
+    const full = this.#full(name);
+    const ownsBare = await this.#ownsBare(name);
+    const staysBare = ownsBare && !scoped && (await this.#topicOf(full)) === undefined;
+    await this.#client.request('PUT', path(['schedules', staysBare ? name : full]), body);
+    if (ownsBare && !staysBare) await this.#request('DELETE', name);
+    if (scoped) this.#scoped.add(name);
   }
 
   async delete(name: string, scoped: boolean): Promise<boolean> {
-    const full = this.#full(name, scoped);
-    if (!this.#topics.includes(await this.#topicOf(full))) return false;
-    await this.#request('DELETE', full);
-    return true;
+    const full = this.#full(name);
+    const names = (await this.#ownsBare(name)) ? [name] : [];
+    if ((scoped || !this.#scoped.has(name)) && (await this.#topicOf(full)) !== undefined) names.push(full);
+    for (const each of names) await this.#request('DELETE', each);
+    return names.length > 0;
   }
 
-  /** Whether the topic can be that of a priority which the queue had earlier. */
-  #isOwn(topic: string): boolean {
-    return topic.replace(/\/[^/]*$/, '') === this.#queue;
+  async #ownsBare(name: string): Promise<boolean> {
+    const topic = await this.#topicOf(name).catch((error: unknown) => {
+      // The API key may not see another queue's schedule.
+      if (error instanceof Refused && error.code === 403 && !(error instanceof ProxyRefused)) return undefined;
+      throw error;
+    });
+    return topic === this.#queue || (this.#hasPriorities && topic?.replace(/\/[^/]*$/, '') === this.#queue);
   }
 
-  #full(name: string, scoped: boolean): string {
+  #full(name: string): string {
     // No topic's name has a plus sign, so the first one ends the queue's name.
-    return scoped ? `${this.#queue}+${name}` : name;
+    return `${this.#queue}+${name}`;
   }
 
   async #topicOf(name: string): Promise<string | undefined> {

@@ -5,6 +5,7 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTestAddress, testAddress } from './nodes.js';
+import { refuseUnknown } from './options.js';
 
 export interface TestBrokerOptions {
   /** The broker's environment variables. */
@@ -37,6 +38,7 @@ rm -rf "$0"
 
 /** Starts an empty broker for tests on a free port. Requires the package blipmq-server, or the blipmq command. */
 export async function startBroker(options: TestBrokerOptions = {}): Promise<TestBroker> {
+  refuseUnknown(options, ['settings', 'timeout', 'asDefault']);
   const { settings, timeout = 60_000, asDefault = false } = options;
   const folder = mkdtempSync(join(resolve(tmpdir()), 'blipmq-'));
   const supervisor = spawn('/bin/sh', ['-c', SUPERVISOR, folder, launcher()], {

@@ -35,12 +35,11 @@ export interface WorkOptions {
   /** After how many milliseconds an attempt fails. Default: one hour. */
   timeout?: number;
   /**
-   * What to do about a handler that does not return after its timeout: `wait` for it,
-   * `replace` its slot, or `exit` the process once the other jobs have finished. With any of these,
-   * a retry gets no slot while its earlier attempt is still running.
+   * What to do about a handler that does not return after its timeout: `replace` its slot, `wait`
+   * for it, or `exit` the process once the other jobs have finished. Default: `replace`.
    */
   onStuck?: 'wait' | 'replace' | 'exit';
-  /** Whether SIGTERM and Ctrl+C call `close`. A second signal ends the process. Default: true. */
+  /** Whether SIGTERM and Ctrl+C call `close`, and then end the process. Default: true. */
   signals?: boolean;
   /** Learns of failed attempts and of trouble with the broker. Default: `console.error`. */
   onError?: (error: unknown, job?: Job) => void;
@@ -52,7 +51,7 @@ interface Held {
   receipt: string;
   /** Its topic and key; empty without a key. */
   key: string;
-  /** Empty without `onStuck`. */
+  /** The same for all attempts of a job. */
   identity: string;
   /** When it arrived, and later when it started. */
   since: number;
@@ -83,7 +82,6 @@ export class Worker {
   readonly #concurrency: number;
   readonly #timeout: number;
   readonly #onStuck: WorkOptions['onStuck'];
-  readonly #oneSlotPerJob: boolean;
   readonly #onError: (error: unknown, job?: Job) => void;
   readonly #leases: Leases;
   readonly #waiting: Held[] = [];
@@ -103,7 +101,7 @@ export class Worker {
 
   /** @internal */
   constructor(source: Source, handler: Handler<unknown, unknown>, options: WorkOptions) {
-    const { concurrency = 1, timeout = 3_600_000, signals = true, onError = report, onStuck = 'wait' } = options;
+    const { concurrency = 1, timeout = 3_600_000, signals = true, onError = report, onStuck = 'replace' } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1) {
       throw new RangeError(`concurrency is ${concurrency}; use a whole number from 1`);
     }
@@ -115,7 +113,6 @@ export class Worker {
     this.#concurrency = concurrency;
     this.#timeout = Number(timeout ?? Infinity);
     this.#onStuck = onStuck;
-    this.#oneSlotPerJob = options.onStuck !== undefined;
     // A listener that throws must not leave the worker's state half changed.
     this.#onError = (...details) => void Promise.resolve().then(() => onError(...details));
     this.#jobMillis = 2 * PREFETCH_MILLIS * concurrency;
@@ -235,7 +232,7 @@ export class Worker {
         key,
         job: new Job(fields),
         receipt,
-        identity: this.#oneSlotPerJob ? `${this.#scope}\0${topic}\0${partition}:${offset}:${created}` : '',
+        identity: `${this.#scope}\0${topic}\0${partition}:${offset}:${created}`,
         since,
         expires,
         // A message at QoS 0 cannot be returned, so it waits for as long as it takes.
@@ -262,7 +259,7 @@ export class Worker {
       this.#leases.keeper.keep(held.receipt);
       if (held.lost || held.canceled || this.#isOverdue(held) || (held.parked && held.expires < Infinity && performance.now() >= held.expires)) {
         this.#release([held, ...held.successors]);
-      } else if (this.#oneSlotPerJob && inHandlers.has(held.identity)) {
+      } else if (inHandlers.has(held.identity)) {
         this.#release(held.successors.splice(0));
         this.#leases.keeper.drop([held.receipt]);
         this.#repeats.push(held);
@@ -294,10 +291,9 @@ export class Worker {
 
   async #run(held: Held): Promise<void> {
     const { job, receipt } = held;
-    if (job.attempt > 1 && !this.#oneSlotPerJob) warnOfSecondSlot(job, this.#running);
     held.since = performance.now();
     this.#running.add(held);
-    if (this.#oneSlotPerJob) inHandlers.add(held.identity);
+    inHandlers.add(held.identity);
     let done = false;
     try {
       // The resource keeps one job's AsyncLocalStorage from the next job.
@@ -424,14 +420,6 @@ export function mayPass(error: unknown, hasReceived: boolean): boolean {
   if (error instanceof Unavailable || code > 404) return true;
   // At first, these mean a wrong address or name. Later, a topic or a proxy's route can return.
   return hasReceived && (isOutage(error) || code === 404 || (error instanceof ProxyRefused && code <= 400));
-}
-
-function warnOfSecondSlot({ id, topic }: Job, running: Iterable<Held>): void {
-  for (const { job, lost } of running) {
-    if (lost && job.id === id && job.topic === topic) {
-      warn('a job takes a second slot while its earlier attempt is still running; set onStuck to prevent that');
-    }
-  }
 }
 
 /** Looks for the group that a queue had before it was given priorities. Rejects if there is none. */

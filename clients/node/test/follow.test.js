@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { Client, Queue, Topic } from 'blipmq';
-import { EventReader } from '../dist/events.js';
 import { Broker } from './support.js';
 
 const broker = new Broker();
@@ -34,6 +33,7 @@ function followTest(title, body) {
     await body({
       prefix,
       publish: (name, ...more) => new Topic(`${prefix}/${name}`, { client }).publish(...more),
+      near: (name) => new Topic(`${prefix}/${name}`, { client }),
       purge: (name) => client.request('POST', `/topics/${prefix}%2F${name}/purge`),
       // A follower reconnects only when it is asked for a message.
       cut: () => links.splice(0).forEach((socket) => socket.destroy()),
@@ -99,15 +99,18 @@ followTest('a group on a pattern can work in publication order', async ({ prefix
   assert.deepEqual(done, numbers);
 });
 
-test('only the values that expired first are forgotten', (t) => {
-  let now = 0;
-  const clock = t.mock.method(performance, 'now', () => (now += 1000));
-  const reader = new EventReader();
-  const scan = (events) => [...reader.parse(`event: syncing\ndata: {}\n\n${events.join('')}event: synced\ndata: {}\n\n`)];
-  const value = (topic, ttl) => `data: ${JSON.stringify({ topic, retained: true, payload: 'v', ttl_ms: ttl })}\n\n`;
-  scan([value('lasting'), value('long', 86_400_000), ...Array.from({ length: 5000 }, (_, i) => value(`t${i}`, 500))]);
-  clock.mock.restore();
-  const cleared = scan([]).map((message) => message.topic);
-  assert.ok(cleared.length < 3000, `${cleared.length} are remembered`);
-  for (const topic of ['lasting', 'long', 't4000', 't4999']) assert.ok(cleared.includes(topic), topic);
+followTest('a follower gets what is published before its loop begins, and a string as text', async ({ near, publish }) => {
+  const messages = near('+').follow();
+  await publish('a', 'early');
+  const { data, payload } = (await messages.next()).value;
+  await messages.return();
+  assert.deepEqual([data, String(payload)], ['early', 'early']);
+});
+
+followTest('a follower is told when a value leaves its filter', async ({ publish, follow }) => {
+  await publish('a', 1, { retain: true, key: 'eu' });
+  const next = follow('latest', { retained: true, filter: "key == 'eu'" });
+  assert.equal((await next()).data, 1);
+  await publish('a', 2, { retain: true, key: 'us' });
+  assert.equal((await next()).payload.length, 0);
 });

@@ -1,13 +1,12 @@
 // Publish, subscribe, request and reply through `connect`.
 
 import assert from 'node:assert/strict';
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import http from 'node:http';
 import net from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
-import { Client, Closed, connect, Queue, Refused, Timeout, Topic, Unavailable } from 'blipmq';
+import { Client, Closed, connect, Queue, Refused, Reject, RetryLater, Timeout, Topic, Unavailable } from 'blipmq';
 import { Broker, Program } from './support.js';
 
 const server = new Broker();
@@ -68,15 +67,13 @@ const fiveSecondsPerRequest = `
   subscribe('http.client.request.start', () => requests++);
   performance.now = () => 5000 * requests;`;
 
-const orderedTest = (title, body) => brokerTest(title, body, { publicationOrder: true });
-
 /** Runs a test with a topic of its own. */
-function brokerTest(title, body, connectOptions = {}) {
+function brokerTest(title, body) {
   const topic = title.replace(/\W+/g, '-');
   test(title, { timeout: 120_000 }, async (context) => {
     const client = new Client({ address: server.address, apiKey });
     const open = (address) => {
-      const opened = connect(address, { apiKey, ...connectOptions });
+      const opened = connect(address, { apiKey });
       context.after(() => opened.close());
       return opened;
     };
@@ -116,6 +113,23 @@ describe('connect', { concurrency: 4 }, () => {
       ({ headers } = message);
     }
     assert.equal(await news.receive(0), undefined);
+  });
+
+  brokerTest('without a content type only an object or an array is JSON', async ({ broker, topic, client }) => {
+    const news = await broker.subscribe(topic);
+    const texts = ['1.10', '12e3456', 'null', 'true', '"quoted"', '[oops', ' [1]', '{"a":1}'];
+    await client.request('POST', `/topics/${topic}/messages`, texts.map((payload) => JSON.stringify({ payload })).join('\n'));
+    assert.deepEqual(await take(news, 8), [...texts.slice(0, 6), [1], { a: 1 }]);
+  });
+
+  brokerTest('a value arrives as it was sent or the publish throws', async ({ broker, topic }) => {
+    const news = await broker.subscribe(topic);
+    for (const lossy of [NaN, Infinity, new Map([[1, 2]]), new Set([1]), new Error('x'), Promise.resolve(1), new Date(NaN)]) {
+      await assert.rejects(broker.publish(topic, { list: [{ price: lossy }] }), /JSON cannot hold .* in "price"/);
+    }
+    const plain = { none: null, empty: {}, list: [], text: 'null {}' };
+    await broker.publish(topic, plain, { headers: { 'blip-dedup-id': 'blip-auto-1', 'content-encoding': 'gzip' } });
+    assert.deepEqual(await take(news, 1), [plain]);
   });
 
   brokerTest('a payload may reach the limit and the error beyond it names the setting', async ({ broker, topic }) => {
@@ -169,19 +183,6 @@ describe('connect', { concurrency: 4 }, () => {
     }
   });
 
-  brokerTest('a follower waits longer than a consumer for its first answer', async ({ broker, topic, client, store }) => {
-    await store(['a']);
-    const timeouts = [];
-    const record = ({ request }) => request.path.includes(topic) && timeouts.push(request.timeout);
-    subscribe('http.client.request.start', record);
-    await broker.subscribe(topic);
-    const follower = new Topic(topic, { client }).follow('earliest');
-    await follower.next();
-    await follower.return();
-    unsubscribe('http.client.request.start', record);
-    assert.deepEqual([timeouts[0], timeouts.at(-1)], [10_000, 60_000]);
-  });
-
   brokerTest('a stalled loop holds little and then gets everything', async ({ run, store }) => {
     const program = run(`
       const [stalled, reading] = [await broker.subscribe(topic), await broker.subscribe(topic)];
@@ -214,7 +215,88 @@ describe('connect', { concurrency: 4 }, () => {
     const news = await broker.subscribe(topic, ({ data }) => (data ? broker.close() : assert.fail('zero')), { onError });
     await store([0, 1]);
     await news.wait();
-    assert.deepEqual(errors, [['zero', 0]]);
+    assert.deepEqual(errors, Array(4).fill(['zero', 0]));
+  });
+
+  brokerTest('a handler without a group retries in place', async ({ broker, topic, store }) => {
+    const calls = [];
+    const errors = { forced: [new Error('busy')], later: range(5).map(() => new RetryLater(0)), bad: [new Reject('never')] };
+    await broker.subscribe(topic, { onError() {} }, ({ text }) => {
+      calls.push(text);
+      if (errors[text]?.length) throw errors[text].shift();
+    });
+    await store(['forced', 'later', 'bad', 'closed']);
+    await broker.close();
+    assert.deepEqual(calls, ['forced', 'forced', ...Array(6).fill('later'), 'bad', 'closed']);
+  });
+
+  brokerTest('closing finishes the backlog of a handler without a group', async ({ broker, topic, store }) => {
+    const texts = range(300).map((n) => String(n).padEnd(10_000));
+    const mayRun = gate();
+    const seen = [[], [], [], []];
+    const all = [{}, { retained: true }, { start: 'earliest' }, {}];
+    const [plain, retained, replay, discarding] = await Promise.all(
+      all.map((options, index) => broker.subscribe(topic, options, ({ text }) => mayRun.then(() => seen[index].push(Number(text))))),
+    );
+    await store(texts);
+    const closed = [plain.close(), retained.close(), replay.close(), discarding.unsubscribe()];
+    mayRun.open();
+    await Promise.all(closed);
+    assert.deepEqual(seen.slice(0, 2), [range(300), range(300)]);
+    assert.ok(seen[2].length <= 1 && seen[3].length <= 1);
+  });
+
+  brokerTest('closing a broker finishes a chain of handlers but not later messages', async ({ broker, topic }) => {
+    const seen = [];
+    await broker.subscribe(`${topic}/second`, ({ data }) => seen.push(data));
+    await broker.subscribe(`${topic}/first`, ({ data }) => broker.publish(`${topic}/second`, data));
+    await broker.subscribe(`${topic}/loop`, () => broker.publish(`${topic}/loop`, 'again'));
+    const sent = [broker.publish(`${topic}/loop`, 'once'), ...range(20).map((n) => broker.publish(`${topic}/first`, n))];
+    await Promise.all([broker.close(), ...sent]);
+    assert.deepEqual(seen, range(20));
+  });
+
+  brokerTest('closing in an outage reports a possible gap', async ({ topic, open, httpProxy }) => {
+    const [proxy, gaps] = [await httpProxy(), []];
+    const news = await open(proxy.address).subscribe(topic, { onGap: (gap) => gaps.push(gap.certain) }, () => {});
+    proxy.rule = () => 502;
+    await news.close();
+    assert.deepEqual(gaps, [false]);
+  });
+
+  brokerTest('closing gives up on a handler that makes no progress', async ({ run }) => {
+    const program = run(`
+      await broker.subscribe(topic, { onError: ({ message }) => console.log(message) }, () => new Promise(() => {}));
+      await broker.publish(topic, 'hangs');
+      let now = performance.now();
+      performance.now = () => (now += 60_000);
+      await broker.close();`);
+    await program.expect(/makes no progress/);
+    assert.equal(await program.exited, 0);
+  });
+
+  brokerTest('a message that expires in the buffer is not delivered', async ({ run }) => {
+    // Both requests are stored before the replay begins, so they arrive in one batch.
+    const program = run(`
+      let now = performance.now();
+      performance.now = () => now;
+      const gaps = [], options = { ttl: 600_000, headers: { 'response-topic': 'replies' } };
+      await Promise.all([0, 1].map((n) => broker.publish(topic, n, options)));
+      const requests = await broker.subscribe(topic, { start: 'earliest', onGap: (gap) => gaps.push(gap.certain) });
+      const got = [(await requests.receive()).data];
+      now += 600_000;
+      await broker.publish(topic, 'end');
+      got.push((await requests.receive()).data);
+      console.log('got ' + got + ' ' + gaps);`);
+    assert.equal((await program.expect(/got (.*)/))[1], '0,end true');
+  });
+
+  brokerTest("a handler's nack counts although it returns", async ({ broker, topic, store, group }) => {
+    await group();
+    await store(['a']);
+    const again = gate();
+    await broker.subscribe(topic, 'g', (message) => (message.attempt === 1 ? message.nack() : again.open(message.attempt)));
+    assert.equal(await again, 2);
   });
 
   brokerTest('a group retries and rejects', async ({ broker, topic, store, group }) => {
@@ -308,6 +390,14 @@ describe('connect', { concurrency: 4 }, () => {
     assert.deepEqual(await take(await broker.subscribe(topic, { group: 'g', filter }), 1), ['critical']);
   });
 
+  brokerTest("a consumer without a filter follows a change of its group's", async ({ broker, topic, store, group }) => {
+    await group({ filter: "key == 'eu'" });
+    const orders = await broker.subscribe(topic, 'g');
+    await group({ filter: "key == 'us'" });
+    for (const key of ['eu', 'us']) await store([key], { key });
+    assert.deepEqual(await take(orders, 1), ['us']);
+  });
+
   brokerTest('a running consumer warns that its group had vanished', async ({ broker, topic, client, store }) => {
     const consumer = await broker.subscribe(topic, 'g');
     await client.request('DELETE', `/topics/${encodeURIComponent(topic)}/groups/g`);
@@ -352,15 +442,7 @@ describe('connect', { concurrency: 4 }, () => {
     assert.equal((await flags.receive()).text && (await flags.receive()).text, '');
   });
 
-  brokerTest('by default a publish does not wait for other topics', async ({ topic, open, httpProxy }) => {
-    const mayPass = gate();
-    const far = open((await httpProxy(({ url, body }) => (url + body).includes('upload') && mayPass)).address);
-    const calls = ['upload', 'alarm'].map((text) => far.publish(`${topic}/${text}`, text).then(() => text));
-    assert.equal(await Promise.race(calls).finally(mayPass.open), 'alarm');
-    await Promise.all(calls);
-  });
-
-  orderedTest('many topics share a request and keep their order', async ({ broker, topic, open, httpProxy }) => {
+  brokerTest('many topics share a request and keep their order', async ({ broker, topic, open, httpProxy }) => {
     const [news, proxy] = [await broker.subscribe(`${topic}/#`), await httpProxy()];
     await burst(open(proxy.address), topic);
     // At a subscriber, QoS 0 overtakes the messages that wait for the journal.
@@ -371,7 +453,7 @@ describe('connect', { concurrency: 4 }, () => {
     assert.deepEqual(byQos(await take(news, 60)), byQos(range(60)));
   });
 
-  orderedTest('requests and replies wait only for their own topic', async ({ topic, open, httpProxy }) => {
+  brokerTest('requests and replies wait only for their own topic', async ({ topic, open, httpProxy }) => {
     const [mayPass, heard] = [gate(), []];
     const far = open((await httpProxy(({ body }) => body.includes('/bulk') && mayPass)).address);
     await far.subscribe(topic, (message) => heard.push(message.text) && message.text !== 'news' && far.reply(message, 'pong'));
@@ -383,31 +465,20 @@ describe('connect', { concurrency: 4 }, () => {
     assert.deepEqual(heard, ['first', 'news', 'second']);
   });
 
-  orderedTest('a bad message fails alone on either route', async ({ topic, open, httpProxy }) => {
-    for (const status of [0, 404]) {
-      const far = open((await httpProxy(({ url }) => url === '/api/v1/messages' && status)).address);
-      const calls = [[topic, 1], [topic, 2, { headers: { 'blip-deliver-at': 'soon' } }], ['$SYS/mine', 3], [topic, 4]];
-      const results = await Promise.allSettled(calls.map((call) => far.publish(...call)));
-      assert.deepEqual(results.map(({ reason }) => reason?.code), [undefined, 400, 403, undefined]);
-    }
+  brokerTest('a bad message fails alone', async ({ broker, topic }) => {
+    const calls = [[topic, 1], [topic, 2, { headers: { 'blip-deliver-at': 'soon' } }], ['$SYS/mine', 3], [topic, 4]];
+    const results = await Promise.allSettled(calls.map((call) => broker.publish(...call)));
+    assert.deepEqual(results.map(({ reason }) => reason?.code), [undefined, 400, 403, undefined]);
   });
 
-  orderedTest('a refused route is tried once and the ids stay', async ({ broker, topic, open, httpProxy }) => {
-    const news = await broker.subscribe(`${topic}/1`);
-    for (const status of [200, 403, 404, 405, 503]) {
-      const proxy = await httpProxy(({ url }) => url === '/api/v1/messages' && status);
-      const far = open(proxy.address);
-      for (let round = 0; round < 2; round++) {
-        await burst(far, topic);
-        assert.deepEqual(await take(news, 10), range(10).map((n) => 6 * n + 1));
-      }
-      const [refused, passed] = [proxy.refused, proxy.passed].map((bodies) => bodies.join().match(/blip-auto-[\w-]+/g));
-      assert.deepEqual([refused.length, passed.length, refused.filter((id) => !passed.includes(id))], [60, 120, []]);
-    }
+  brokerTest('a proxy that refuses the route for many topics causes an error and no other order', async ({ topic, open, httpProxy }) => {
+    const proxy = await httpProxy(({ url }) => url === '/api/v1/messages' && 404);
+    await assert.rejects(burst(open(proxy.address), topic), /must pass on POST \/api\/v1\/messages/);
+    assert.deepEqual(proxy.passed, []);
   });
 
   for (const policy of ['block', 'fail']) {
-    orderedTest(`a full topic holds up no other and keeps its order with ${policy}`, async ({ broker, topic, client, store }) => {
+    brokerTest(`a full topic holds up no other and keeps its order with ${policy}`, async ({ broker, topic, client, store }) => {
       await client.request('PUT', `/topics/${topic}`, { when_full: policy, retention: { bytes: 10_000 } });
       const texts = range(8).map((n) => String(n).padEnd(n % 2 ? 1 : 6000));
       const full = store(texts);
@@ -419,7 +490,7 @@ describe('connect', { concurrency: 4 }, () => {
     });
   }
 
-  orderedTest('a topic that stays full fails all its waiting messages', async ({ topic, client, httpProxy }) => {
+  brokerTest('a topic that stays full fails all its waiting messages', async ({ topic, client, httpProxy }) => {
     await client.request('PUT', `/topics/${topic}`, { when_full: 'fail', retention: { messages: 1 } });
     const proxy = await httpProxy();
     const far = connect(proxy.address, { apiKey, timeout: 0, publicationOrder: true });
@@ -448,14 +519,14 @@ describe('connect', { concurrency: 4 }, () => {
     assert.equal(proxy.passed.length, 2);
   });
 
-  orderedTest('the order outlasts a proxy whose broker is not up yet', async ({ broker, topic, open, httpProxy }) => {
+  brokerTest('the order outlasts a proxy whose broker is not up yet', async ({ broker, topic, open, httpProxy }) => {
     const [news, statuses] = [await broker.subscribe(`${topic}/#`), [502, 502, 502]];
     const far = open((await httpProxy(() => statuses.shift())).address);
     await Promise.all(range(60).map((n) => far.publish(`${topic}/${n % 6}`, n)));
     assert.deepEqual(await take(news, 60), range(60));
   });
 
-  orderedTest('a full topic holds up no other after an error of the proxy', async ({ broker, client, topic, open, httpProxy }) => {
+  brokerTest('a full topic holds up no other after an error of the proxy', async ({ broker, client, topic, open, httpProxy }) => {
     await client.request('PUT', `/topics/${topic}`, { when_full: 'block', retention: { messages: 1 } });
     await broker.publish(topic, 'old');
     const [news, statuses] = [await broker.subscribe(`${topic}/+`), [502]];
@@ -465,30 +536,6 @@ describe('connect', { concurrency: 4 }, () => {
     await broker.subscribe(topic, 'g', () => {});
     await full;
     assert.deepEqual(await take(news, 60), range(60));
-  });
-
-  brokerTest('a busy topic tries a refused route again each minute, with one warning', async ({ run, httpProxy }) => {
-    const [shared, statuses] = [[], [404, 503]];
-    const proxy = await httpProxy(({ url }) => shared.push(Number(url === '/api/v1/messages')) && shared.at(-1) && statuses.shift());
-    // Each change of the QoS takes another request.
-    const program = run(`${fiveSecondsPerRequest}
-      const far = connect('${proxy.address}', { publicationOrder: true }), warned = [];
-      process.on('warning', ({ message }) => warned.push(message.split(' ')[0]));
-      await Promise.all(Array.from({ length: 29 }, (_, n) => far.publish(topic, n, { qos: n % 2 })));
-      console.log('warned of ' + warned);`);
-    const [, warned] = await program.expect(/warned of (.*)/);
-    assert.deepEqual([shared.join(''), warned], [`1${'0'.repeat(13)}`.repeat(2) + '111', 'publicationOrder']);
-  });
-
-  brokerTest('another try of a route that answered 502 risks no message at QoS 0', async ({ broker, topic, run, httpProxy }) => {
-    const [news, shared, statuses] = [await broker.subscribe(topic), [], [502, 502, 502]];
-    const proxy = await httpProxy(({ url }) => shared.push(url === '/api/v1/messages') && shared.at(-1) && statuses.shift());
-    const program = run(`${fiveSecondsPerRequest}
-      const far = connect('${proxy.address}', { publicationOrder: true });
-      const results = await Promise.allSettled(Array.from({ length: 44 }, (_, n) => far.publish(topic, n, { qos: 1 - (n % 2) })));
-      console.log(results.filter(({ reason }) => reason).length + ' failed');`);
-    assert.deepEqual([(await program.expect(/\d+ failed/))[0], shared.at(-1)], ['0 failed', true]);
-    assert.deepEqual(await take(news, 44), range(44));
   });
 
   brokerTest('a publish waits for the first attempt of a matching subscription', async ({ topic, open, httpProxy }) => {

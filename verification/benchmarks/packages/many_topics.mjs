@@ -3,7 +3,7 @@
 import { connect } from '../../../clients/node/dist/index.js';
 
 const [address, rounds] = process.argv.slice(2);
-const broker = connect(address, { publicationOrder: true });
+const broker = connect(address);
 const body = 'x'.repeat(256);
 const burst = (topicOf) => Promise.all(Array.from({ length: 500 }, (_, user) => broker.publish(topicOf(user), body)));
 await broker.subscribe('ask', (question) => broker.reply(question, body), { group: 'g' });

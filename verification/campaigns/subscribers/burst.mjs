@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../../clients/node/dist/index.js';
 
-const broker = connect({ timeout: 100_000, publicationOrder: true });
+const broker = connect({ timeout: 100_000 });
 const topics = Number(process.argv[2]);
 const stop = new AbortController();
 process.on('SIGTERM', () => stop.abort());
