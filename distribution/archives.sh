@@ -43,7 +43,9 @@ for jar in "$home"/{lib,cluster}/*.jar; do
     echo "archives.sh: distribution/licenses/README.md does not say what the licence of $library is" >&2
     exit 1
   }
-  unzip -q -o -j "$jar" 'META-INF/*LICENSE*' 'META-INF/*NOTICE*' -d "$home/licenses/$library" 2>/dev/null || true
+  # 11 means that a pattern matched no file.
+  unzip -q -o -j "$jar" 'META-INF/*LICENSE*' 'META-INF/*NOTICE*' -d "$home/licenses/$library" 2>/dev/null ||
+    (($? == 11))
 done
 find "$home/licenses" -type d -empty -delete
 normalize "$home"
@@ -96,7 +98,7 @@ modules+=,java.instrument,jdk.management.agent,jdk.jfr
   --strip-debug --no-header-files --no-man-pages --dedup-legal-notices error-if-not-same-content \
   --compress zip-0 --output "$home/runtime"
 links=$(ldd "$home"/runtime/lib/{libjli.so,server/libjvm.so} |
-  grep -oE '\blib(z|stdc\+\+|gcc_s)\.so[.0-9]*' | sort -u | paste -sd ' ' || true)
+  sed -nE 's/.*\b(lib(z|stdc\+\+|gcc_s)\.so[.0-9]*) =>.*/\1/p' | sort -u | paste -sd ' ')
 if [[ -n $links ]]; then
   echo "archives.sh: the Java in $java_home needs $links of this system, which others may lack;" \
     "set JAVA_HOME to a JDK that brings its own, such as Temurin: https://adoptium.net" >&2
@@ -111,7 +113,11 @@ if command -v strip >/dev/null; then
 fi
 # The caches hold for jars of this age alone, so it is set before.
 normalize "$home"
-"$root/distribution/launcher/train.sh" "$home" >"$stage/train.log" 2>&1 || true
+"$root/distribution/launcher/train.sh" "$home" >"$stage/train.log" 2>&1 || {
+  cat "$stage/train.log" >&2
+  echo "archives.sh: the training of the start-up caches failed; its log is above" >&2
+  exit 1
+}
 for role in daemon command; do
   [[ -s $(cache $role) ]] || {
     cat "$stage/train.log" >&2

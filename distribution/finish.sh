@@ -29,7 +29,7 @@ done
 normalize "$libraries"
 pack "blipmq-$version-maven.tar.gz" "$libraries" io
 
-"$root/distribution/sbom.sh" "blipmq-$version.cdx.json" "$stage"
+"$root/distribution/sbom.sh" "blipmq-$version.cdx.json"
 
 find . -type f ! -name SHA256SUMS -printf '%P\n' | sort | xargs sha256sum >SHA256SUMS
 cat SHA256SUMS

@@ -1,5 +1,11 @@
 # To be sourced, with $root and $release set: what the parts of a release have in common.
 
+# Bash ignores a failure inside "$(...)" if the result is only an argument, so such a subshell ends the
+# whole script itself.
+set -o errtrace
+shopt -s inherit_errexit
+trap 'echo "${0##*/}: failed: $BASH_COMMAND" >&2; ((BASHPID == $$)) || kill $$' ERR
+
 # manifest <field>: what the manifest of the build says; its long lines are folded
 manifest() {
   unzip -p "$root/clients/cli/target/blipmq/blipmq.jar" META-INF/MANIFEST.MF |

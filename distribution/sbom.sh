@@ -2,14 +2,15 @@
 # Adds what Maven does not see to a bill of materials: libraries inside other jars, the console's scripts,
 # the Java runtime with its authorities, the image's base system, and the other packages of the release.
 #
-#   distribution/sbom.sh FILE STAGE       requires jq
+#   distribution/sbom.sh FILE       requires jq; archives.sh goes before
 set -euo pipefail
 shopt -s nullglob
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
+release=$root/distribution/target/release
+# shellcheck source=distribution/release.sh
+source "$root/distribution/release.sh"
 bom=$1
-stage=$2
-home=$(echo "$stage"/blipmq-*-linux-*)
-version=$(jq -r .metadata.component.version "$bom")
+home=$stage/blipmq-$version-$platform
 
 # Reads a Debian package's control fields.
 debian_package() {
@@ -46,7 +47,8 @@ components() {
 }
 
 components | jq --raw-input --null-input --slurpfile bom "$bom" '
-  [inputs | split(" ") | "pkg:\(.[0])/\(.[1])@\(.[2] | @uri)" as $url
+  [inputs | split(" ") | if (.[2] // "") == "" then error("\(.[1]) has no version") else . end
+    | "pkg:\(.[0])/\(.[1])@\(.[2] | @uri)" as $url
     | {type: (if .[1] == "openjdk" then "platform" else "library" end), name: .[1], version: .[2], purl: $url}
       + if length > 3 then {licenses: [{expression: .[3:] | join(" ")}]} else {} end] as $found
   | $bom[0]
