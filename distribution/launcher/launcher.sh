@@ -275,14 +275,13 @@ read_heap() {
   [ -n "$heap" ] || default_heap
   heap=${heap#"${heap%%[![:space:]]*}"}
   heap=${heap%"${heap##*[![:space:]]}"}
-  number=${heap%%[!0-9.,]*}
+  number=${heap%%[!0-9.]*}
   unit=${heap#"$number"}
   unit=${unit#"${unit%%[![:space:]]*}"}
   case $number in
-    '' | [.,] | *[.,]*[.,]* | ??????????????*) bad_heap "is not a size" ;;
-    [1-9]*,???) bad_heap "has a comma that could separate thousands or decimals" ;;
+    '' | . | *.*.* | ??????????????*) bad_heap "is not a size" ;;
   esac
-  whole=${number%%[.,]*}
+  whole=${number%.*}
   fraction=${number#"$whole"}
   fraction=${fraction#?}000
   fraction=${fraction%"${fraction#???}"}
@@ -295,11 +294,10 @@ read_heap() {
       kib=$((memory_kib * thousandths / 100000))
       return
       ;;
-    '' | [bB] | [bB]ytes) kib=$((thousandths / 1024000)) ;;
-    *[bB][iI][tT]*) bad_heap "counts bits" ;;
-    [kK] | [kK][bBiI] | [kK][iI][bB] | [kK]i[lb][oi]byte*) kib=$((thousandths / 1000)) ;;
-    [mM] | [mM][bBiI] | [mM][iI][bB] | [mM]e[gb][ai]byte*) kib=$((thousandths * 128 / 125)) ;;
-    [gG] | [gG][bBiI] | [gG][iI][bB] | [gG]i[gb][ai]byte*) kib=$((thousandths * 131072 / 125)) ;;
+    '' | [bB]) kib=$((thousandths / 1024000)) ;;
+    [kK] | [kK][bBiI] | [kK][iI][bB]) kib=$((thousandths / 1000)) ;;
+    [mM] | [mM][bBiI] | [mM][iI][bB]) kib=$((thousandths * 128 / 125)) ;;
+    [gG] | [gG][bBiI] | [gG][iI][bB]) kib=$((thousandths * 131072 / 125)) ;;
     [tT] | [tT][bBiI] | [tT][iI][bB]) kib=$((thousandths * 134217728 / 125)) ;;
     *) bad_heap "is not a size" ;;
   esac

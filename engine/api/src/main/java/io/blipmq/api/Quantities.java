@@ -2,6 +2,8 @@ package io.blipmq.api;
 
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.time.Duration;
+import java.time.format.DateTimeParseException;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -14,25 +16,13 @@ final class Quantities {
   static final long MAX_MILLIS = Long.MAX_VALUE / 1_000_000;
 
   private static final int MAX_CHARS = 100;
-  private static final String NUMBER = "(?:\\d(?:[\\d_,.']*\\d)?|\\.\\d+)(?:[eE][-+]?\\d{1,2})?";
-  private static final Pattern BARE = Pattern.compile(NUMBER);
-  private static final Pattern WHOLE_MILLIS = Pattern.compile("\\d{1,12}ms");
-  private static final Pattern SIZE = Pattern.compile("(" + NUMBER + ") ?(\\p{L}+)");
 
-  /** One part of a duration, with what separates it from the next. */
-  private static final Pattern PART =
-      Pattern.compile("(" + NUMBER + ") ?(\\p{L}+)(?:(?:,? and |, | )(?=.))?");
+  /** A number, and its unit if it has one. Helm writes large numbers with an exponent. */
+  private static final Pattern QUANTITY =
+      Pattern.compile("((?:\\d+(?:_\\d+)*+(?:\\.\\d+)?|\\.\\d+)(?:[eE][-+]?\\d{1,2})?) ?(\\p{L}*)(?: (?=.))?");
 
-  private static final Pattern ISO =
-      Pattern.compile(
-          "P(?=.)(?:(N)Y)?(?:(N)M)?(?:(N)W)?(?:(N)D)?(?:T(?=.)(?:(N)H)?(?:(N)M)?(?:(N)S)?)?"
-              .replace("N", "\\d+(?:[.,]\\d+)?"),
-          Pattern.CASE_INSENSITIVE);
-  private static final String[] ISO_UNITS = {"y", "months", "w", "d", "h", "m", "s"};
-
-  /** The clock format of .NET and Python. Python puts the days before it, as a separate part. */
-  private static final Pattern CLOCK =
-      Pattern.compile("(?:(\\d+)\\.|(.+ ))?(\\d+):([0-5]\\d):([0-5]\\d(?:\\.\\d+)?)");
+  private static final Pattern CLOCK = Pattern.compile("(\\d+):([0-5]\\d):([0-5]\\d(?:\\.\\d+)?)");
+  private static final Pattern SPACE = Pattern.compile("[\\s\\h]+");
 
   private static final Map<String, BigDecimal> MILLIS =
       units(
@@ -67,9 +57,9 @@ final class Quantities {
     return Map.copyOf(units);
   }
 
-  /** Trims a text, and collapses each run of white space to one space. */
+  /** Trims a text, and collapses each run of white space. A very long text becomes empty. */
   static String tidy(String text) {
-    return text.replaceAll("[\\s\\h]+", " ").strip();
+    return text.length() > MAX_CHARS ? "" : SPACE.matcher(text).replaceAll(" ").strip();
   }
 
   /**
@@ -78,75 +68,55 @@ final class Quantities {
    * @param bare whether a number without a unit is accepted, as milliseconds
    */
   static long millis(String text, boolean bare) {
-    // Workers send this form with each request, and the general rules compile several patterns.
-    if (WHOLE_MILLIS.matcher(text).matches()) {
-      return Long.parseLong(text, 0, text.length() - "ms".length(), 10);
+    String tidy = CLOCK.matcher(tidy(text)).replaceFirst("PT$1H$2M$3S");
+    Matcher first = QUANTITY.matcher(tidy);
+    BigDecimal millis;
+    if (first.matches() && first.group(2).isEmpty()) {
+      millis = bare(text, first, bare, tidy + "ms or " + tidy + "s");
+    } else {
+      millis = tidy.regionMatches(true, 0, "P", 0, 1) ? iso(text, tidy) : sum(text, tidy);
     }
-    String tidy = text.length() > MAX_CHARS ? "" : tidy(text);
-    BigDecimal millis =
-        BARE.matcher(tidy).matches()
-            ? bare(text, bare, tidy + "ms or " + tidy + "s")
-            : sum(text, parts(text, tidy));
     return bare
         ? whole(text, millis, Long.MAX_VALUE, "1ms", Long.MAX_VALUE + "ms")
         : whole(text, millis, MAX_MILLIS, "1ms", "292 years");
   }
 
-  /** Rewrites the ISO 8601 and clock formats as numbers with units. */
-  private static String parts(String text, String tidy) {
-    Matcher iso = ISO.matcher(tidy);
-    if (iso.matches()) {
-      StringBuilder parts = new StringBuilder();
-      for (int i = 0; i < ISO_UNITS.length; i++) {
-        String number = iso.group(i + 1);
-        if (number != null && !number.equals("0")) {
-          parts.append(number.replace(',', '.')).append(ISO_UNITS[i]);
-        }
+  private static BigDecimal iso(String text, String tidy) {
+    try {
+      Duration duration = Duration.parse(tidy);
+      if (!duration.isNegative()) {
+        return BigDecimal.valueOf(duration.getSeconds(), -3)
+            .add(BigDecimal.valueOf(duration.getNano(), 6));
       }
-      return parts.isEmpty() ? "0s" : parts.toString();
+    } catch (DateTimeParseException e) {
+      // Refused below.
     }
-    Matcher clock = CLOCK.matcher(tidy);
-    if (clock.matches()) {
-      return clock.replaceFirst(clock.group(1) == null ? "$2$3h$4m$5s" : "$1d$3h$4m$5s");
-    }
-    if (tidy.matches("\\d+:\\d\\d")) {
-      String both = tidy.replace(':', 'h') + "m or " + tidy.replace(':', 'm') + "s";
-      throw refused(text, "could be hours or minutes; write " + both);
-    }
-    return tidy;
+    throw notADuration(text);
   }
 
-  /** Adds up the parts, whose units must be in descending order. */
-  private static BigDecimal sum(String text, String parts) {
+  /** Adds up the parts of a duration, whose units must be in descending order. */
+  private static BigDecimal sum(String text, String tidy) {
     BigDecimal sum = BigDecimal.ZERO;
     BigDecimal larger = BigDecimal.valueOf(Long.MAX_VALUE);
-    Matcher part = PART.matcher(parts);
-    int at = 0;
-    while (part.region(at, parts.length()).lookingAt()) {
-      String name = part.group(2).toLowerCase(Locale.ROOT);
-      if (name.matches("mos?|mons?|months?")) {
-        throw refused(text, "has months, whose length varies; write days, for example 30d");
+    Matcher part = QUANTITY.matcher(tidy);
+    do {
+      BigDecimal unit = part.lookingAt() ? MILLIS.get(unit(part)) : null;
+      if (unit == null || unit.compareTo(larger) >= 0) {
+        throw notADuration(text);
       }
       // Next to hours or seconds, as in 1H30M, it can only be minutes.
-      if (part.group(2).equals("M") && !parts.matches("(?i).*\\d ?[hs].*")) {
+      if (part.group(2).equals("M") && !tidy.matches("(?i).*\\d ?[hs].*")) {
         String number = part.group(1);
         throw refused(text, "could be minutes or months; write " + number + "m, or days as 30d");
       }
-      BigDecimal unit = MILLIS.get(name);
-      if (unit == null || unit.compareTo(larger) >= 0) {
-        break;
-      }
-      sum = sum.add(number(text, part.group(1)).multiply(unit));
+      sum = sum.add(number(part).multiply(unit));
       larger = unit;
-      at = part.end();
-    }
-    if (at > 0 && BARE.matcher(parts.substring(at)).matches()) {
-      throw refused(text, "has no unit after " + parts.substring(at) + "; write for example 1h30m");
-    }
-    if (at == 0 || at < parts.length()) {
-      throw refused(text, "is not a duration; write for example 500ms, 30s, 5m, 12h or 7d");
-    }
+    } while (part.region(part.end(), tidy.length()).regionStart() < tidy.length());
     return sum;
+  }
+
+  private static BlipException.InvalidRequest notADuration(String text) {
+    return refused(text, "is not a duration; write for example 500ms, 30s, 5m, 12h or 7d");
   }
 
   /**
@@ -155,53 +125,32 @@ final class Quantities {
    * @param bare whether a number without a unit is accepted, as bytes
    */
   static long bytes(String text, boolean bare) {
-    String tidy = text.length() > MAX_CHARS ? "" : tidy(text);
-    if (BARE.matcher(tidy).matches()) {
-      return whole(text, bare(text, bare, tidy + "B"), Long.MAX_VALUE, "1B", "8388607T");
+    Matcher size = QUANTITY.matcher(tidy(text));
+    BigDecimal unit = size.matches() ? BYTES.get(unit(size)) : null;
+    if (unit == null && !(size.matches() && unit(size).isEmpty())) {
+      throw refused(text, "is not a size; write for example 100B, 64K, 512M, 2G or 1T");
     }
-    Matcher size = SIZE.matcher(tidy);
-    String name = size.matches() ? size.group(2).toLowerCase(Locale.ROOT) : "";
-    BigDecimal unit = BYTES.get(name);
-    if (unit == null) {
-      throw refused(
-          text,
-          name.matches(".*bits?")
-              ? "counts bits; write bytes, for example 64K, 512M or 2G"
-              : "is not a size; write for example 100B, 64K, 512M, 2G or 1T");
-    }
-    BigDecimal bytes = number(text, size.group(1)).multiply(unit);
+    BigDecimal bytes =
+        unit == null ? bare(text, size, bare, size.group(1) + "B") : number(size).multiply(unit);
     return whole(text, bytes, Long.MAX_VALUE, "1B", "8388607T");
   }
 
-  private static BigDecimal bare(String text, boolean allowed, String withUnit) {
-    BigDecimal number = number(text, tidy(text));
+  private static BigDecimal bare(String text, Matcher quantity, boolean allowed, String withUnit) {
+    BigDecimal number = number(quantity);
     // 1.5 is not meant as milliseconds or bytes, and 1.500 may be meant as 1500.
-    boolean whole = number.stripTrailingZeros().scale() <= 0 && !text.matches(".*\\.\\d{3}\\s*");
+    boolean whole = number.stripTrailingZeros().scale() <= 0 && number.scale() != 3;
     if (number.signum() != 0 && !(allowed && whole)) {
       throw refused(text, "has no unit; write " + withUnit);
     }
     return number;
   }
 
-  /** Reads a number with a decimal point or comma, and with separators between its thousands. */
-  private static BigDecimal number(String text, String number) {
-    String plain = number.replace("_", "");
-    if (plain.matches("[1-9]\\d{0,2},\\d{3}")) {
-      throw refused(
-          text,
-          "has a comma that could separate thousands or decimals; write %s or %s"
-              .formatted(plain.replace(",", ""), plain.replace(',', '.')));
-    }
-    if (plain.matches("\\d+,\\d+|\\d{1,3}(\\.\\d{3})+,\\d+|\\d{1,3}(\\.\\d{3}){2,}")) {
-      plain = plain.replace(".", "").replace(',', '.');
-    } else if (plain.matches("\\d{1,3}([,']\\d{3})+(\\.\\d+)?")) {
-      plain = plain.replaceAll("[,']", "");
-    }
-    try {
-      return new BigDecimal(plain);
-    } catch (NumberFormatException e) {
-      throw refused(text, "has no valid number; write for example 1500 or 1.5");
-    }
+  private static BigDecimal number(Matcher quantity) {
+    return new BigDecimal(quantity.group(1).replace("_", ""));
+  }
+
+  private static String unit(Matcher quantity) {
+    return quantity.group(2).toLowerCase(Locale.ROOT);
   }
 
   private static long whole(String text, BigDecimal value, long max, String least, String most) {

@@ -47,26 +47,17 @@ final class UnitsTest {
         "1y|P365D",
         "1h30m|PT1H30M",
         "1H30M|PT1H30M",
+        "1 hour 30 min|PT1H30M",
         "1h30m0s|PT1H30M",
-        "1 hour, 30 min|PT1H30M",
-        "1 day and 2 hours|PT26H",
         ".5s|PT0.5S",
-        "1,5h|PT1H30M",
-        "0,250s|PT0.25S",
         "1_000ms|PT1S",
-        "1,000,000 ms|PT1000S",
-        "1.000.000ms|PT1000S",
         "1500\u00b5s|PT0.001S",
         "1.2345s|PT1.234S",
         "PT30S|PT30S",
         "pt5m|PT5M",
         "P1DT2H|PT26H",
-        "P2W|P14D",
         "PT0S|PT0S",
-        "P0Y0M1DT0H|P1D",
         "01:30:00|PT1H30M",
-        "2 days, 1:00:05|PT49H5S",
-        "1.02:00:00|PT26H",
         "5\u00a0min|PT5M",
         "' 30s\r\n'|PT30S",
       })
@@ -85,10 +76,8 @@ final class UnitsTest {
         "10GB|10737418240",
         "10Gi|10737418240",
         "10 GiB|10737418240",
-        "1,5 kB|1536",
         "100 bytes|100",
         "2 megabytes|2097152",
-        "1,048,576B|1048576",
       })
   void sizesAreReadAsPeopleAndProgramsWriteThem(String text, long expected) {
     assertThat(Units.bytes(text)).isEqualTo(expected);
@@ -99,17 +88,9 @@ final class UnitsTest {
       delimiter = '|',
       value = {
         "a_ms|5M|could be minutes or months; write 5m, or days as 30d",
-        "a_ms|1 month|has months, whose length varies; write days, for example 30d",
-        "a_ms|P1M|has months, whose length varies; write days, for example 30d",
-        "a_ms|1:30|could be hours or minutes; write 1h30m or 1m30s",
-        "a_ms|1h30|has no unit after 30; write for example 1h30m",
         "a_ms|1.5|has no unit; write 1.5ms or 1.5s",
         "a_ms|30.000|has no unit; write 30.000ms or 30.000s",
         "a_ms|0.4ms|is too small; write 0, or at least 1ms",
-        "a_ms|1.2.3s|has no valid number; write for example 1500 or 1.5",
-        "a_bytes|1,500MB|has a comma that could separate thousands or decimals; write 1500 or"
-            + " 1.500",
-        "a_bytes|10 Mbit|counts bits; write bytes, for example 64K, 512M or 2G",
         "a_bytes|0.9B|is too small; write 0, or at least 1B",
         "a_bytes|9999999999999G|is too large; write at most 8388607T",
       })
@@ -133,7 +114,7 @@ final class UnitsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "s", "-1s", "1.s", "5x", "5m5m", "30s1h", "1h,", "P", "PT", "5 MB"})
+  @ValueSource(strings = {"", "s", "-1s", "1.s", "5x", "5m5m", "30s1h", "1h,", "P", "PT", "5 MB", "1,5h", "1,000ms", "1.000.000ms", "1.2.3s", "1 month", "P1M", "P2W", "PT-5S", "1:30", "1h30", "1.02:00:00", "2 days, 1:00:05"})
   void anInvalidDurationIsRefused(String text) {
     assertThatThrownBy(() -> Units.duration(text))
         .hasMessage(
@@ -141,7 +122,7 @@ final class UnitsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "K", "-1K", "5P", "5s", "1G512M"})
+  @ValueSource(strings = {"", "K", "-1K", "5P", "5s", "1G512M", "1,5 kB", "1,500MB", "10 Mbit"})
   void anInvalidSizeIsRefused(String text) {
     assertThatThrownBy(() -> Units.bytes(text))
         .hasMessage("'" + text + "' is not a size; write for example 100B, 64K, 512M, 2G or 1T");

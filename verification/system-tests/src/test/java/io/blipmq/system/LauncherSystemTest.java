@@ -134,7 +134,7 @@ final class LauncherSystemTest {
         "128m|-Xmx131072k",
         "1GB|-Xmx1048576k",
         "1.5 GiB|-Xmx1572864k",
-        "0,5Gi|-Xmx524288k",
+        "0.5Gi|-Xmx524288k",
         "'0512 MB\r'|-Xmx524288k",
         "268435456|-Xmx262144k",
         "12.5 %|-XX:MaxRAMPercentage=12.500",
@@ -150,7 +150,8 @@ final class LauncherSystemTest {
       delimiter = '|',
       value = {
         "512|has no unit",
-        "1,024M|has a comma that could separate thousands or decimals",
+        "1,024M|is not a size",
+        "10 Mbit|is not a size",
         "150%|is not between 0% and 100%",
         "1k|is too small",
         "much|is not a size",
