@@ -58,8 +58,7 @@ public final class Host {
   }
 
   private static void trust(Path bundle) {
-    Security.addProvider(PemTrustStore.provider());
-    System.setProperty(TRUST_STORE, bundle.toString());
-    System.setProperty(TRUST_STORE + "Type", PemTrustStore.TYPE);
+    Security.addProvider(new PemTrust(bundle));
+    Security.setProperty("ssl.TrustManagerFactory.algorithm", PemTrust.ALGORITHM);
   }
 }

@@ -1,110 +1,68 @@
 package io.blipmq.cli.host;
 
-import java.io.BufferedInputStream;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.ObjectInputStream;
-import java.io.ObjectStreamClass;
-import java.io.ObjectStreamConstants;
 import java.nio.file.Path;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.TimeZone;
 
 /**
- * The zones in a Java runtime's {@code lib/tzdb.dat}. Java's own reader is out of reach once
- * another provider has replaced it.
- *
- * <pre>
- *   byte 1, "TZDB"
- *   short 1, the version
- *   short n, n zone names
- *   short n, n times: short length, the serialized form of a ZoneRules
- *   short n, n times: short index of a name, short index of its rules
- * </pre>
+ * The zones of the Java runtime. Once another provider supplies {@code java.time}, only {@link
+ * TimeZone} still reads them. Stateless.
  */
 final class JavaZones {
-  private final Map<String, byte[]> zones;
+  private static final long DAY_SECONDS = 86_400;
 
-  private JavaZones(Map<String, byte[]> zones) {
-    this.zones = zones;
-  }
+  /** The start of the year 2200, after which a zone from {@link #rules} keeps its last offset. */
+  private static final long END_SECONDS = 7_258_118_400L;
 
-  /** Returns the version of the rules, such as {@code 2026a}. */
+  private JavaZones() {}
+
+  /** Returns the version of the rules, such as {@code 2026a}, without making Java load them. */
   static String version(Path java) throws IOException {
-    try (DataInputStream in = open(java)) {
-      return readVersion(in);
-    }
-  }
-
-  static JavaZones read(Path java) throws IOException {
-    try (DataInputStream in = open(java)) {
-      readVersion(in);
-      String[] names = new String[in.readShort()];
-      for (int i = 0; i < names.length; i++) {
-        names[i] = in.readUTF();
+    try (var in = new DataInputStream(new FileInputStream(java.resolve("lib/tzdb.dat").toFile()))) {
+      if (in.readByte() != 1 || !in.readUTF().equals("TZDB") || in.readShort() != 1) {
+        throw new IOException("tzdb.dat has an unknown format");
       }
-      byte[][] rules = new byte[in.readShort()][];
-      for (int i = 0; i < rules.length; i++) {
-        rules[i] = in.readNBytes(in.readShort());
+      return in.readUTF();
+    }
+  }
+
+  static Set<String> names() {
+    Set<String> names = new HashSet<>(List.of(TimeZone.getAvailableIDs()));
+    names.removeAll(ZoneId.SHORT_IDS.keySet());
+    return names;
+  }
+
+  /** Returns a zone's offsets since 1970. {@link TimeZone} lists no changes, so this finds them. */
+  static ZoneRules rules(String name) {
+    TimeZone zone = TimeZone.getTimeZone(name);
+    List<ZoneOffsetTransition> changes = new ArrayList<>();
+    for (long day = 0; day < END_SECONDS; day += DAY_SECONDS) {
+      ZoneOffset before = offset(zone, day);
+      ZoneOffset after = offset(zone, day + DAY_SECONDS);
+      if (!after.equals(before)) {
+        long at = day;
+        while (offset(zone, at).equals(before)) {
+          at += 60;
+        }
+        changes.add(ZoneOffsetTransition.of(LocalDateTime.ofEpochSecond(at, 0, before), before, after));
       }
-      Map<String, byte[]> zones = new HashMap<>();
-      for (int left = in.readShort(); left > 0; left--) {
-        zones.put(names[in.readShort()], rules[in.readShort()]);
-      }
-      return new JavaZones(zones);
     }
+    ZoneOffset standard = ZoneOffset.ofTotalSeconds(zone.getRawOffset() / 1_000);
+    return ZoneRules.of(standard, offset(zone, 0), List.of(), changes, List.of());
   }
 
-  Set<String> names() {
-    return Set.copyOf(zones.keySet());
-  }
-
-  /** Wraps the stored bytes in the stream that Java's serialization would have written. */
-  ZoneRules rules(String name) throws IOException {
-    byte[] stored = zones.get(name);
-    if (stored == null) {
-      throw new IOException("Java has no time zone " + name);
-    }
-    var stream = new ByteArrayOutputStream();
-    try (var out = new DataOutputStream(stream)) {
-      ObjectStreamClass proxy = ObjectStreamClass.lookup(Class.forName("java.time.zone.Ser"));
-      out.writeShort(ObjectStreamConstants.STREAM_MAGIC);
-      out.writeShort(ObjectStreamConstants.STREAM_VERSION);
-      out.write(ObjectStreamConstants.TC_OBJECT);
-      out.write(ObjectStreamConstants.TC_CLASSDESC);
-      out.writeUTF(proxy.getName());
-      out.writeLong(proxy.getSerialVersionUID());
-      out.write(ObjectStreamConstants.SC_EXTERNALIZABLE | ObjectStreamConstants.SC_BLOCK_DATA);
-      out.writeShort(0); // no fields
-      out.write(ObjectStreamConstants.TC_ENDBLOCKDATA);
-      out.write(ObjectStreamConstants.TC_NULL); // no superclass
-      out.write(ObjectStreamConstants.TC_BLOCKDATALONG);
-      out.writeInt(stored.length);
-      out.write(stored);
-      out.write(ObjectStreamConstants.TC_ENDBLOCKDATA);
-      try (var in = new ObjectInputStream(new ByteArrayInputStream(stream.toByteArray()))) {
-        return (ZoneRules) in.readObject();
-      }
-    } catch (ClassNotFoundException e) {
-      throw new IOException("cannot read Java's rules for " + name, e);
-    }
-  }
-
-  private static DataInputStream open(Path java) throws IOException {
-    return new DataInputStream(
-        new BufferedInputStream(new FileInputStream(java.resolve("lib/tzdb.dat").toFile())));
-  }
-
-  private static String readVersion(DataInputStream in) throws IOException {
-    if (in.readByte() != 1 || !in.readUTF().equals("TZDB") || in.readShort() != 1) {
-      throw new IOException("tzdb.dat has an unknown format");
-    }
-    return in.readUTF();
+  private static ZoneOffset offset(TimeZone zone, long seconds) {
+    return ZoneOffset.ofTotalSeconds(zone.getOffset(seconds * 1_000) / 1_000);
   }
 }

@@ -1,9 +1,7 @@
 package io.blipmq.cli.host;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.zone.ZoneRules;
-import java.time.zone.ZoneRulesException;
 import java.time.zone.ZoneRulesProvider;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -19,23 +17,21 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class SystemZoneRules extends ZoneRulesProvider {
   private final ZoneFolder folder;
   private final String version;
-  private final JavaZones java;
   private final Map<String, ZoneRules> loaded = new ConcurrentHashMap<>();
 
   /** Called by Java, which finds this class in a system property. */
   public SystemZoneRules() throws IOException {
-    this(ZoneFolder.ofSystem(), Path.of(System.getProperty("java.home")));
+    this(ZoneFolder.ofSystem());
   }
 
-  SystemZoneRules(ZoneFolder folder, Path javaHome) throws IOException {
+  SystemZoneRules(ZoneFolder folder) throws IOException {
     this.folder = folder;
     this.version = folder.version();
-    this.java = JavaZones.read(javaHome);
   }
 
   @Override
   protected Set<String> provideZoneIds() {
-    return java.names();
+    return JavaZones.names();
   }
 
   @Override
@@ -52,11 +48,7 @@ public final class SystemZoneRules extends ZoneRulesProvider {
     try {
       return TzifDecoder.decode(folder.read(name));
     } catch (IOException missingOrDamaged) {
-      try {
-        return java.rules(name);
-      } catch (IOException e) {
-        throw new ZoneRulesException("cannot read the rules of the time zone " + name, e);
-      }
+      return JavaZones.rules(name);
     }
   }
 }

@@ -2,10 +2,10 @@
  * Makes the JVM follow the machine that it runs on, and not the one on which a release was built.
  *
  * <pre>
- *   Host ─┬─▶ PemTrustStore     the system's certificate authorities
+ *   Host ─┬─▶ PemTrust          the system's certificate authorities
  *         └─▶ SystemZoneRules ─┬─▶ ZoneFolder     /usr/share/zoneinfo
  *                              ├─▶ TzifDecoder ──▶ PosixZone
- *                              └─▶ JavaZones      the runtime's tzdb.dat
+ *                              └─▶ JavaZones      the runtime's own zones
  * </pre>
  *
  * <p>The main thread calls {@link io.blipmq.cli.host.Host} once, before anything uses TLS, time

@@ -67,7 +67,7 @@ final class SystemZoneRulesTest {
   }
 
   private static ZoneRules rules(String form, String zone) throws IOException {
-    return new SystemZoneRules(new ZoneFolder(folder.resolve(form)), JAVA).provideRules(zone, true);
+    return new SystemZoneRules(new ZoneFolder(folder.resolve(form))).provideRules(zone, true);
   }
 
   private static List<ZoneOffsetTransition> century(ZoneRules rules) {
@@ -105,6 +105,17 @@ final class SystemZoneRulesTest {
     assertThat(rules("slim", zone).getOffset(time)).isEqualTo(offset);
   }
 
+  /** Returns the offset in 1980, and each change from then until 2199. */
+  private static List<Object> offsets(ZoneRules rules) {
+    Instant start = Instant.parse("1980-01-01T00:00:00Z");
+    Stream<ZoneOffsetTransition> changes =
+        Stream.iterate(
+            rules.nextTransition(start),
+            each -> each != null && each.getDateTimeBefore().getYear() < 2200,
+            each -> rules.nextTransition(each.getInstant()));
+    return Stream.<Object>concat(Stream.of(rules.getOffset(start)), changes).toList();
+  }
+
   @Test
   void aZoneThatIsMissingOrDamagedKeepsJavasRules() throws IOException {
     byte[] berlin = Files.readAllBytes(folder.resolve("fat/Europe/Berlin"));
@@ -112,9 +123,9 @@ final class SystemZoneRulesTest {
     Files.write(folder.resolve("fat/Europe/Kyiv"), Arrays.copyOf(berlin, 100));
 
     for (String zone : List.of("SystemV/EST5EDT", "UTC", "Europe/Lisbon", "Europe/Kyiv")) {
-      assertThat(rules("fat", zone)).as(zone).isEqualTo(ZoneId.of(zone).getRules());
+      assertThat(offsets(rules("fat", zone))).as(zone).isEqualTo(offsets(ZoneId.of(zone).getRules()));
     }
-    assertThat(new SystemZoneRules(new ZoneFolder(folder), JAVA).provideZoneIds())
+    assertThat(new SystemZoneRules(new ZoneFolder(folder)).provideZoneIds())
         .isEqualTo(ZoneId.getAvailableZoneIds());
   }
 

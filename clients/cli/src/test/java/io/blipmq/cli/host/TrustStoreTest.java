@@ -2,9 +2,7 @@ package io.blipmq.cli.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -43,22 +41,24 @@ final class TrustStoreTest {
 
   @Test
   void trustsEveryCertificateThatItCanRead() throws Exception {
-    X509Certificate[] known = authorities(null);
+    X509Certificate[] known = authorities(TrustManagerFactory.getInstance("PKIX"), null);
     String text =
         "# Főtanúsítvány\n"
             + pem(known[0].getEncoded())
             + pem(new byte[] {1, 2, 3})
             + pem(known[1].getEncoded());
-    KeyStore store = KeyStore.getInstance(PemTrustStore.TYPE, PemTrustStore.provider());
+    var factory = TrustManagerFactory.getInstance(PemTrust.ALGORITHM, new PemTrust(file("bundle", text)));
 
-    store.load(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)), null);
+    assertThat(authorities(factory, null)).containsExactlyInAnyOrder(known[0], known[1]);
 
-    assertThat(authorities(store)).containsExactlyInAnyOrder(known[0], known[1]);
+    KeyStore chosen = KeyStore.getInstance(KeyStore.getDefaultType());
+    chosen.load(null, null);
+    chosen.setCertificateEntry("own", known[2]);
+    assertThat(authorities(factory, chosen)).containsExactly(known[2]);
   }
 
-  private static X509Certificate[] authorities(@Nullable KeyStore store)
+  private static X509Certificate[] authorities(TrustManagerFactory factory, @Nullable KeyStore store)
       throws GeneralSecurityException {
-    var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     factory.init(store);
     return ((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers();
   }
