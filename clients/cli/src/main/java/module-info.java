@@ -12,6 +12,7 @@ module io.blipmq.cli {
   requires info.picocli;
   requires jdk.unsupported;
   requires org.slf4j;
+  requires org.snakeyaml.engine;
   requires tools.jackson.databind;
 
   // Java instantiates the provider of time-zone rules.

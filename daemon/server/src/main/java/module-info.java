@@ -18,6 +18,7 @@ module io.blipmq.server {
   requires java.management;
   requires static jdk.management;
   requires static org.slf4j;
+  requires org.snakeyaml.engine;
   requires tools.jackson.core;
   requires tools.jackson.dataformat.toml;
   requires tools.jackson.dataformat.yaml;

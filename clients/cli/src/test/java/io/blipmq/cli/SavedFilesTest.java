@@ -35,8 +35,8 @@ final class SavedFilesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "UTF-16LE,'\uFEFFa\r\nb\r\n',line 1 has the encoding UTF-16LE",
-    "UTF-16BE,'ab\ncd\n',line 1 has the encoding UTF-16BE",
+    "UTF-16LE,'\uFEFFa\r\nb\r\n',line 1 has a byte order mark and a carriage return",
+    "UTF-16BE,'\uFEFFab\ncd\n',line 1 has a byte order mark",
     "UTF-8,'\uFEFFa\r\nb\r\n',line 1 has a byte order mark and a carriage return",
     "UTF-8,'a\nb\r\nc\r\n',line 2 has a carriage return",
     "UTF-8,'a\rb\r',line 1 has a carriage return",
@@ -93,6 +93,24 @@ final class SavedFilesTest {
     assertThat(new TextInput(byteByByte, null).readAllBytes())
         .asString(UTF_8)
         .isEqualTo("\ud83d\ude00\nb\nc\nd");
+  }
+
+  @Test
+  void aBadByteAtTheStartOfALineCostsNoEarlierLine() {
+    assertThat(pub("ab\n\u00c4rger\n".getBytes(ISO_8859_1), "--lines --text")).isNotZero();
+    assertThat(run.errText()).contains("line 2 is not valid UTF-8");
+    assertThat(published()).containsExactly("ab");
+  }
+
+  @Test
+  void utf16WithoutAMarkIsRefusedUntilItIsNamed() {
+    byte[] file = "a\r\nb\r\n".getBytes(Charset.forName("UTF-16LE"));
+    assertThat(pub(file, "--lines --text")).isEqualTo(ExitCode.FAILED);
+    assertThat(run.errText()).contains("line 1 is not valid UTF-8", "--encoding UTF-16LE");
+    assertThat(published()).isEmpty();
+
+    assertThat(pub(file, "--lines --encoding UTF-16LE")).isZero();
+    assertThat(published()).containsExactly("a", "b");
   }
 
   @Test

@@ -19,7 +19,8 @@ final class Quantities {
 
   /** A number, and its unit if it has one. Helm writes large numbers with an exponent. */
   private static final Pattern QUANTITY =
-      Pattern.compile("((?:\\d+(?:_\\d+)*+(?:\\.\\d+)?|\\.\\d+)(?:[eE][-+]?\\d{1,2})?) ?(\\p{L}*)(?: (?=.))?");
+      Pattern.compile(
+          "((?:\\d+(?:_\\d+)*+(?:\\.\\d+)?|\\.\\d+)(?:[eE][-+]?\\d{1,2})?) ?(\\p{L}*)(?: (?=.))?");
 
   private static final Pattern CLOCK = Pattern.compile("(\\d+):([0-5]\\d):([0-5]\\d(?:\\.\\d+)?)");
   private static final Pattern SPACE = Pattern.compile("[\\s\\h]+");

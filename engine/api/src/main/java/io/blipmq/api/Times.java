@@ -90,7 +90,8 @@ final class Times {
           return instant(text, time, tidy.substring(zoneAt), local);
         } catch (DateTimeException e) {
           Throwable why = Objects.requireNonNullElse(e.getCause(), e);
-          throw refused(text, "is not a valid time: " + why.getMessage() + "; write for example " + EXAMPLES);
+          throw refused(
+              text, "is not a valid time: " + why.getMessage() + "; write for example " + EXAMPLES);
         }
       }
     }
@@ -147,7 +148,9 @@ final class Times {
       String text, LocalDateTime time, String zone, @Nullable ZoneId local) {
     // A URL turns an offset's plus into a space. Java and JavaScript add the zone's name.
     String name =
-        zone.replaceFirst("^ (?=\\d\\d:?\\d\\d$)", "+").replaceFirst("(?<=\\S)(\\[.+]| \\(.+\\))$", "").strip();
+        zone.replaceFirst("^ (?=\\d\\d:?\\d\\d$)", "+")
+            .replaceFirst("(?<=\\S)(\\[.+]| \\(.+\\))$", "")
+            .strip();
     if (name.matches("(?i)Z|UTC|GMT")) {
       return time.toInstant(ZoneOffset.UTC);
     }

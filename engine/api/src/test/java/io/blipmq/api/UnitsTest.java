@@ -114,7 +114,32 @@ final class UnitsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "s", "-1s", "1.s", "5x", "5m5m", "30s1h", "1h,", "P", "PT", "5 MB", "1,5h", "1,000ms", "1.000.000ms", "1.2.3s", "1 month", "P1M", "P2W", "PT-5S", "1:30", "1h30", "1.02:00:00", "2 days, 1:00:05"})
+  @ValueSource(
+      strings = {
+        "",
+        "s",
+        "-1s",
+        "1.s",
+        "5x",
+        "5m5m",
+        "30s1h",
+        "1h,",
+        "P",
+        "PT",
+        "5 MB",
+        "1,5h",
+        "1,000ms",
+        "1.000.000ms",
+        "1.2.3s",
+        "1 month",
+        "P1M",
+        "P2W",
+        "PT-5S",
+        "1:30",
+        "1h30",
+        "1.02:00:00",
+        "2 days, 1:00:05"
+      })
   void anInvalidDurationIsRefused(String text) {
     assertThatThrownBy(() -> Units.duration(text))
         .hasMessage(

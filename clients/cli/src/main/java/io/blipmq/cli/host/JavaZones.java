@@ -55,7 +55,8 @@ final class JavaZones {
         while (offset(zone, at).equals(before)) {
           at += 60;
         }
-        changes.add(ZoneOffsetTransition.of(LocalDateTime.ofEpochSecond(at, 0, before), before, after));
+        changes.add(
+            ZoneOffsetTransition.of(LocalDateTime.ofEpochSecond(at, 0, before), before, after));
       }
     }
     ZoneOffset standard = ZoneOffset.ofTotalSeconds(zone.getRawOffset() / 1_000);

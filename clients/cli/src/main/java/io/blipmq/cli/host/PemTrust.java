@@ -55,7 +55,8 @@ final class PemTrust extends Provider {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
-    for (String block : Files.readString(bundle, StandardCharsets.ISO_8859_1).split("(?=-----BEGIN )", -1)) {
+    for (String block :
+        Files.readString(bundle, StandardCharsets.ISO_8859_1).split("(?=-----BEGIN )", -1)) {
       try {
         var in = new ByteArrayInputStream(block.getBytes(StandardCharsets.ISO_8859_1));
         store.setCertificateEntry("ca-" + store.size(), factory.generateCertificate(in));

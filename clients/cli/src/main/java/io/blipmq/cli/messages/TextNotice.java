@@ -1,20 +1,20 @@
 package io.blipmq.cli.messages;
 
-import io.blipmq.api.internal.SavedText;
 import io.blipmq.cli.command.Blipmq;
 import io.blipmq.cli.shell.Lines;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Warns once if lines that are published byte for byte look like a text file from Windows. One
  * thread.
  */
 final class TextNotice {
-  private static final byte[] UTF_8_MARK = "\uFEFF".getBytes(StandardCharsets.UTF_8);
+  /** The byte order marks of UTF-8, UTF-16 and UTF-32. */
+  private static final Pattern MARK =
+      Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE|\\x00*\\xFE\\xFF");
 
   private final Blipmq blipmq;
   private boolean warned;
@@ -29,7 +29,8 @@ final class TextNotice {
     if (warned || (line.number() > 1 && (line.length() == 0 || line.array()[end - 1] != '\r'))) {
       return;
     }
-    List<String> found = found(Arrays.copyOfRange(line.array(), line.start(), end));
+    List<String> found =
+        found(new String(line.array(), line.start(), line.length(), StandardCharsets.ISO_8859_1));
     if (!found.isEmpty()) {
       warned = true;
       blipmq.warn(
@@ -38,16 +39,12 @@ final class TextNotice {
     }
   }
 
-  private static List<String> found(byte[] line) {
-    Charset charset = SavedText.charset(line);
-    if (!charset.equals(StandardCharsets.UTF_8)) {
-      return List.of("the encoding " + charset);
-    }
+  private static List<String> found(String bytes) {
     List<String> found = new ArrayList<>();
-    if (Arrays.equals(Arrays.copyOf(line, UTF_8_MARK.length), UTF_8_MARK)) {
+    if (MARK.matcher(bytes).lookingAt()) {
       found.add("a byte order mark");
     }
-    if (new String(line, StandardCharsets.ISO_8859_1).indexOf('\r') >= 0) {
+    if (bytes.indexOf('\r') >= 0) {
       found.add("a carriage return");
     }
     return found;

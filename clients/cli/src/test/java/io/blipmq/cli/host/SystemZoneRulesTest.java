@@ -123,7 +123,9 @@ final class SystemZoneRulesTest {
     Files.write(folder.resolve("fat/Europe/Kyiv"), Arrays.copyOf(berlin, 100));
 
     for (String zone : List.of("SystemV/EST5EDT", "UTC", "Europe/Lisbon", "Europe/Kyiv")) {
-      assertThat(offsets(rules("fat", zone))).as(zone).isEqualTo(offsets(ZoneId.of(zone).getRules()));
+      assertThat(offsets(rules("fat", zone)))
+          .as(zone)
+          .isEqualTo(offsets(ZoneId.of(zone).getRules()));
     }
     assertThat(new SystemZoneRules(new ZoneFolder(folder)).provideZoneIds())
         .isEqualTo(ZoneId.getAvailableZoneIds());

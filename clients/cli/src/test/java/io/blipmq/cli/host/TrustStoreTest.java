@@ -47,7 +47,8 @@ final class TrustStoreTest {
             + pem(known[0].getEncoded())
             + pem(new byte[] {1, 2, 3})
             + pem(known[1].getEncoded());
-    var factory = TrustManagerFactory.getInstance(PemTrust.ALGORITHM, new PemTrust(file("bundle", text)));
+    var factory =
+        TrustManagerFactory.getInstance(PemTrust.ALGORITHM, new PemTrust(file("bundle", text)));
 
     assertThat(authorities(factory, null)).containsExactlyInAnyOrder(known[0], known[1]);
 
@@ -57,8 +58,8 @@ final class TrustStoreTest {
     assertThat(authorities(factory, chosen)).containsExactly(known[2]);
   }
 
-  private static X509Certificate[] authorities(TrustManagerFactory factory, @Nullable KeyStore store)
-      throws GeneralSecurityException {
+  private static X509Certificate[] authorities(
+      TrustManagerFactory factory, @Nullable KeyStore store) throws GeneralSecurityException {
     factory.init(store);
     return ((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers();
   }

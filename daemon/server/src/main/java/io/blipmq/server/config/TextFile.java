@@ -1,23 +1,24 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
-import io.blipmq.api.internal.SavedText;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StringWriter;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /** Reads the daemon's text files, however they were saved. Every problem names the file. */
 final class TextFile {
   private static final int MAX_LIST_BYTES = 16 << 20;
   private static final int MAX_PROBLEMS = 50;
-  private static final Pattern BAD_LINE = Pattern.compile("line (\\d+) is (.*)");
 
   private TextFile() {}
 
@@ -32,13 +33,7 @@ final class TextFile {
       if (bytes.length > maxBytes) {
         throw problem(file + ": larger than " + maxBytes + " bytes; is it " + kind + "?");
       }
-      return SavedText.decode(bytes);
-    } catch (SavedText.NotTextException e) {
-      Matcher line = BAD_LINE.matcher(String.valueOf(e.getMessage()));
-      throw problem(
-          line.matches()
-              ? file + ":" + line.group(1) + ": " + line.group(2)
-              : file + ": " + e.getMessage());
+      return decode(file, bytes);
     } catch (NoSuchFileException e) {
       throw problem(file + ": no such file; give the path of " + kind);
     } catch (AccessDeniedException e) {
@@ -47,6 +42,27 @@ final class TextFile {
       String why = Files.isDirectory(file) ? "it is a folder" : String.valueOf(e.getMessage());
       throw problem(file + ": cannot be read: " + Printable.of(why));
     }
+  }
+
+  /** Decodes UTF-8, or the encoding that a byte order mark names. */
+  private static String decode(Path file, byte[] bytes) throws IOException, ConfigException {
+    var reader = new YamlUnicodeReader(new ByteArrayInputStream(bytes));
+    var decoded = new StringWriter();
+    try {
+      reader.transferTo(decoded);
+    } catch (CharacterCodingException e) {
+      throw notText(file, new String(bytes, reader.getEncoding()), '\uFFFD', reader.getEncoding());
+    }
+    String text = decoded.toString();
+    if (text.indexOf('\0') >= 0) {
+      throw notText(file, text, '\0', reader.getEncoding());
+    }
+    return text.replace("\r\n", "\n").replace('\r', '\n');
+  }
+
+  private static ConfigException notText(Path file, String text, char bad, Charset charset) {
+    long line = text.substring(0, text.indexOf(bad) + 1).lines().count();
+    return problem(file + ":" + line + ": not valid " + charset + "; save the file as UTF-8");
   }
 
   /**

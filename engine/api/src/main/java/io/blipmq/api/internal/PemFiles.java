@@ -3,6 +3,7 @@ package io.blipmq.api.internal;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -67,8 +68,8 @@ public final class PemFiles {
   private record Block(String label, String body) {
     byte[] decode(Path file) throws IOException {
       try {
-        // A block copied from JSON has escaped line breaks.
-        return Base64.getDecoder().decode(body.replaceAll("\\\\[nr]|[\\s\\u00a0]", ""));
+        // A block copied from JSON has escaped line breaks, and one from a page no-break spaces.
+        return Base64.getDecoder().decode(body.replaceAll("\\\\[nr]|\\s|\\xC2?\\xA0", ""));
       } catch (IllegalArgumentException e) {
         throw new IOException(file + ": the " + label + " block is not Base64; copy it again", e);
       }
@@ -284,7 +285,8 @@ public final class PemFiles {
 
   private static List<Block> blocks(Path file, byte[] bytes) throws IOException {
     // Only the ASCII between the markers counts; the text around it may be in any code page.
-    String text = new String(bytes, SavedText.charset(bytes));
+    // Without its zero bytes, that ASCII is the same in UTF-16.
+    String text = new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");
     List<Block> blocks = new ArrayList<>();
     Matcher begin = BEGIN.matcher(text);
     int from = 0;

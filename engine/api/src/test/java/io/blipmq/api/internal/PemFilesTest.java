@@ -101,6 +101,8 @@ final class PemFilesTest {
             all.getBytes(StandardCharsets.ISO_8859_1),
             windows.getBytes(StandardCharsets.UTF_8),
             windows.getBytes(StandardCharsets.UTF_16LE),
+            windows.getBytes(StandardCharsets.UTF_16BE),
+            all.replace("\n", "\u00a0\n").getBytes(StandardCharsets.UTF_8),
             all.indent(4).getBytes(StandardCharsets.UTF_8),
             all.replace("\n", " ").getBytes(StandardCharsets.UTF_8),
             all.replace("\n", "\\n").getBytes(StandardCharsets.UTF_8))) {
