@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.FileStamps;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.Cause;
@@ -7,7 +8,6 @@ import io.blipmq.gateway.connection.ClientConnection;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -45,7 +45,8 @@ final class ClientAuthority implements X509TrustManager {
   private volatile Loaded loaded;
 
   /** The last reload in the background. Guarded by this. */
-  private Attempt attempt = new Attempt(List.of(), 0, CompletableFuture.completedFuture(null));
+  private Attempt attempt =
+      new Attempt(FileStamps.NONE, 0, CompletableFuture.completedFuture(null));
 
   /** The last check for expired certificates. Guarded by this. */
   private CompletableFuture<Void> expiring = CompletableFuture.completedFuture(null);
@@ -53,12 +54,12 @@ final class ClientAuthority implements X509TrustManager {
   /**
    * The trust in force.
    *
-   * @param stamps those of its files; empty if one could not be read, so that it is tried again
+   * @param stamps those of its files; none if one could not be read, so that it is tried again
    * @param problems why it is not what the files say
    */
-  private record Loaded(ClientTrust trust, List<Long> stamps, List<String> problems) {}
+  private record Loaded(ClientTrust trust, FileStamps stamps, List<String> problems) {}
 
-  private record Attempt(List<Long> stamps, long begunNanos, CompletableFuture<Void> done) {}
+  private record Attempt(FileStamps stamps, long begunNanos, CompletableFuture<Void> done) {}
 
   private ClientAuthority(ClientCertificates files, Loaded loaded) {
     this.files = files;
@@ -67,16 +68,12 @@ final class ClientAuthority implements X509TrustManager {
 
   /** Reads the files, and throws if one is invalid. */
   static ClientAuthority open(ClientCertificates files) throws IOException {
-    List<Long> stamps = stamps(files);
+    FileStamps stamps = stamps(files);
     return new ClientAuthority(files, new Loaded(ClientTrust.read(files), stamps, List.of()));
   }
 
-  /** Returns the time and the size of each file. */
-  private static List<Long> stamps(ClientCertificates files) {
-    return Stream.concat(Stream.of(files.authority()), files.revocations().stream())
-        .map(Path::toFile)
-        .flatMap(file -> Stream.of(file.lastModified(), file.length()))
-        .toList();
+  private static FileStamps stamps(ClientCertificates files) {
+    return FileStamps.of(Stream.concat(Stream.of(files.authority()), files.revocations().stream()));
   }
 
   List<CertificateExpiry> expiries() {
@@ -90,7 +87,7 @@ final class ClientAuthority implements X509TrustManager {
 
   /** Reloads changed files in the background. The result completes when that has been tried. */
   synchronized CompletableFuture<Void> refresh() {
-    List<Long> stamps = stamps(files);
+    FileStamps stamps = stamps(files);
     long now = System.nanoTime();
     if (!stamps.equals(loaded.stamps())
         && (!stamps.equals(attempt.stamps()) || now - attempt.begunNanos() >= RETRY_NANOS)) {
@@ -125,7 +122,7 @@ final class ClientAuthority implements X509TrustManager {
   void reloadIfChanged() {
     synchronized (reading) {
       Loaded before = loaded;
-      List<Long> stamps = stamps(files);
+      FileStamps stamps = stamps(files);
       if (stamps.equals(before.stamps())) {
         return;
       }
@@ -141,7 +138,7 @@ final class ClientAuthority implements X509TrustManager {
       } catch (IOException e) {
         problems.add(String.valueOf(e.getMessage()));
       }
-      List<Long> read = problems.isEmpty() ? stamps : List.of();
+      FileStamps read = problems.isEmpty() ? stamps : FileStamps.NONE;
       trust.revocations().flatMap(RevocationLists::setback).ifPresent(problems::add);
       loaded = new Loaded(trust, read, List.copyOf(problems));
       boolean sameAuthorities = trust.authorities().equals(before.trust().authorities());

@@ -20,6 +20,7 @@ import static io.blipmq.server.config.KeyType.truth;
 import io.blipmq.api.EmbeddedOptions;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.OverflowPolicy;
+import io.blipmq.api.internal.HostPort;
 import io.blipmq.core.BrokerConfig;
 import io.blipmq.core.delivery.SubscriptionSettings;
 import io.blipmq.gateway.connection.config.AddressRange;

@@ -2,6 +2,7 @@ package io.blipmq.server.config;
 
 import static io.blipmq.server.config.ConfigKeys.*;
 
+import io.blipmq.api.internal.HostPort;
 import io.blipmq.cluster.ClusterConfig;
 import io.blipmq.cluster.ClusterSecret;
 import io.blipmq.core.BrokerConfig;

@@ -3,8 +3,8 @@
  * may change in any release.
  *
  * <pre>
- *   text       Printable, ShellCommand, SavedText, Plural
- *   TLS        PemFiles ──▶ KeyEncodings, Renewing
+ *   text       Printable, ShellCommand, Plural, HostPort, LineBudget
+ *   TLS        PemFiles ──▶ KeyEncodings; Renewing ──▶ FileStamps
  *   journals   BackupSource ──▶ BackupDownload ──▶ IncomingJournal ──▶ JournalFiles, FolderLock
  *   brokers    Providers, BrokerFeatures, BrokerTables, RetainedSource
  *   bridges    BridgeHost, BridgeClient, Patterns

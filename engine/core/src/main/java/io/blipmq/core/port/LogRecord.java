@@ -402,55 +402,7 @@ public sealed interface LogRecord {
       List<Long> arrivals,
       long leadMillis)
       implements LogRecord {
-    /** Creates a record of a partition whose publishers' clocks were never ahead. */
-    // style: the components of the record
-    public PartitionState(
-        int topic,
-        int partition,
-        long nextOffset,
-        long firstKept,
-        long bytes,
-        List<Long> landmarks,
-        long earliestMillis,
-        List<Long> creationTimes,
-        List<Long> arrivals) {
-      this(
-          topic,
-          partition,
-          nextOffset,
-          firstKept,
-          bytes,
-          landmarks,
-          earliestMillis,
-          creationTimes,
-          arrivals,
-          0);
-    }
-
-    /** Creates a record without arrival numbers. */
-    // style: the components of the record
-    public PartitionState(
-        int topic,
-        int partition,
-        long nextOffset,
-        long firstKept,
-        long bytes,
-        List<Long> landmarks,
-        long earliestMillis,
-        List<Long> creationTimes) {
-      this(
-          topic,
-          partition,
-          nextOffset,
-          firstKept,
-          bytes,
-          landmarks,
-          earliestMillis,
-          creationTimes,
-          List.of());
-    }
-
-    /** Creates a record without creation times. */
+    /** Creates a record without creation times and arrival numbers. */
     public PartitionState(
         int topic,
         int partition,
@@ -458,7 +410,7 @@ public sealed interface LogRecord {
         long firstKept,
         long bytes,
         List<Long> landmarks) {
-      this(topic, partition, nextOffset, firstKept, bytes, landmarks, 0, List.of());
+      this(topic, partition, nextOffset, firstKept, bytes, landmarks, 0, List.of(), List.of(), 0);
     }
 
     /** Returns whether the record says anything about creation times. */

@@ -132,7 +132,8 @@ public final class FormatLevel {
               state.landmarks(),
               state.earliestMillis(),
               state.creationTimes(),
-              state.arrivals());
+              state.arrivals(),
+              0);
       default -> record;
     };
   }
@@ -186,7 +187,9 @@ public final class FormatLevel {
               state.bytes(),
               state.landmarks(),
               level < OUTCOMES ? 0 : state.earliestMillis(),
-              level < OUTCOMES ? List.of() : state.creationTimes());
+              level < OUTCOMES ? List.of() : state.creationTimes(),
+              List.of(),
+              0);
       default -> NO_OP;
     };
   }

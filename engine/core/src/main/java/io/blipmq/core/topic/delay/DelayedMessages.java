@@ -11,6 +11,7 @@ import io.blipmq.api.Units;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.DelayedPositions.Position;
 import io.blipmq.core.port.MessageLog.AppendListener;
+import io.blipmq.core.runtime.SortedBlocks;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayStore;
 import io.blipmq.core.topic.EngineServices;
@@ -333,7 +334,8 @@ public final class DelayedMessages implements DelayStore {
     return found;
   }
 
-  private static List<Delayed> withHash(SortedBlocks set, ToIntFunction<Delayed> of, int hash) {
+  private static List<Delayed> withHash(
+      SortedBlocks<Delayed> set, ToIntFunction<Delayed> of, int hash) {
     return set.from(one -> of.applyAsInt(one) >= hash)
         .takeWhile(one -> of.applyAsInt(one) == hash)
         .toList();
