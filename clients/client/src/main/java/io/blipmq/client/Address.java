@@ -2,12 +2,14 @@ package io.blipmq.client;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.internal.HostPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.regex.Pattern;
 
 /**
@@ -45,50 +47,21 @@ record Address(String host, int port) {
         .toList();
   }
 
-  private static Address parse(String text, String rest) {
-    if (rest.startsWith("[")) {
-      int end = rest.indexOf(']');
-      String after = end < 0 ? "?" : rest.substring(end + 1);
-      if (end < 2 || !(after.isEmpty() || after.startsWith(":"))) {
-        throw bad(text, "put an IPv6 address in brackets, followed by the port");
-      }
-      return new Address(rest.substring(1, end), port(text, after));
-    }
-    int colon = rest.indexOf(':');
-    boolean bareIpv6 = colon >= 0 && rest.indexOf(':', colon + 1) >= 0;
-    String host = colon < 0 || bareIpv6 ? rest : rest.substring(0, colon);
-    if (host.isEmpty() || host.chars().anyMatch(c -> c <= ' ' || c == '/' || c == '@')) {
-      throw bad(text, "the host is missing or contains an invalid character");
-    }
-    return new Address(host, port(text, colon < 0 || bareIpv6 ? "" : rest.substring(colon)));
+  private static Address parse(String text, String entry) {
+    return HostPort.parse(entry)
+        .map(read -> new Address(read.host(), read.port().orElse(ConnectOptions.DEFAULT_PORT)))
+        .filter(address -> address.port > 0)
+        .orElseThrow(() ->
+            new BlipException.InvalidRequest(
+                "address \""
+                    + text
+                    + "\": write host:port with a port from 1 to 65535, for example 127.0.0.1:7878"
+                    + " or [::1]:7878, or several separated by commas"));
   }
 
   /** Returns whether the address starts with {@code blips://}. */
   static boolean isEncrypted(String text) {
     return text.strip().regionMatches(true, 0, ENCRYPTED, 0, ENCRYPTED.length());
-  }
-
-  private static int port(String text, String colonAndPort) {
-    if (colonAndPort.isEmpty()) {
-      return ConnectOptions.DEFAULT_PORT;
-    }
-    String digits = colonAndPort.substring(1);
-    boolean number = !digits.isEmpty() && digits.length() <= 5;
-    int port =
-        number && digits.chars().allMatch(c -> c >= '0' && c <= '9') ? Integer.parseInt(digits) : 0;
-    if (port < 1 || port > 65_535) {
-      throw bad(text, "the port is \"" + digits + "\"; use 1 to 65535");
-    }
-    return port;
-  }
-
-  private static BlipException.InvalidRequest bad(String text, String why) {
-    return new BlipException.InvalidRequest(
-        "address \""
-            + text
-            + "\": "
-            + why
-            + "; write host:port, for example 127.0.0.1:7878, or several separated by commas");
   }
 
   /** Returns whether {@link #resolve} needs no DNS lookup. */
@@ -107,6 +80,6 @@ record Address(String host, int port) {
 
   @Override
   public String toString() {
-    return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
+    return new HostPort(host, OptionalInt.of(port)).toString();
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.gateway;
 
+import io.blipmq.api.internal.FileStamps;
 import io.blipmq.api.internal.PemFiles;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.gateway.connection.GatewayServices;
@@ -14,7 +15,6 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -30,9 +30,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * TLS using the JDK, with certificates from files. Any thread.
  *
- * <p>Each new connection checks the files' times first, so that it gets a renewed certificate. If
- * changed files cannot be read, the old ones stay, and the same files are tried again after 10
- * seconds.
+ * <p>Each new connection checks the files first, so that it gets a renewed certificate. If changed
+ * files cannot be read, the old ones stay, and the same files are tried again after 10 seconds.
  */
 final class Tls {
   private static final Logger LOG = Logger.of(Tls.class);
@@ -47,8 +46,8 @@ final class Tls {
   private final Optional<ClientAuthority> authority;
   private volatile Loaded loaded;
 
-  /** The times of the files that last failed to load, and when they did. Guarded by this. */
-  private List<FileTime> failedTimes = List.of();
+  /** The stamps of the files that last failed to load, and when they did. Guarded by this. */
+  private FileStamps failedStamps = FileStamps.NONE;
 
   private long failedNanos;
 
@@ -60,7 +59,7 @@ final class Tls {
       SslContext context,
       CertificateSelector selector,
       @Nullable SslContext client,
-      List<FileTime> times,
+      FileStamps stamps,
       List<CertificateExpiry> expiries) {}
 
   private Tls(
@@ -161,30 +160,30 @@ final class Tls {
   }
 
   private void checkForChanges() {
-    List<FileTime> times = times(config);
-    if (problem != null || !times.equals(loaded.times())) {
-      reloadUnlessJustFailed(times);
+    FileStamps stamps = stamps(config);
+    if (problem != null || !stamps.equals(loaded.stamps())) {
+      reloadUnlessJustFailed(stamps);
     }
   }
 
-  private synchronized void reloadUnlessJustFailed(List<FileTime> times) {
-    if (!times.equals(failedTimes) || System.nanoTime() - failedNanos >= RETRY_NANOS) {
+  private synchronized void reloadUnlessJustFailed(FileStamps stamps) {
+    if (!stamps.equals(failedStamps) || System.nanoTime() - failedNanos >= RETRY_NANOS) {
       reloadIfChanged();
     }
   }
 
   /** Reads the files again if one has changed. */
   synchronized void reloadIfChanged() {
-    List<FileTime> times = times(config);
+    FileStamps stamps = stamps(config);
     try {
-      if (!times.equals(loaded.times())) {
+      if (!stamps.equals(loaded.stamps())) {
         loaded = load(config, protocols, authority);
         LOG.info("event=tls_reloaded certificates={}", config.certificates());
       }
       problem = null;
     } catch (IOException e) {
       problem = String.valueOf(e.getMessage());
-      failedTimes = times;
+      failedStamps = stamps;
       failedNanos = System.nanoTime();
       LOG.warn("event=tls_reload_failed reason=\"{}\"", e.getMessage());
     }
@@ -202,7 +201,7 @@ final class Tls {
               + config.keys().size()
               + " keys; give at least one certificate, and one key for each");
     }
-    List<FileTime> times = times(config);
+    FileStamps stamps = stamps(config);
     List<PemFiles.Identity> identities = identities(config);
     checkSuites(config.ciphers(), identities);
     List<CertificateExpiry> expiries = new ArrayList<>();
@@ -236,7 +235,7 @@ final class Tls {
           builder.build(),
           selector,
           protocols.equals(BETWEEN_NODES) ? client(config) : null,
-          times,
+          stamps,
           List.copyOf(expiries));
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new IOException("TLS can't be set up: " + e.getMessage(), e);
@@ -285,12 +284,9 @@ final class Tls {
     }
   }
 
-  /** Returns when each file was last changed, or the epoch for one that is missing. */
-  private static List<FileTime> times(TlsConfig config) {
-    return Stream.of(
-            config.certificates().stream(), config.keys().stream(), config.clientCa().stream())
-        .flatMap(each -> each)
-        .map(file -> FileTime.fromMillis(file.toFile().lastModified()))
-        .toList();
+  private static FileStamps stamps(TlsConfig config) {
+    return FileStamps.of(
+        Stream.of(config.certificates(), config.keys(), config.clientCa().stream().toList())
+            .flatMap(List::stream));
   }
 }

@@ -1,11 +1,11 @@
 package io.blipmq.cluster;
 
+import static io.blipmq.api.internal.KeyEncodings.encode;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blipmq.api.internal.PemFiles;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -17,7 +17,6 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import javax.net.ssl.SSLEngine;
@@ -58,37 +57,21 @@ final class SecretProof extends X509ExtendedTrustManager {
       byte[] name = new X500Principal("CN=BlipMQ node").getEncoded();
       byte[] algorithm = HexFormat.of().parseHex(ALGORITHM);
       byte[] dates =
-          der(
+          encode(
               SEQUENCE,
-              der(TIME, "19700101000000Z".getBytes(US_ASCII)),
-              der(TIME, "99991231235959Z".getBytes(US_ASCII)));
-      byte[] serial = der(INTEGER, new byte[] {1});
+              encode(TIME, "19700101000000Z".getBytes(US_ASCII)),
+              encode(TIME, "99991231235959Z".getBytes(US_ASCII)));
+      byte[] serial = encode(INTEGER, new byte[] {1});
       byte[] body =
-          der(SEQUENCE, serial, algorithm, name, dates, name, pair.getPublic().getEncoded());
-      byte[] proof = der(BIT_STRING, new byte[1], proof(secrets.getFirst(), body));
-      var encoded = new ByteArrayInputStream(der(SEQUENCE, body, algorithm, proof));
+          encode(SEQUENCE, serial, algorithm, name, dates, name, pair.getPublic().getEncoded());
+      byte[] proof = encode(BIT_STRING, new byte[1], proof(secrets.getFirst(), body));
+      var encoded = new ByteArrayInputStream(encode(SEQUENCE, body, algorithm, proof));
       var certificate =
           (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(encoded);
       return new PemFiles.Identity(pair.getPrivate(), List.of(certificate));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java runtime lacks P-256 or " + HMAC, e);
     }
-  }
-
-  /** Encodes a value of less than 64 KiB. */
-  private static byte[] der(int tag, byte[]... parts) {
-    int length = Stream.of(parts).mapToInt(part -> part.length).sum();
-    var out = new ByteArrayOutputStream();
-    out.write(tag);
-    if (length > 0xFF) {
-      out.write(0x82);
-      out.write(length >> Byte.SIZE);
-    } else if (length > 0x7F) {
-      out.write(0x81);
-    }
-    out.write(length);
-    Stream.of(parts).forEach(out::writeBytes);
-    return out.toByteArray();
   }
 
   private static byte[] proof(String secret, byte[] body) throws GeneralSecurityException {

@@ -71,7 +71,8 @@ final class ClusterFormatTest {
     var epochs = new LogRecord.TablePut(LogRecord.TablePut.EPOCHS, "run", Message.of(""));
     Message message = Message.of("due");
     List<Long> times = List.of(0L, 5L, 6L);
-    var state = new LogRecord.PartitionState(1, 0, 3, 0, 9, List.of(), 5, times, List.of(3L, 40L));
+    var state =
+        new LogRecord.PartitionState(1, 0, 3, 0, 9, List.of(), 5, times, List.of(3L, 40L), 0);
     format.read(OLD_TOPIC);
     format.membersAre(OTHERS, Map.of("a", NEWEST, "c", 4));
 
@@ -79,7 +80,7 @@ final class ClusterFormatTest {
     assertThat(format.writable(new LogRecord.Release(1, 0, 3, 1, message, 41)))
         .isEqualTo(new LogRecord.Release(1, 0, 3, 1, message));
     assertThat(format.writable(state))
-        .isEqualTo(new LogRecord.PartitionState(1, 0, 3, 0, 9, List.of(), 5, times));
+        .isEqualTo(new LogRecord.PartitionState(1, 0, 3, 0, 9, List.of(), 5, times, List.of(), 0));
 
     format.membersAre(OTHERS, Map.of("a", NEWEST, "c", NEWEST));
     assertThat(format.needsCheckpoint()).isTrue();

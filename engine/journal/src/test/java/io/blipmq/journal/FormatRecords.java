@@ -103,6 +103,8 @@ final class FormatRecords {
   }
 
   static List<LogRecord> fromTheCheckpointOn() {
+    List<Long> times =
+        List.of(0L, 1_700_000_000_000L, 1_700_000_000_001L, ~2L, Long.MIN_VALUE, Long.MAX_VALUE);
     return List.of(
         new LogRecord.CheckpointBegin(1, 2, 2, 2),
         new LogRecord.TopicCreated(
@@ -112,15 +114,7 @@ final class FormatRecords {
         new LogRecord.Applied(3, 1_000, 2),
         new LogRecord.PartitionState(1, 0, 15, 2, 6_000, List.of(2L, 0L, 1_700_000_000_000L)),
         new LogRecord.PartitionState(
-            1,
-            1,
-            3,
-            0,
-            300,
-            List.of(),
-            1_700_000_000_000L,
-            List.of(
-                0L, 1_700_000_000_000L, 1_700_000_000_001L, ~2L, Long.MIN_VALUE, Long.MAX_VALUE)),
+            1, 1, 3, 0, 300, List.of(), 1_700_000_000_000L, times, List.of(), 0),
         new LogRecord.Stamped(1, 1, 2, 1_700_000_000_000L),
         new LogRecord.History(1, 1, 1, List.of(2L, 3L)),
         new LogRecord.Delay(1, LogRecord.Delay.BY_KEY, 2, 1_700_000_009_001L, 0, 0, plain("later")),
@@ -140,7 +134,7 @@ final class FormatRecords {
                     1, 1, 4, 5, 1_700_000_009_003L, 9_000, -6, 7, 8))),
         new LogRecord.Settle(1, 1, 0, 1, List.of(3L, 9L)).with(outcomes()),
         new LogRecord.PartitionState(
-            1, 1, 3, 0, 300, List.of(), 0, List.of(), List.of(1L, 40L, 3L, 41L)),
+            1, 1, 3, 0, 300, List.of(), 0, List.of(), List.of(1L, 40L, 3L, 41L), 0),
         new LogRecord.Release(1, 1, 3, 4, plain("stored"), 42),
         new LogRecord.TablePut(LogRecord.TablePut.EPOCHS, "run", cleanStop()),
         new LogRecord.CheckpointEnd(1),

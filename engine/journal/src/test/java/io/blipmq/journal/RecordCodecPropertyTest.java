@@ -47,7 +47,7 @@ final class RecordCodecPropertyTest {
     assertThat(RecordDecoder.decode(buffer(Records.bytes(settle)))).isEqualTo(settle);
     var state =
         new LogRecord.PartitionState(
-            1, 2, 3, 4, 5, java.util.List.of(6L), 7, java.util.List.of(8L, 9L, 10L));
+            1, 2, 3, 4, 5, java.util.List.of(6L), 7, java.util.List.of(8L, 9L, 10L), List.of(), 0);
     assertThat(RecordDecoder.decode(buffer(Records.bytes(state)))).isEqualTo(state);
     var begin = new LogRecord.CheckpointBegin(1, 2, 3, 4);
     assertThat(RecordDecoder.decode(buffer(Records.bytes(begin)))).isEqualTo(begin);

@@ -77,7 +77,8 @@ final class Records {
               numbers(random),
               random.nextBoolean() ? 0 : random.nextLong(),
               numbers(random),
-              numbers(random));
+              numbers(random),
+              0);
       case 10 -> new LogRecord.ProducerState(random.nextLong(), random.nextLong(), numbers(random));
       case 11 ->
           new LogRecord.CheckpointBegin(

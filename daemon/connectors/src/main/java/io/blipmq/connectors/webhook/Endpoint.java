@@ -2,11 +2,14 @@ package io.blipmq.connectors.webhook;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.TlsOptions;
+import io.blipmq.api.internal.HostPort;
+import java.net.IDN;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The destination of a webhook and the options for its requests. Immutable.
@@ -47,7 +50,7 @@ public record Endpoint(
           "a webhook's URL must not have a user or a fragment; put credentials in the"
               + " authorization header");
     }
-    var ignored = Authority.of(url);
+    var ignored = authority(url);
     if (scheme.equals("http") && !tls.equals(TlsOptions.defaults())) {
       throw new BlipException.InvalidRequest("a webhook with TLS files needs an https:// URL");
     }
@@ -102,7 +105,8 @@ public record Endpoint(
    * or a private IP address, and private addresses are not allowed. Does not look up names.
    */
   public boolean isForbidden() {
-    return !allowPrivate && PublicAddresses.isPlainlyPrivate(Authority.of(url).host());
+    return !allowPrivate
+        && PublicAddresses.isPlainlyPrivate(authority(url).withoutPort().toString());
   }
 
   private static void check(String name, String value) {
@@ -116,18 +120,35 @@ public record Endpoint(
     }
   }
 
+  /**
+   * Returns the host and port of a URL, in ASCII. {@link URI} cannot parse a host name that
+   * contains an underscore, as in Docker Compose, or non-ASCII letters.
+   */
+  static HostPort authority(URI url) {
+    Optional<HostPort> read = Optional.empty();
+    String[] parts = url.getRawAuthority().replaceFirst(":$", "").split("(?=:)", 2);
+    try {
+      read = HostPort.parse(IDN.toASCII(parts[0]) + (parts.length > 1 ? parts[1] : ""));
+    } catch (IllegalArgumentException e) {
+      // A label of the name is empty or too long.
+    }
+    return read.orElseThrow(() ->
+        new BlipException.InvalidRequest(
+            "a webhook's URL must have a host name or an address, and optionally a port up to"
+                + " 65535"));
+  }
+
   boolean isEncrypted() {
     return "https".equalsIgnoreCase(url.getScheme());
   }
 
   int port() {
-    return Authority.of(url).port().orElse(isEncrypted() ? 443 : 80);
+    return authority(url).port().orElse(isEncrypted() ? 443 : 80);
   }
 
   /** Returns the host, without the brackets of an IPv6 address. */
   String host() {
-    String host = Authority.of(url).host();
-    return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
+    return authority(url).host();
   }
 
   /**

@@ -28,7 +28,7 @@ final class WebhookRequest {
     URI url = URI.create(endpoint.url().toASCIIString());
     head.append("POST ").append(url.getRawPath().isEmpty() ? "/" : url.getRawPath());
     head.append(url.getRawQuery() == null ? "" : "?" + url.getRawQuery()).append(" HTTP/1.1\r\n");
-    line(head, "Host", Authority.of(endpoint.url()).toString());
+    line(head, "Host", Endpoint.authority(endpoint.url()).toString());
     line(head, "Connection", "close");
     line(head, "Content-Length", Integer.toString(payload.length));
     Headers own = delivery.headers();

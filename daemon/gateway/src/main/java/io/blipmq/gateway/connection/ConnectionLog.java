@@ -1,5 +1,6 @@
 package io.blipmq.gateway.connection;
 
+import io.blipmq.api.internal.LineBudget;
 import io.blipmq.api.spi.Logger;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;

@@ -2,6 +2,7 @@ package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.ConnectOptions;
+import io.blipmq.api.internal.HostPort;
 import io.blipmq.connectors.bridge.BridgeOptions;
 import io.blipmq.connectors.bridge.MqttOptions;
 import io.blipmq.connectors.bridge.Remote;

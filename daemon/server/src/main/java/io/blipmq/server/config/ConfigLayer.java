@@ -1,6 +1,7 @@
 package io.blipmq.server.config;
 
 import io.blipmq.api.Units;
+import io.blipmq.api.internal.HostPort;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;

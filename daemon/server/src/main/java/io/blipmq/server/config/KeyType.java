@@ -2,6 +2,7 @@ package io.blipmq.server.config;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
+import io.blipmq.api.internal.HostPort;
 import io.blipmq.gateway.connection.auth.TokenSecret;
 import io.blipmq.gateway.connection.config.AddressRange;
 import java.math.BigInteger;

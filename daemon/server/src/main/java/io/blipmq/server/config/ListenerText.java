@@ -1,5 +1,6 @@
 package io.blipmq.server.config;
 
+import io.blipmq.api.internal.HostPort;
 import io.blipmq.gateway.Gateway;
 import io.blipmq.gateway.connection.Protocol;
 import java.util.ArrayList;

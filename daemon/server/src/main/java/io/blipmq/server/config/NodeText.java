@@ -1,5 +1,6 @@
 package io.blipmq.server.config;
 
+import io.blipmq.api.internal.HostPort;
 import io.blipmq.cluster.Member;
 import java.util.Optional;
 

@@ -148,7 +148,7 @@ final class ConfigErrorsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"port = ", "port = 1\nport = 2", "= 1", "[server", "a = \"x", "\u0000"})
+  @ValueSource(strings = {"port = ", "port = 1\nport = 2", "= 1", "[server", "a = \"x", "\u0001"})
   void saysOnWhichLineATomlFileIsBroken(String text) throws Exception {
     assertThat(problems("a.toml", "# one\n" + text))
         .singleElement()

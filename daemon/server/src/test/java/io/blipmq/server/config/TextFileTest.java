@@ -41,6 +41,12 @@ final class TextFileTest {
   }
 
   @Test
+  void namesTheLineOfANulCharacter() {
+    assertThatThrownBy(() -> read("# one\n\0".getBytes(ISO_8859_1)))
+        .hasMessageContaining("saved:2: not valid UTF-8");
+  }
+
+  @Test
   void anEmptyFileIsAnEmptyText() throws IOException, ConfigException {
     assertThat(read(new byte[0])).isEmpty();
     assertThat(read(new byte[] {(byte) 0xFF, (byte) 0xFE})).isEmpty();

@@ -17,7 +17,7 @@ import java.util.List;
  *   SEC1   (RFC 5915)  version, key (OCTET STRING), [0] curve, [1] public key
  * </pre>
  */
-final class KeyEncodings {
+public final class KeyEncodings {
   private static final int INTEGER = 0x02;
   private static final int OCTET_STRING = 0x04;
   private static final int SEQUENCE = 0x30;
@@ -85,7 +85,8 @@ final class KeyEncodings {
     return encode(SEQUENCE, hex(VERSION_0), encode(SEQUENCE, algorithm), encode(OCTET_STRING, key));
   }
 
-  private static byte[] encode(int tag, byte[]... contents) {
+  /** Returns the DER element that has this tag and these contents. */
+  public static byte[] encode(int tag, byte[]... contents) {
     int length = Arrays.stream(contents).mapToInt(content -> content.length).sum();
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.write(tag);

@@ -1,11 +1,7 @@
 package io.blipmq.api.internal;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -27,7 +23,7 @@ public final class Renewing<T> implements Supplier<T> {
     T load() throws IOException;
   }
 
-  private record Loaded<T>(List<?> stamps, T value) {}
+  private record Loaded<T>(FileStamps stamps, T value) {}
 
   private Renewing(
       List<Path> files, Loader<T> loader, Consumer<IOException> unusable, Loaded<T> first) {
@@ -44,12 +40,13 @@ public final class Renewing<T> implements Supplier<T> {
    */
   public static <T> Renewing<T> load(
       List<Path> files, Loader<T> loader, Consumer<IOException> unusable) throws IOException {
-    return new Renewing<>(files, loader, unusable, new Loaded<>(stamps(files), loader.load()));
+    return new Renewing<>(
+        files, loader, unusable, new Loaded<>(FileStamps.of(files.stream()), loader.load()));
   }
 
   @Override
   public T get() {
-    List<?> stamps = stamps(files);
+    FileStamps stamps = FileStamps.of(files.stream());
     if (!stamps.equals(last.stamps())) {
       try {
         last = new Loaded<>(stamps, loader.load());
@@ -62,20 +59,5 @@ public final class Renewing<T> implements Supplier<T> {
       }
     }
     return last.value();
-  }
-
-  /** Returns a value that differs whenever one of the files has been changed or replaced. */
-  private static List<?> stamps(List<Path> files) {
-    List<Object> stamps = new ArrayList<>();
-    for (Path file : files) {
-      try {
-        BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
-        stamps.add(Arrays.<Object>asList(now.lastModifiedTime(), now.size(), now.fileKey()));
-      } catch (IOException e) {
-        // The loader reports the error.
-        stamps.add(file);
-      }
-    }
-    return stamps;
   }
 }

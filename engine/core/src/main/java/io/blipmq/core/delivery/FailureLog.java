@@ -1,11 +1,14 @@
 package io.blipmq.core.delivery;
 
+import io.blipmq.api.internal.LineBudget;
 import io.blipmq.api.internal.Warnings;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.topic.DropReason;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /**
  * Logs a subscription's dead letters, late acknowledgements, unrecorded leases and skipped
@@ -14,34 +17,45 @@ import java.util.Map;
  */
 final class FailureLog {
   private static final Logger LOG = Logger.of(FailureLog.class);
-  private static final long INTERVAL_NANOS = 10_000_000_000L;
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
 
   private final Subscription subscription;
-  private final Event deadLetters = new Event("dead_letter");
-  private final Event lateAcks = new Event("late_acknowledgement");
-  private final Event unrecordedLeases = new Event("lease_not_recorded");
-  private final Event skips = new Event("messages_skipped");
+  private final LineBudget deadLetters;
+  private final LineBudget lateAcks;
+  private final LineBudget unrecordedLeases;
+  private final LineBudget skips;
 
   FailureLog(Subscription subscription) {
     this.subscription = subscription;
+    LongSupplier nanos = subscription.services()::nanos;
+    deadLetters = new LineBudget(nanos, 1, INTERVAL);
+    lateAcks = new LineBudget(nanos, 1, INTERVAL);
+    unrecordedLeases = new LineBudget(nanos, 1, INTERVAL);
+    skips = new LineBudget(nanos, 1, INTERVAL);
   }
 
   void deadLetter(String topic, UnackedMessage unacked, DeadLetters.Cause cause, String detail) {
-    deadLetters.log(pairs -> {
-      pairs.put("topic", topic);
-      pairs.put("offset", unacked.offset);
-      pairs.put("attempts", unacked.attempt);
-      pairs.put("cause", cause.text());
-      pairs.put("detail", detail);
-    });
+    log(
+        deadLetters,
+        "dead_letter",
+        pairs -> {
+          pairs.put("topic", topic);
+          pairs.put("offset", unacked.offset);
+          pairs.put("attempts", unacked.attempt);
+          pairs.put("cause", cause.text());
+          pairs.put("detail", detail);
+        });
   }
 
   void lateAcknowledgement(boolean settled) {
-    lateAcks.log(pairs -> {
-      pairs.put("topic", subscription.pattern());
-      pairs.put("settled", settled);
-      pairs.put("advice", "extend the ack deadline while working, or set a longer one");
-    });
+    log(
+        lateAcks,
+        "late_acknowledgement",
+        pairs -> {
+          pairs.put("topic", subscription.pattern());
+          pairs.put("settled", settled);
+          pairs.put("advice", "extend the ack deadline while working, or set a longer one");
+        });
   }
 
   void recreated() {
@@ -55,7 +69,7 @@ final class FailureLog {
 
   /** Warns that the group keeps its leases, but has no memory to record this one. */
   void leaseNotRecorded(String topic, long offset) {
-    long leftOut = unrecordedLeases.admit();
+    long leftOut = unrecordedLeases.take();
 
     if (leftOut >= 0) {
       subscription.lock.later(() ->
@@ -73,7 +87,7 @@ final class FailureLog {
 
   /** Warns that a group without a journal has lost messages, which its consumers are not told. */
   void skipped(String topic, DropReason reason) {
-    if (skips.admit() >= 0) {
+    if (skips.take() >= 0) {
       String line =
           String.format(
               "event=messages_skipped group=\"%s\" topic=\"%s\" reason=%s the group is too far"
@@ -88,38 +102,16 @@ final class FailureLog {
     }
   }
 
-  private final class Event {
-    private final String name;
-    private long nextNanos = Long.MIN_VALUE;
-    private long leftOut;
-
-    Event(String name) {
-      this.name = name;
+  private void log(
+      LineBudget budget, String event, java.util.function.Consumer<Map<String, Object>> describe) {
+    long before = budget.take();
+    if (before < 0) {
+      return;
     }
-
-    /** Returns how many lines were left out before this one, or -1 if it is left out too. */
-    long admit() {
-      long now = subscription.services().nanos();
-      if (now < nextNanos) {
-        leftOut++;
-        return -1;
-      }
-      long before = leftOut;
-      nextNanos = now + INTERVAL_NANOS;
-      leftOut = 0;
-      return before;
-    }
-
-    void log(java.util.function.Consumer<Map<String, Object>> describe) {
-      long before = admit();
-      if (before < 0) {
-        return;
-      }
-      Map<String, Object> pairs = new LinkedHashMap<>();
-      pairs.put("group", subscription.name());
-      describe.accept(pairs);
-      pairs.put("not_logged_before", before);
-      subscription.lock.later(() -> LOG.infoPairs("event=" + name, pairs));
-    }
+    Map<String, Object> pairs = new LinkedHashMap<>();
+    pairs.put("group", subscription.name());
+    describe.accept(pairs);
+    pairs.put("not_logged_before", before);
+    subscription.lock.later(() -> LOG.infoPairs("event=" + event, pairs));
   }
 }

@@ -1,5 +1,6 @@
 package io.blipmq.core.registry;
 
+import io.blipmq.api.internal.LineBudget;
 import io.blipmq.api.spi.Logger;
 import io.blipmq.core.delivery.OfflineSession;
 import io.blipmq.core.delivery.Subscription;
@@ -12,6 +13,7 @@ import io.blipmq.core.topic.MemoryEviction;
 import io.blipmq.core.topic.MemoryEviction.Idle;
 import io.blipmq.core.topic.MemoryPressure;
 import io.blipmq.core.topic.Reclaimer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
 import java.util.Iterator;
@@ -41,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryReclaimer implements Reclaimer {
   private static final Logger LOG = Logger.of(MemoryReclaimer.class);
-  private static final long LOG_PERIOD_NANOS = 60_000_000_000L;
+  private static final Duration LOG_PERIOD = Duration.ofMinutes(1);
 
   /** How many topics one call below the limit surveys or evicts from. */
   private static final int MAX_WORK = 512;
@@ -110,15 +112,15 @@ public final class MemoryReclaimer implements Reclaimer {
   private final MemoryBudget budget;
   private final Map<Step, Long> freed = new ConcurrentHashMap<>();
 
-  /** The refusals that the timer thread has logged, and when it last did. */
+  /** The refusals that the timer thread has logged. */
   private long loggedRefusals;
 
-  private long refusalNanos;
+  private final LineBudget refusalLines;
 
   /** Guards the fields below. */
   private final ReentrantLock lock = new ReentrantLock();
 
-  private final Map<Step, Long> loggedNanos = new EnumMap<>(Step.class);
+  private final Map<Step, LineBudget> stepLines = new EnumMap<>(Step.class);
   private Map<Subscription, MemorySurvey.Lag> lags = Map.of();
   private @Nullable Pass current;
 
@@ -132,6 +134,7 @@ public final class MemoryReclaimer implements Reclaimer {
     this.services = registry.services();
     this.budget = services.budget();
     this.pause = new ReclaimPause(services);
+    this.refusalLines = new LineBudget(services::nanos, 1, LOG_PERIOD);
   }
 
   /** Returns the bytes that a step has freed since the start. */
@@ -161,10 +164,8 @@ public final class MemoryReclaimer implements Reclaimer {
   /** Logs the last step, refusal. Runs on the timer thread. */
   private void logRefusals() {
     long refusals = budget.messageRefusals() + budget.state().finalRefusals();
-    long now = services.nanos();
     boolean refusesState = budget.state().isRefusing();
-    if (refusals > loggedRefusals
-        && (loggedRefusals == 0 || now - refusalNanos >= LOG_PERIOD_NANOS)) {
+    if (refusals > loggedRefusals && refusalLines.take() >= 0) {
       LOG.warn(
           "event=memory_refused refusals={} used_bytes={} limit_bytes={} state_full={}"
               + " see blipmq explain",
@@ -173,7 +174,6 @@ public final class MemoryReclaimer implements Reclaimer {
           budget.limitBytes(),
           refusesState);
       loggedRefusals = refusals;
-      refusalNanos = now;
     }
   }
 
@@ -252,11 +252,10 @@ public final class MemoryReclaimer implements Reclaimer {
     lags = pass.survey.lags();
     surveyedArrival = pass.arrival;
     budget.relieveAbove(budget.usedBytes() + passBytes());
-    long now = services.nanos();
     pass.firstHolders.forEach((step, holder) -> {
-      Long last = loggedNanos.get(step);
-      if (last == null || now - last >= LOG_PERIOD_NANOS) {
-        loggedNanos.put(step, now);
+      LineBudget lines =
+          stepLines.computeIfAbsent(step, any -> new LineBudget(services::nanos, 1, LOG_PERIOD));
+      if (lines.take() >= 0) {
         log(step, holder);
       }
     });

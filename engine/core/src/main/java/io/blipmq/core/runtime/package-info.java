@@ -15,7 +15,8 @@
  *
  * <p>{@code DeferringLock} is the lock of a subscription. It runs calls to other components once it
  * is free. {@code Callbacks} does the same for a program's code and the locks around that one.
- * {@code Handles} gives classes ordered access to their own fields.
+ * {@code Handles} gives classes ordered access to their own fields. {@code SortedBlocks} is a
+ * compact sorted set.
  */
 @NullMarked
 package io.blipmq.core.runtime;

@@ -62,7 +62,7 @@ public record DormantTopic(
             ? List.of(next, lastArrival)
             : List.of(first, removedArrival, next, lastArrival);
     return new LogRecord.PartitionState(
-        id, 0, next, first, bytes, landmarks, oldestMillis, List.of(), marks);
+        id, 0, next, first, bytes, landmarks, oldestMillis, List.of(), marks, 0);
   }
 
   /** Returns how strongly the log's messages up to an offset are still needed. */

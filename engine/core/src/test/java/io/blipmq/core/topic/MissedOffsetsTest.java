@@ -232,7 +232,7 @@ final class MissedOffsetsTest {
                 List.of(
                     new LogRecord.TopicCreated(1, "t", TopicOptions.defaults()),
                     new LogRecord.PartitionState(
-                        1, 0, end, 0, 0, List.of(0L, 0L, 1L), 0, List.of(), landmarks))));
+                        1, 0, end, 0, 0, List.of(0L, 0L, 1L), 0, List.of(), landmarks, 0))));
   }
 
   @Test
@@ -265,7 +265,7 @@ final class MissedOffsetsTest {
     partition()
         .recover(
             new LogRecord.PartitionState(
-                1, 0, 17, 0, 0, List.of(), 0, List.of(), List.of(17L, 7L)));
+                1, 0, 17, 0, 0, List.of(), 0, List.of(), List.of(17L, 7L), 0));
     purge(16);
 
     assertThat(arrivals().missed(0, 16, new ArrivalMark(5, Long.MAX_VALUE, 5))).isEqualTo(missed);

@@ -1,8 +1,10 @@
 package io.blipmq.core.delivery.attempt;
 
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.runtime.SortedBlocks;
 import io.blipmq.core.topic.EngineServices;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AttemptTable {
   private static final int ROWS_PER_RECORD = 32;
+  private static final Comparator<Attempts> BY_OFFSET = Comparator.comparingLong(row -> row.offset);
 
   /** Its small multiples are far apart in 16 bits, so ended leases do not make up for a seek. */
   private static final int GENERATIONS_PER_SEEK = 40_503;
@@ -39,7 +42,10 @@ public final class AttemptTable {
   private final int topic;
   private final int partition;
   private final Runnable changed;
-  private final AttemptIndex rows = new AttemptIndex();
+  private final SortedBlocks<Attempts> rows = new SortedBlocks<>(BY_OFFSET);
+
+  /** No row is beyond this offset, which spares new messages the search. */
+  private long highest = -1;
 
   /** The offsets that have a {@link DeliveryEntry}, and those whose row is about to replace it. */
   private final TreeSet<Long> entries = new TreeSet<>();
@@ -80,13 +86,13 @@ public final class AttemptTable {
 
   /** Returns the row of an offset, or null. */
   public @Nullable Attempts get(long offset) {
-    Attempts row = rows.ceiling(offset);
+    Attempts row = ceiling(offset);
     return row != null && row.offset == offset ? row : null;
   }
 
   /** Returns the first row at or after an offset, or null. */
   public @Nullable Attempts ceiling(long offset) {
-    return rows.ceiling(offset);
+    return offset > highest ? null : rows.first(row -> row.offset >= offset);
   }
 
   /**
@@ -117,6 +123,7 @@ public final class AttemptTable {
     if (!row.listed) {
       row.listed = true;
       hadRows = true;
+      highest = Math.max(highest, row.offset);
       rows.add(row);
       store.errors().retain(row.error);
       services.budget().take(Attempts.BYTES);
@@ -142,7 +149,7 @@ public final class AttemptTable {
 
   /** Stores that no message waits for a backoff, or for its holder from before the start. */
   public void endLeasesAndBackoffs() {
-    for (Attempts row = rows.ceiling(0); row != null; row = rows.ceiling(row.offset + 1)) {
+    for (Attempts row = ceiling(0); row != null; row = ceiling(row.offset + 1)) {
       if (holders.remove(row.offset) != null) {
         row.leaseEnded(false);
         store(row, 0);
@@ -218,7 +225,7 @@ public final class AttemptTable {
   /** Notes that a range of offsets is settled. The end is exclusive. */
   public void settled(long from, long to) {
     Long entry = entries.isEmpty() ? null : entries.ceiling(from);
-    Attempts row = rows.ceiling(from);
+    Attempts row = ceiling(from);
     if ((entry != null && entry < to) || (row != null && row.offset < to)) {
       if (!holders.isEmpty()) {
         holders.subMap(from, to).clear();
@@ -262,9 +269,7 @@ public final class AttemptTable {
 
   /** Removes a range at once. The end is exclusive. */
   private void remove(long from, long to) {
-    for (Attempts row = rows.ceiling(from);
-        row != null && row.offset < to;
-        row = rows.ceiling(from)) {
+    for (Attempts row = ceiling(from); row != null && row.offset < to; row = ceiling(from)) {
       assert row.slot < 0 : "a settled message waits for a retry: " + row.offset;
       rows.remove(row);
       next.stored.remove(row);
@@ -302,10 +307,10 @@ public final class AttemptTable {
   /** Appends the next rows from an offset on; returns where to go on, or -1 at the end. */
   long checkpoint(long from, Consumer<LogRecord> log) {
     List<Long> numbers = new ArrayList<>();
-    Attempts row = rows.ceiling(from);
+    Attempts row = ceiling(from);
     for (int i = 0; i < ROWS_PER_RECORD && row != null; i++) {
       row.encode(numbers);
-      row = rows.ceiling(row.offset + 1);
+      row = ceiling(row.offset + 1);
     }
     if (!numbers.isEmpty() || seeks != 0) {
       log.accept(record(false, numbers));
@@ -357,14 +362,14 @@ public final class AttemptTable {
 
   /** Visits the offsets of the rows from an offset on. */
   public void forEachFrom(long offset, LongConsumer visitor) {
-    for (Attempts row = rows.ceiling(offset); row != null; row = rows.ceiling(row.offset + 1)) {
+    for (Attempts row = ceiling(offset); row != null; row = ceiling(row.offset + 1)) {
       visitor.accept(row.offset);
     }
   }
 
   /** Ends recovery by removing the rows and entries of settled messages. */
   public void recovered(LongPredicate isSettled) {
-    for (Attempts row = rows.ceiling(0); row != null; row = rows.ceiling(row.offset + 1)) {
+    for (Attempts row = ceiling(0); row != null; row = ceiling(row.offset + 1)) {
       if (isSettled.test(row.offset)) {
         holders.remove(row.offset);
         remove(row.offset, row.offset + 1);

@@ -2,7 +2,7 @@
  * The attempts of unsettled messages, and their form in the journal.
  *
  * <pre>
- *   AttemptStore (one a group) ──▶ AttemptTable (one a partition) ──▶ AttemptIndex ──▶ Attempts
+ *   AttemptStore (one a group) ──▶ AttemptTable (one a partition) ──▶ Attempts
  *        │                              ├─ rows of numbers     messages that wait
  *        │                              └─ DeliveryEntry       messages that a worker holds
  *        └─ ErrorLog ──▶ Failure        the last error, read from the journal on demand

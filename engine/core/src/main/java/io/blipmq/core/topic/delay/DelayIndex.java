@@ -2,6 +2,7 @@ package io.blipmq.core.topic.delay;
 
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogRecord.DelayedPositions.Position;
+import io.blipmq.core.runtime.SortedBlocks;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import java.util.Comparator;
@@ -19,12 +20,12 @@ final class DelayIndex {
 
   private static final int LANE_BYTES = 240;
 
-  final SortedBlocks byId = new SortedBlocks(Delayed.BY_ID);
-  final SortedBlocks byTime = new SortedBlocks(Delayed.BY_TIME);
-  final SortedBlocks byJob = new SortedBlocks(byHash(one -> one.jobHash));
-  final SortedBlocks byAlias = new SortedBlocks(byHash(one -> one.aliasHash));
-  private final SortedBlocks byOffset =
-      new SortedBlocks(
+  final SortedBlocks<Delayed> byId = new SortedBlocks<>(Delayed.BY_ID);
+  final SortedBlocks<Delayed> byTime = new SortedBlocks<>(Delayed.BY_TIME);
+  final SortedBlocks<Delayed> byJob = new SortedBlocks<>(byHash(one -> one.jobHash));
+  final SortedBlocks<Delayed> byAlias = new SortedBlocks<>(byHash(one -> one.aliasHash));
+  private final SortedBlocks<Delayed> byOffset =
+      new SortedBlocks<>(
           Comparator.comparingInt(Delayed::topic)
               .thenComparingLong(one -> one.offset)
               .thenComparing(Delayed.BY_ID));
@@ -81,7 +82,7 @@ final class DelayIndex {
     }
   }
 
-  private List<SortedBlocks> sets(Delayed one) {
+  private List<SortedBlocks<Delayed>> sets(Delayed one) {
     return one.aliasHash == 0
         ? List.of(byId, byTime, byOffset, byJob)
         : List.of(byId, byTime, byOffset, byJob, byAlias);

@@ -1,6 +1,7 @@
 package io.blipmq.core.topic.delay;
 
 import io.blipmq.core.port.LogRecord;
+import io.blipmq.core.runtime.SortedBlocks;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import java.util.Comparator;
@@ -30,7 +31,7 @@ final class Lane extends Timeout {
    */
   final boolean memoryOnly;
 
-  final SortedBlocks queue = new SortedBlocks(ORDER);
+  final SortedBlocks<Delayed> queue = new SortedBlocks<>(ORDER);
   private final Consumer<Lane> due;
 
   /** The number of messages, including those that are ending. */

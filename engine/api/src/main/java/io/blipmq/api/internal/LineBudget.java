@@ -1,13 +1,10 @@
-package io.blipmq.gateway.connection;
+package io.blipmq.api.internal;
 
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/**
- * Limits the rate of log lines that clients can cause: an initial burst, then one line per
- * interval. Any thread.
- */
-final class LineBudget {
+/** Limits the rate of log lines: an initial burst, then one line per interval. Any thread. */
+public final class LineBudget {
   static final int BURST = 100;
 
   private final int burst;
@@ -20,11 +17,12 @@ final class LineBudget {
   private long leftOut;
 
   /** Creates a budget of {@value #BURST} lines at once, and then one per second. */
-  LineBudget(LongSupplier nanos) {
+  public LineBudget(LongSupplier nanos) {
     this(nanos, BURST, Duration.ofSeconds(1));
   }
 
-  LineBudget(LongSupplier nanos, int burst, Duration interval) {
+  /** Creates a budget of {@code burst} lines at once, and then one per interval. */
+  public LineBudget(LongSupplier nanos, int burst, Duration interval) {
     this.burst = burst;
     this.lineNanos = interval.toNanos();
     this.nanos = nanos;
@@ -32,7 +30,7 @@ final class LineBudget {
   }
 
   /** Returns how many lines were suppressed since the last one, or −1 to suppress this one. */
-  synchronized long take() {
+  public synchronized long take() {
     long ahead = Math.max(0, paidAtNanos - nanos.getAsLong());
     if (ahead > (burst - 1) * lineNanos) {
       leftOut++;

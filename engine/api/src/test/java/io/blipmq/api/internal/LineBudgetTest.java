@@ -1,4 +1,4 @@
-package io.blipmq.gateway.connection;
+package io.blipmq.api.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

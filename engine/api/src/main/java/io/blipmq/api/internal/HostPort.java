@@ -1,10 +1,10 @@
-package io.blipmq.server.config;
+package io.blipmq.api.internal;
 
 import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * An address to listen on.
+ * A host, and perhaps a port. Immutable.
  *
  * @param host a name or a literal address, an IPv6 one without its brackets
  * @param port empty where the text gave none
@@ -14,7 +14,7 @@ public record HostPort(String host, OptionalInt port) {
   private static final int MAX_HOST = 255;
 
   /** Reads {@code host}, {@code host:port}, {@code [v6]:port} or a bare IPv6 address. */
-  static Optional<HostPort> parse(String text) {
+  public static Optional<HostPort> parse(String text) {
     int colon = text.lastIndexOf(':');
     boolean bareV6 = !text.startsWith("[") && colon != text.indexOf(':');
     boolean bracketsOnly = text.startsWith("[") && text.endsWith("]");
@@ -28,7 +28,7 @@ public record HostPort(String host, OptionalInt port) {
   }
 
   /** Returns the host without its port, to be combined with a port from elsewhere. */
-  HostPort withoutPort() {
+  public HostPort withoutPort() {
     return new HostPort(host, OptionalInt.empty());
   }
 
