@@ -139,27 +139,25 @@ final class Attachment {
     attached = false;
     creditLeft = 0;
     creditKept = (long) options.prefetch() - creditCarried;
-    boolean adapts = to.isTagged() && options.group().isPresent() && !options.hasFixedPrefetch();
+    boolean adapts = options.group().isPresent() && !options.hasFixedPrefetch();
     prefetch = adapts ? new Prefetch(options.prefetch()) : null;
     inbox.brokerCredit(Long.MAX_VALUE);
-    inbox.noteStarts(to.isTagged());
     int credit = grant();
-    boolean resumes =
-        to.isTagged() && (options.group().isEmpty() ? inbox.hasBegun() : expectsGroup);
+    boolean resumes = options.group().isEmpty() ? inbox.hasBegun() : expectsGroup;
     List<ClientFrame.Running> running = carried.running();
-    boolean carries = to.isTagged() && options.group().isPresent();
+    boolean carries = options.group().isPresent();
     to.ask(
         new ClientFrame.Subscribe(
             pattern,
             resumption == null ? options : resumption.options(),
             credit,
             bytes.open(),
-            to.isTagged(),
+            true,
             resumes,
             carries ? Optional.of(running) : Optional.empty(),
             carries ? WorkerName.VALUE : "",
             carries,
-            Optional.ofNullable(to.isTagged() ? resumption : null).map(Resumption::bookmark)),
+            Optional.ofNullable(resumption).map(Resumption::bookmark)),
         new ReplyHandler() {
           @Override
           public void succeeded(ServerFrame frame) {
@@ -276,7 +274,7 @@ final class Attachment {
       bytes.arrived(one.size());
       cancelSignals.delivered(one.topic(), one.partition(), one.offset(), one.attempt());
     }
-    if (!reportDue && connection != null && connection.isTagged() && unacked.count() > 0) {
+    if (!reportDue && connection != null && unacked.count() > 0) {
       setTimer(REPORT_NANOS);
     }
     if (prefetch != null) {
@@ -432,22 +430,15 @@ final class Attachment {
     if (to == null || !attached || ended) {
       return;
     }
-    if (to.isTagged()) {
-      flush();
-      var slots = new Ranges();
-      if (concurrency > 0) {
-        slots.add(0, concurrency);
-      }
-      to.tell(progress(ClientFrame.Progress.Kind.EXTEND_UP_TO, limit, slots));
-      to.flush();
-      if (unacked.count() > 0) {
-        setTimer(REPORT_NANOS);
-      }
-    } else if (!limit.isZero()) {
-      LOG.warn(
-          "event=older_broker topic={} the broker does not extend ack deadlines, so a listener has"
-              + " to finish within the deadline; upgrade the broker",
-          pattern);
+    flush();
+    var slots = new Ranges();
+    if (concurrency > 0) {
+      slots.add(0, concurrency);
+    }
+    to.tell(progress(ClientFrame.Progress.Kind.EXTEND_UP_TO, limit, slots));
+    to.flush();
+    if (unacked.count() > 0) {
+      setTimer(REPORT_NANOS);
     }
   }
 
@@ -523,16 +514,12 @@ final class Attachment {
 
   private void send(Connection to, PendingRequests request) {
     ClientFrame frame = request.frame(number);
-    if (!to.isTagged() && frame instanceof ClientFrame.Return back) {
-      // An older broker would refuse the reason, and the settlement with it.
-      frame = new ClientFrame.Return(number, back.action(), back.ranges());
-    }
     Optional<? extends ReplyHandler> reply = request.reply();
     if (request instanceof PendingRequests.Move move && resumption != null) {
       to.ask(frame, move.answer(resumption::sought));
     } else if (reply.isPresent()) {
       to.ask(frame, reply.get());
-    } else if (to.isTagged() || frame.needsTags().isEmpty()) {
+    } else {
       to.tell(frame);
     }
   }

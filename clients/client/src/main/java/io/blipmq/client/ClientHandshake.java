@@ -7,9 +7,13 @@ import io.blipmq.wire.FrameDescriptor;
 import io.blipmq.wire.ServerFrame;
 import io.blipmq.wire.Tags;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Sends HELLO, AUTH if the broker requires it, and the claim. Event loop only. */
 final class ClientHandshake {
+  /** The name that a broker before 1.7.0 reports. */
+  private static final Pattern UNSUPPORTED = Pattern.compile("BlipMQ (0|1\\.[0-6])\\..*");
+
   private ClientHandshake() {}
 
   /**
@@ -35,12 +39,17 @@ final class ClientHandshake {
         new Step(outcome) {
           @Override
           public void succeeded(ServerFrame frame) {
-            if (frame instanceof ServerFrame.Welcome welcome) {
-              authenticate(connection, apiKey, welcome, outcome);
-            } else {
+            if (!(frame instanceof ServerFrame.Welcome welcome)) {
               failed(
                   new BlipException.InvalidRequest(
                       "the server at that address is not a BlipMQ broker"));
+            } else if (UNSUPPORTED.matcher(welcome.server()).matches()) {
+              failed(
+                  new BlipException.InvalidRequest(
+                      "the broker runs %s, but this client needs 1.7.0 or later; upgrade the broker"
+                          .formatted(welcome.server())));
+            } else {
+              authenticate(connection, apiKey, welcome, outcome);
             }
           }
         });
@@ -54,12 +63,8 @@ final class ClientHandshake {
         unlessBlocked ? tags.with(ConnectionClaims.UNLESS_BLOCKED, "true") : tags);
   }
 
-  /** Continues once the broker has answered the claim, or at once if it is too old for one. */
+  /** Continues once the broker has answered the claim. */
   static void claim(Connection connection, ClientFrame claim, Runnable then) {
-    if (!connection.isTagged()) {
-      then.run();
-      return;
-    }
     connection.ask(
         claim,
         new ReplyHandler() {
@@ -70,7 +75,6 @@ final class ClientHandshake {
 
           @Override
           public void failed(BlipException reason) {
-            // An older broker does not know the operation.
             if (!endsConnection(reason)) {
               then.run();
             }

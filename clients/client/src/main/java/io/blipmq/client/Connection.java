@@ -50,8 +50,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private boolean welcomed;
   private boolean received;
   private boolean broken;
-  private boolean tagged;
-  private String server = "";
   private boolean reading;
   private boolean flushAfterReading;
   private boolean lost;
@@ -113,20 +111,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     send(0, frame);
   }
 
-  /** Returns whether the broker understands CALL, PROGRESS and tagged tails. */
-  boolean isTagged() {
-    return tagged;
-  }
-
   private void send(long id, ClientFrame frame) {
-    if (!tagged && frame.needsTags().isPresent()) {
-      throw new BlipException.InvalidRequest(
-          "the broker ("
-              + server
-              + ") is older than this client and does not support "
-              + frame.needsTags().get()
-              + "; upgrade the broker");
-    }
     ByteBuf out = channel.alloc().buffer();
     boolean whole = false;
     try {
@@ -247,8 +232,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
       case StatsReply reply -> answered(id, reply, reply.last());
       case ServerFrame.Welcome welcome -> {
         welcomed = true;
-        tagged = welcome.tagged();
-        server = welcome.server();
         answered(id, welcome, true);
       }
       case ServerFrame.Result result -> answered(id, result, result.last());

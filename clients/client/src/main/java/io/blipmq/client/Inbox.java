@@ -52,9 +52,9 @@ final class Inbox extends ReceiveQueue {
   /** Whether to report at once when the application next starts on a delivery. */
   private volatile boolean tellNextStart = true;
 
-  /** QoS 1 deliveries taken since {@link #takeStarted}; null if starts are not tracked. */
+  /** QoS 1 deliveries taken since {@link #takeStarted}. */
   @GuardedBy("lock")
-  private @Nullable List<Delivery> started;
+  private List<Delivery> started = new ArrayList<>();
 
   /** The number of active {@link #hold} calls. */
   @GuardedBy("lock")
@@ -217,22 +217,12 @@ final class Inbox extends ReceiveQueue {
     }
   }
 
-  /** Turns the tracking of started deliveries on or off. Event loop. */
-  void noteStarts(boolean note) {
-    lock.lock();
-    try {
-      started = note ? new ArrayList<>() : null;
-    } finally {
-      lock.unlock();
-    }
-  }
-
   /** Returns the deliveries at QoS 1 that were taken since the last call. Event loop. */
   List<Delivery> takeStarted() {
     lock.lock();
     try {
       List<Delivery> since = started;
-      if (since == null || since.isEmpty()) {
+      if (since.isEmpty()) {
         return List.of();
       }
       started = new ArrayList<>(since.size());
@@ -426,7 +416,7 @@ final class Inbox extends ReceiveQueue {
   @GuardedBy("lock")
   @SuppressWarnings("GuardedBy") // the check takes super.lock for another lock
   protected Delivery took(Delivery delivery) {
-    if (started != null && delivery.message().qos() == QoS.AT_LEAST_ONCE) {
+    if (delivery.message().qos() == QoS.AT_LEAST_ONCE) {
       started.add(delivery);
       if (tellNextStart) {
         tellNextStart = false;

@@ -98,8 +98,8 @@ final class PublishLane {
   }
 
   /**
-   * Returns whether a broker might refuse a whole frame because of this message. Brokers up to
-   * 1.1.0 do so if it is retained, and all do if its key and headers are too large.
+   * Returns whether a message is sent alone. The broker refuses a whole frame if one key and its
+   * headers are too large, and stores a retained message by itself.
    */
   private boolean needsOwnFrame(Message message, long room) {
     return room > publisher.batchBytes()

@@ -8,7 +8,6 @@ import io.blipmq.api.TopicName;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.TopicStats;
 import io.blipmq.api.internal.BrokerFeatures;
-import io.blipmq.api.spi.TopicPatch;
 import io.blipmq.wire.AdminCalls;
 import io.blipmq.wire.ClientFrame;
 import io.blipmq.wire.JobTags;
@@ -36,20 +35,11 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
   }
 
   @Override
-  public boolean resolvesNonces() {
-    return limits().resolvesNonces();
-  }
-
-  @Override
   public boolean countsFromReceipt() {
-    return limits().countsFromReceipt();
-  }
-
-  private ServerLimits limits() {
     if (clientSession.publisher().limits().equals(ServerLimits.UNKNOWN)) {
       clientSession.ask(new ClientFrame.Ping());
     }
-    return clientSession.publisher().limits();
+    return clientSession.publisher().limits().countsFromReceipt();
   }
 
   @Override
@@ -60,12 +50,6 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
   @Override
   public void alter(String name, TopicOptions options) {
     clientSession.ask(new ClientFrame.TopicAlter(TopicName.check(name), options));
-  }
-
-  /** Asks only recent brokers, because the oldest ones end the connection at a CALL. */
-  @Override
-  public boolean patch(String topic, TopicPatch patch) {
-    return resolvesNonces() && super.patch(topic, patch);
   }
 
   @Override
@@ -101,11 +85,7 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
   @Override
   public void alterGroup(String topicOrPattern, String group, GroupSettings changes) {
     super.alterGroup(topicOrPattern, group, changes);
-    if (changes.hasLimits() && !groupSettings(topicOrPattern, group).hasLimits()) {
-      throw new BlipException.InvalidRequest(
-          "the broker has ignored rate_limit and max_running; upgrade it");
-    }
-    // An older broker ignores a filter, and reports none.
+    // A broker of 1.7.0 ignores a filter, and reports none.
     if (changes.filter().filter(text -> !text.isEmpty()).isPresent()
         && groupSettings(topicOrPattern, group).filter().isEmpty()) {
       throw new BlipException.InvalidRequest("the broker has ignored the filter; upgrade it");
@@ -152,11 +132,11 @@ final class RemoteAdmin extends AdminCalls implements BrokerFeatures {
     return jobStatus(topic, id, group);
   }
 
-  /** Returns nothing if the broker is too old or too full to wait. */
+  /** Returns nothing if the broker is too full to wait. */
   private Optional<JobStatus> awaitOnce(Tags arguments) throws InterruptedException {
     try {
       return Optional.of(JobTags.status(call(JobTags.AWAIT, arguments).getFirst()));
-    } catch (BlipException.InvalidRequest | BlipException.QueueFull e) {
+    } catch (BlipException.QueueFull e) {
       return Optional.empty();
     } catch (BlipException.Disconnected | BlipException.ShuttingDown e) {
       if (clientSession.ended != null) {

@@ -50,9 +50,6 @@ final class Resumption {
   private final ResumePoint point;
   private final RetainedTopics retained;
 
-  /** Whether the broker of the last connection sends bookmarks. */
-  private volatile boolean bookmarks;
-
   private @Nullable StartPosition sought;
   private boolean everAttached;
   private boolean checkDue;
@@ -109,7 +106,6 @@ final class Resumption {
   /** Handles SUBSCRIBED, with the broker's first bookmark. */
   void attached(Optional<String> first) {
     boolean exact = first.isPresent() && !bookmark().isEmpty();
-    bookmarks = first.isPresent();
     synchronized (this) {
       if (!exact) {
         point.clear();
@@ -118,9 +114,7 @@ final class Resumption {
     }
     if (everAttached && !exact) {
       inbox.addGap(
-          Gap.possible(
-              "the connection was lost, and the broker cannot resume this subscription"
-                  + (bookmarks ? "" : "; upgrade the broker")));
+          Gap.possible("the connection was lost, and the broker cannot resume this subscription"));
     }
     everAttached = true;
   }
@@ -158,7 +152,7 @@ final class Resumption {
 
   private List<Delivery> buffer(List<Delivery> deliveries, List<Delivery> finished) {
     List<Delivery> fresh = deliveries;
-    if (bookmarks && !deliveries.isEmpty()) {
+    if (!deliveries.isEmpty()) {
       if (scanInDoubt) {
         // Without a scan, only all changes in their order lead to the current values.
         scanInDoubt = false;
@@ -246,16 +240,12 @@ final class Resumption {
   int lost() {
     cursorCount = 0;
     advanced = false;
-    boolean complete = true;
-    if (bookmarks) {
-      synchronized (this) {
-        List<Delivery> discarded = inbox.discardUnsettledTail();
-        complete = point.lost(discarded);
-        unsee(discarded);
-        scanInDoubt = scanOwed;
-      }
-    } else {
-      unsee(inbox.discard());
+    boolean complete;
+    synchronized (this) {
+      List<Delivery> discarded = inbox.discardUnsettledTail();
+      complete = point.lost(discarded);
+      unsee(discarded);
+      scanInDoubt = scanOwed;
     }
     if (!complete) {
       inbox.addGap(Gap.possible("a topic was deleted before its messages were read"));
@@ -274,9 +264,6 @@ final class Resumption {
 
   /** Notes acknowledgements, even without a connection; returns whether all were expected. */
   boolean acknowledge(Collection<Delivery> deliveries) {
-    if (!bookmarks) {
-      return false;
-    }
     boolean all = true;
     synchronized (this) {
       for (Delivery delivery : deliveries) {
@@ -296,9 +283,6 @@ final class Resumption {
 
   /** Notes a settlement and sends it. An acknowledgement does not depend on the connection. */
   CompletableFuture<Void> settle(Settlement settlement, Supplier<CompletableFuture<Void>> send) {
-    if (!bookmarks) {
-      return send.get();
-    }
     boolean noted =
         switch (settlement) {
           case Settlement.Accept accept -> acknowledge(accept.deliveries());
@@ -348,7 +332,7 @@ final class Resumption {
    * in flight. The broker does not say when such a message expires or becomes a dead letter.
    */
   void watch() {
-    if (bookmarks && !checkDue && awaitsBroker()) {
+    if (!checkDue && awaitsBroker()) {
       checkDue = true;
       session.after(checkNanos, this::check);
     }

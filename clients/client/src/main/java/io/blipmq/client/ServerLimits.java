@@ -8,20 +8,15 @@ import io.blipmq.wire.ServerFrame;
  *
  * @param messageBytes the largest payload
  * @param frameBytes the largest value of a frame's length field
- * @param resolvesNonces whether it finds a job whose id depends on a nonce
  * @param countsFromReceipt whether it counts every TTL from the receipt
  */
-record ServerLimits(
-    int messageBytes, int frameBytes, boolean resolvesNonces, boolean countsFromReceipt) {
+record ServerLimits(int messageBytes, int frameBytes, boolean countsFromReceipt) {
   /** Applies until the first handshake. */
   static final ServerLimits UNKNOWN =
-      new ServerLimits(Integer.MAX_VALUE, FrameDescriptor.MAX_LENGTH, false, false);
+      new ServerLimits(Integer.MAX_VALUE, FrameDescriptor.MAX_LENGTH, false);
 
   static ServerLimits of(ServerFrame.Welcome welcome) {
     return new ServerLimits(
-        welcome.maxMessageBytes(),
-        welcome.maxFrameBytes(),
-        welcome.resolvesNonces(),
-        welcome.countsFromReceipt());
+        welcome.maxMessageBytes(), welcome.maxFrameBytes(), welcome.countsFromReceipt());
   }
 }

@@ -32,7 +32,13 @@ final class ConnectIT {
     connection.expect(ClientFrame.Hello.class);
     connection.answer(
         new ServerFrame.Welcome(
-            2, true, true, PeerConnection.MAX_MESSAGE, FrameDescriptor.MAX_LENGTH, "scripted"));
+            2,
+            true,
+            true,
+            PeerConnection.MAX_MESSAGE,
+            FrameDescriptor.MAX_LENGTH,
+            "scripted",
+            true));
     return connection;
   }
 
@@ -40,7 +46,7 @@ final class ConnectIT {
     wantKey(connection);
     assertThat(connection.expect(ClientFrame.Auth.class).apiKey()).isEqualTo("secret");
     connection.answer(new ServerFrame.Ok(0));
-    return connection;
+    return connection.claimed();
   }
 
   private static PeerConnection refuseKey(PeerConnection connection) {
@@ -360,6 +366,28 @@ final class ConnectIT {
         again.answer(new StatsReply(true, List.of()));
         assertThat(later.join()).isEmpty();
       }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"BlipMQ 0.1.0-SNAPSHOT", "BlipMQ 1.0.0", "BlipMQ 1.6.0"})
+  void refusesAnUnsupportedBroker(String server) {
+    try (ScriptedPeer broker = ScriptedPeer.open()) {
+      assertThatThrownBy(() ->
+              broker.connect(broker.options(), ClientConfig.defaults(), to -> to.welcomeAs(server)))
+          .isInstanceOf(BlipException.InvalidRequest.class)
+          .hasMessageContaining(server + ", but this client needs 1.7.0 or later");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"BlipMQ 1.7.0", "BlipMQ 1.10.0", "BlipMQ 2.0.0", "BlipMQ dev"})
+  void connectsToASupportedBroker(String server) {
+    try (ScriptedPeer broker = ScriptedPeer.open()) {
+      broker
+          .connect(broker.options(), ClientConfig.defaults(), to -> to.welcomeAs(server).claimed())
+          .client()
+          .close();
     }
   }
 }

@@ -265,7 +265,7 @@ final class FailoverIT {
         passPauseAfter(unanswered, timing);
         passPauseAfter(refuse(balancer.accept(), leader.address()), timing);
         passPauseAfter(refuse(balancer.accept(), "no node leads"), timing);
-        passPauseAfter(balancer.acceptAndWelcome(), timing);
+        passPauseAfter(balancer.accept().welcomeAs("leader"), timing);
         refuse(balancer.accept(), successor.address());
         hanging.expectEnd();
 
@@ -332,10 +332,11 @@ final class FailoverIT {
   private static void admitSlowly(PeerConnection peer, ManualTiming timing, Duration eachStep) {
     peer.expect(ClientFrame.Hello.class);
     timing.advance(eachStep);
-    peer.answer(new ServerFrame.Welcome(2, true, true, 1 << 10, 1 << 20, "busy"));
+    peer.answer(new ServerFrame.Welcome(2, true, true, 1 << 10, 1 << 20, "busy", true));
     peer.expect(ClientFrame.Auth.class);
     timing.advance(eachStep);
     peer.answer(new ServerFrame.Ok(0));
+    peer.claimed();
   }
 
   private static void passBackoff(PeerConnection last, ManualTiming timing) {
@@ -412,9 +413,10 @@ final class FailoverIT {
       PeerConnection busy = leader.accept();
       busy.expect(ClientFrame.Hello.class);
       timing.advance(Duration.ofSeconds(4));
-      busy.answer(new ServerFrame.Welcome(2, true, true, 1 << 10, 1 << 20, "busy"));
+      busy.answer(new ServerFrame.Welcome(2, true, true, 1 << 10, 1 << 20, "busy", true));
       busy.expect(ClientFrame.Auth.class);
       busy.answer(new ServerFrame.Ok(0));
+      busy.claimed();
       connecting.join().close();
     }
   }

@@ -93,9 +93,16 @@ final class PeerConnection implements AutoCloseable {
     }
   }
 
-  /** The next frame, which must be that request; its correlation id is in {@link #lastId}. */
+  /**
+   * The next frame, which must be that request; its correlation id is in {@link #lastId}. Skips
+   * reports of progress unless it expects one, because their timing varies.
+   */
   <F extends ClientFrame> F expect(Class<F> type) {
     Frame frame = next();
+    while (type != ClientFrame.Progress.class
+        && frame instanceof Frame.Request(long _, ClientFrame.Progress _)) {
+      frame = next();
+    }
     assertThat(frame).isInstanceOf(Frame.Request.class);
     Frame.Request request = (Frame.Request) frame;
     lastId = request.id();
@@ -142,26 +149,21 @@ final class PeerConnection implements AutoCloseable {
   }
 
   PeerConnection welcome() {
-    return welcome(false);
+    return welcomeAs("scripted").claimed();
   }
 
-  PeerConnection welcome(boolean tagged) {
+  PeerConnection welcomeAs(String server) {
     assertThat(expect(ClientFrame.Hello.class).version()).isEqualTo(2);
     answer(
         new ServerFrame.Welcome(
-            2,
-            false,
-            true,
-            MAX_MESSAGE,
-            FrameDescriptor.MAX_LENGTH,
-            "scripted",
-            tagged,
-            false,
-            false));
-    if (tagged) {
-      assertThat(expect(ClientFrame.Call.class).operation()).isEqualTo("connection.claim");
-      answer(new ServerFrame.Result(true, List.of()));
-    }
+            2, false, true, MAX_MESSAGE, FrameDescriptor.MAX_LENGTH, server, true));
+    return this;
+  }
+
+  /** Answers the claim, which is the last step of the handshake. */
+  PeerConnection claimed() {
+    assertThat(expect(ClientFrame.Call.class).operation()).isEqualTo("connection.claim");
+    answer(new ServerFrame.Result(true, List.of()));
     return this;
   }
 

@@ -24,8 +24,7 @@ final class PositionChecksIT {
   private final ScriptedPeer broker = ScriptedPeer.open();
   private final ManualTiming timing = new ManualTiming();
   private final ScriptedPeer.Connected first =
-      broker.connect(
-          broker.options(), ClientConfig.defaults().withTiming(timing), one -> one.welcome(true));
+      broker.connect(broker.options(), ClientConfig.defaults().withTiming(timing));
   private final BlipMQ client = first.client();
   private final Message message = Message.of("position");
   private PeerConnection peer = first.peer();
@@ -75,7 +74,7 @@ final class PositionChecksIT {
           timing.advance(Duration.ofMillis(5));
           return next.isDone();
         });
-    peer = next.join().welcome(true);
+    peer = next.join().welcome();
     admit(1);
   }
 

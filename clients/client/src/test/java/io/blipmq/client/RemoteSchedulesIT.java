@@ -78,14 +78,4 @@ class RemoteSchedulesIT {
       assertThat(broker.schedules().find("s").orElseThrow().schedule()).isEqualTo(to("jobs"));
     }
   }
-
-  @Test
-  void saysThatAnOlderBrokerHasNone() {
-    try (ScriptedPeer older = ScriptedPeer.open();
-        BlipMQ client = older.connect().client()) {
-      assertThatThrownBy(() -> client.schedules().declare(to("jobs")))
-          .isInstanceOf(BlipException.InvalidRequest.class)
-          .hasMessageContaining("older than this client and does not support schedules.declare");
-    }
-  }
 }

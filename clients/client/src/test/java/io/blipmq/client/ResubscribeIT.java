@@ -59,7 +59,7 @@ final class ResubscribeIT {
 
   @Test
   void joinsAGroupThatTheBrokerHadToCreateAgain() throws InterruptedException {
-    Consumer consumer = returning(SubscribeOptions.group("g"), true);
+    Consumer consumer = returning(SubscribeOptions.group("g"));
     assertThat(peer.expect(ClientFrame.Subscribe.class).resumes()).isTrue();
     peer.answer(new ServerFrame.Nack(ErrorCode.SUBSCRIPTION_NOT_FOUND.number(), "created again"));
 
@@ -101,10 +101,6 @@ final class ResubscribeIT {
   }
 
   private Consumer returning(SubscribeOptions options) {
-    return returning(options, false);
-  }
-
-  private Consumer returning(SubscribeOptions options, boolean tagged) {
     var accepting =
         CompletableFuture.runAsync(() -> peer.subscribed(1, "t"), Thread::startVirtualThread);
     Consumer consumer = client.subscribe("t", options);
@@ -113,7 +109,7 @@ final class ResubscribeIT {
     Duration backoff = ClientConfig.defaults().firstBackoff();
     Awaitility.await().until(() -> timing.hasTimerWithin(backoff));
     timing.advance(backoff);
-    peer = broker.accept().welcome(tagged);
+    peer = broker.accept().welcome();
     return consumer;
   }
 

@@ -106,11 +106,6 @@ final class SubscribeIT {
 
   @Test
   void aListenerStartsNoJobThatArrivesTogetherWithItsRevocation() {
-    close();
-    broker = ScriptedPeer.open();
-    var tagged = broker.connect(broker.options(), ClientConfig.defaults(), to -> to.welcome(true));
-    client = tagged.client();
-    peer = tagged.peer();
     Consumer consumer = subscribe("t", group(10).forJobs());
     var started = new CompletableFuture<String>();
     try (Listening _ = consumer.listen(Runnable::run, job -> started.complete(job.text()))) {

@@ -198,16 +198,8 @@ public abstract class AdminCalls implements Admin, RetainedSource<Message>, Topi
   }
 
   @Override
-  public boolean patch(String topic, TopicPatch patch) {
-    try {
-      call("topic.patch", Tags.of(patch.values()).with(TOPIC, topic));
-      return true;
-    } catch (BlipException.InvalidRequest e) {
-      if (String.valueOf(e.getMessage()).contains("does not support topic.patch")) {
-        return false;
-      }
-      throw e;
-    }
+  public void patch(String topic, TopicPatch patch) {
+    call("topic.patch", Tags.of(patch.values()).with(TOPIC, topic));
   }
 
   @Override

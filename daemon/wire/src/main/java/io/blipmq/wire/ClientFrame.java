@@ -13,11 +13,6 @@ import java.util.Optional;
  * and {@link PublishDecoder} process it message by message.
  */
 public sealed interface ClientFrame {
-  /** Returns the feature in this frame that requires {@link ServerFrame.Welcome#tagged}, if any. */
-  default Optional<String> needsTags() {
-    return Optional.empty();
-  }
-
   /** The first frame of a connection, in both versions. */
   record Hello(int version) implements ClientFrame {}
 
@@ -83,20 +78,6 @@ public sealed interface ClientFrame {
         String pattern, SubscribeOptions options, int creditMessages, int creditBytes) {
       this(pattern, options, creditMessages, creditBytes, false, false);
     }
-
-    @Override
-    public Optional<String> needsTags() {
-      if (options.isForJobs()) {
-        return Optional.of("the settings for jobs");
-      }
-      if (options.hasRetained()) {
-        return Optional.of("starting with retained values");
-      }
-      if (options.hasPublicationOrder()) {
-        return Optional.of("publication order");
-      }
-      return options.priority().isEmpty() ? Optional.empty() : Optional.of("priorities");
-    }
   }
 
   /** A delivery that a client is still working on. */
@@ -160,11 +141,6 @@ public sealed interface ClientFrame {
         return code;
       }
     }
-
-    @Override
-    public Optional<String> needsTags() {
-      return Optional.of("extending a deadline");
-    }
   }
 
   /** Moves a subscription to another position. */
@@ -217,12 +193,7 @@ public sealed interface ClientFrame {
    * Invokes an operation by name; the answer is a {@link ServerFrame.Result}. A broker refuses an
    * unknown operation and keeps the connection open.
    */
-  record Call(String operation, Tags arguments) implements ClientFrame {
-    @Override
-    public Optional<String> needsTags() {
-      return Optional.of(operation);
-    }
-  }
+  record Call(String operation, Tags arguments) implements ClientFrame {}
 
   /** A range of offsets of one cursor, including both ends. */
   record Range(int cursor, long from, long to) {}

@@ -35,8 +35,6 @@ public sealed interface ServerFrame
    * @param maxMessageBytes the largest payload
    * @param maxFrameBytes the largest value of a frame's length field
    * @param server the server's name and version
-   * @param tagged whether the server understands CALL, PROGRESS and tags
-   * @param resolvesNonces whether the server finds a job whose id depends on a nonce
    * @param countsFromReceipt whether the server counts every TTL from the receipt, also on disk
    */
   record Welcome(
@@ -46,30 +44,8 @@ public sealed interface ServerFrame
       int maxMessageBytes,
       int maxFrameBytes,
       String server,
-      boolean tagged,
-      boolean resolvesNonces,
       boolean countsFromReceipt)
-      implements ServerFrame {
-    /** Creates the answer of a server that does not understand tags. */
-    public Welcome(
-        int version,
-        boolean authRequired,
-        boolean journal,
-        int maxMessageBytes,
-        int maxFrameBytes,
-        String server) {
-      this(
-          version,
-          authRequired,
-          journal,
-          maxMessageBytes,
-          maxFrameBytes,
-          server,
-          false,
-          false,
-          false);
-    }
-  }
+      implements ServerFrame {}
 
   /** Answers CALL. A long answer comes in several frames; {@code last} marks the last one. */
   record Result(boolean last, List<Tags> rows) implements ServerFrame {

@@ -18,8 +18,6 @@ public final class ServerFrameDecoder {
   private static final int MIN_FIELD_BYTES = 9;
   private static final int AUTH = 1;
   private static final int JOURNAL = 2;
-  private static final int TAGGED = 4;
-  private static final int NONCES = 8;
   private static final int RECEIPTS = 16;
 
   private ServerFrameDecoder() {}
@@ -115,8 +113,6 @@ public final class ServerFrameDecoder {
         maxMessage,
         maxFrame,
         Fields.readText(in),
-        (flags & TAGGED) != 0,
-        (flags & NONCES) != 0,
         (flags & RECEIPTS) != 0);
   }
 

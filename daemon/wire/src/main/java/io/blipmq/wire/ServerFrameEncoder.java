@@ -73,8 +73,8 @@ public final class ServerFrameEncoder {
             .writeByte(
                 (f.authRequired() ? 1 : 0)
                     | (f.journal() ? JOURNAL : 0)
-                    | (f.tagged() ? TAGGED : 0)
-                    | (f.resolvesNonces() ? NONCES : 0)
+                    | TAGGED
+                    | NONCES
                     | (f.countsFromReceipt() ? RECEIPTS : 0))
             .writeInt(f.maxMessageBytes())
             .writeInt(f.maxFrameBytes());

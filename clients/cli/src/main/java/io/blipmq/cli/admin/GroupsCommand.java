@@ -93,7 +93,7 @@ public final class GroupsCommand implements Callable<Integer> {
     return String.join(", ", notes);
   }
 
-  /** Formats a duration that may be missing: an older broker does not send a group's settings. */
+  /** Formats a duration that may be missing. */
   private static String duration(JsonNode millis) {
     return millis.isNumber() ? Units.text(Duration.ofMillis(millis.asLong())) : "-";
   }

@@ -98,10 +98,7 @@ public final class KeysCommand implements Callable<Integer> {
       @Option(names = "--manage", description = "Allow managing the broker.") boolean manage)
       throws IOException {
     ObjectNode key = JsonMapper.shared().createObjectNode();
-    key.put("name", name).put("manage", manage);
-    if (watch) {
-      key.put("watch", true); // an older broker would refuse the member
-    }
+    key.put("name", name).put("manage", manage).put("watch", watch);
     if (publish != null) {
       publish.forEach(key.putArray("publish")::add);
     }

@@ -66,7 +66,7 @@ public final class StatsCommand implements Callable<Integer> {
           settings.put(one, broker.topics().groupSettings(one.pattern(), one.name()));
         }
       } catch (BlipException e) {
-        // The group is gone, the key may not see it, or the broker is too old. Omit its settings.
+        // The group is gone, or the key may not see it. Omit its settings.
       }
     }
     return settings;

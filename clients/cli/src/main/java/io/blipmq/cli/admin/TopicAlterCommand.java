@@ -65,16 +65,13 @@ public final class TopicAlterCommand implements Callable<Integer> {
     try (BlipMQ broker = blipmq.connect(Blipmq.SHORT)) {
       TopicPatch patch = settings.patch();
       // This refuses a wrong option before any setting has changed.
-      options = patch.over(broker.topics().describe(topic).options());
-      if (removal.isGiven() && removal.report(blipmq, preview(options), "topic " + topic)) {
+      TopicOptions wanted = patch.over(broker.topics().describe(topic).options());
+      if (removal.isGiven() && removal.report(blipmq, preview(wanted), "topic " + topic)) {
         return ExitCode.OK;
       }
       TopicFlags.change(broker, topic, changes);
-      if (broker.topics() instanceof TopicPatch.Target target && target.patch(topic, patch)) {
-        options = broker.topics().describe(topic).options();
-      } else {
-        broker.topics().alter(topic, options);
-      }
+      ((TopicPatch.Target) broker.topics()).patch(topic, patch);
+      options = broker.topics().describe(topic).options();
     }
     TopicOptionsReport.done(blipmq, topic, "altered", options, changes);
     return ExitCode.OK;

@@ -95,7 +95,7 @@ public final class TopicFlags {
     return TopicSettings.of(chosen);
   }
 
-  /** Applies the settings. Sends no request if there are none, so that older brokers still work. */
+  /** Applies the settings, if there are any. */
   static void change(BlipMQ broker, String topic, TopicSettings changes) {
     if (!changes.isEmpty()) {
       broker.admin().alterTopic(topic, changes);

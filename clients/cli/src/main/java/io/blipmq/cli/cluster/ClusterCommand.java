@@ -103,20 +103,9 @@ public final class ClusterCommand implements Callable<Integer> {
     return exit;
   }
 
-  /**
-   * Returns whether the cluster is healthy; a single broker never is. Older nodes send no {@code
-   * healthy} member, so it is derived from the other members.
-   */
+  /** Returns whether the cluster is healthy; a single broker never is. */
   private static boolean isHealthy(JsonNode cluster) {
-    return cluster
-        .path("healthy")
-        .asBoolean(
-            cluster.path("caught_up").asBoolean(false)
-                && !cluster.has("problem")
-                && cluster
-                    .path("nodes")
-                    .valueStream()
-                    .noneMatch(node -> role(cluster, node).equals(NO_ANSWER)));
+    return cluster.path("healthy").asBoolean(false);
   }
 
   /** Returns the leader's view if it is reachable: only the leader knows every node's lag. */

@@ -7,7 +7,6 @@ import io.blipmq.api.Position;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicName;
-import io.blipmq.api.internal.BrokerFeatures;
 import io.blipmq.api.internal.Plural;
 import io.blipmq.cli.command.GroupOptions;
 import java.util.List;
@@ -53,10 +52,6 @@ record StartNotice(String pattern, SubscribeOptions options, String group, boole
 
   /** Unlike a list of groups, this request needs only the permission to subscribe. */
   private static boolean hasSettings(BlipMQ broker, String pattern, String name) {
-    // The oldest brokers end the connection at this question.
-    if (!(broker.topics() instanceof BrokerFeatures features) || !features.resolvesNonces()) {
-      return false;
-    }
     try {
       broker.admin().groupSettings(pattern, name);
       return true;

@@ -44,7 +44,7 @@ public final class Bridge implements AutoCloseable {
   /** The notes of the copies of retained messages; the rest of a name is a pattern. */
   private static final String SENT_NOTE = "retained ";
 
-  /** Applies only to an older broker, which does not extend the deadline while the bridge waits. */
+  /** Long, because the reports that extend it can be late on a poor link. */
   private static final Duration ACK_DEADLINE = Duration.ofHours(1);
 
   private static final int MANY_RETRIES = BridgeClient.MAX_RETRIES;

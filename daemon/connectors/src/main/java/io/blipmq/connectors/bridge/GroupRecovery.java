@@ -129,7 +129,7 @@ final class GroupRecovery {
     } catch (BlipException.SubscriptionNotFound | BlipException.TopicNotFound e) {
       return true;
     } catch (BlipException.InvalidRequest | BlipException.NotPermitted e) {
-      // The broker is too old to say, or will refuse the consumer too.
+      // The broker will refuse the consumer too.
       return false;
     }
   }

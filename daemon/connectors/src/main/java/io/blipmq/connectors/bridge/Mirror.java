@@ -123,13 +123,7 @@ final class Mirror {
             .withPublicationOrder()
             .withAckDeadline(Duration.ofHours(1))
             .withGapListener(this::missed);
-    try {
-      return ConnectionLoop.client(remote).follow(patterns, options);
-    } catch (BlipException.InvalidRequest e) {
-      throw new BlipException.InvalidRequest(
-          "a mirror needs a source of release 1.3.0 or later, which this one may not be: "
-              + e.getMessage());
-    }
+    return ConnectionLoop.client(remote).follow(patterns, options);
   }
 
   /** Copies the first set of values. The client derives the removals of later sets itself. */

@@ -5,7 +5,6 @@ import io.blipmq.api.internal.BridgeClient;
 import io.blipmq.api.internal.Supervisor;
 import io.blipmq.connectors.group.Waits;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -42,9 +41,9 @@ final class NameWatch {
           for (long pause = FIRST_PAUSE_MILLIS; !ended.isDone(); ) {
             CompletableFuture<Void> signal = new CompletableFuture<>();
             woken = signal;
-            boolean answers = announce(remote, found);
+            announce(remote, found);
             if (!ended.isDone()) {
-              Waits.atMost(answers ? Duration.ofMillis(pause) : Duration.ofDays(1), signal);
+              Waits.atMost(Duration.ofMillis(pause), signal);
             }
             pause = signal.isDone() ? FIRST_PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
           }
@@ -56,13 +55,12 @@ final class NameWatch {
     woken.complete(null);
   }
 
-  /** Returns false if the broker is too old for the question. */
-  private boolean announce(BridgeClient<?, ?> remote, Runnable found) {
+  private void announce(BridgeClient<?, ?> remote, Runnable found) {
     try {
-      Optional<Boolean> answer = remote.announce(name, instance, announced);
+      boolean answer = remote.announce(name, instance, announced);
       boolean before = shared;
       announced = true;
-      shared = answer.orElse(false);
+      shared = answer;
       warnings.set(
           "name-shared",
           shared
@@ -74,10 +72,8 @@ final class NameWatch {
       if (shared && !before) {
         found.run();
       }
-      return answer.isPresent();
     } catch (BlipException e) {
       // The broker is unreachable, which the bridge reports.
-      return true;
     }
   }
 }

@@ -122,13 +122,12 @@ final class RemoteGroups {
 
   /** Reports lost groups and a replaced broker, and creates the groups on such a broker. */
   void recover(BlipMQ remote) {
-    recover(remote, ConnectionLoop.client(remote).brokerId().orElse(""));
+    recover(remote, ConnectionLoop.client(remote).brokerId());
   }
 
-  /** The id is empty for an older broker, which never counts as replaced. */
   void recover(BlipMQ remote, String id) {
     String before = state.get(BROKER_NOTE);
-    boolean replaced = !id.isEmpty() && !before.isEmpty() && !id.equals(before);
+    boolean replaced = !before.isEmpty() && !id.equals(before);
     recoveries.values().forEach(recovery -> recovery.check(remote, replaced));
     if (replaced && patterns.isEmpty()) {
       warnings.raise(
@@ -207,15 +206,9 @@ final class RemoteGroups {
 
   @SuppressWarnings("unchecked") // a broker retains messages
   private List<Map.Entry<String, Message>> page(BlipMQ remote, String pattern, String after) {
-    try {
-      return remote.admin() instanceof RetainedSource<?> source
-          ? ((RetainedSource<Message>) source)
-              .retainedBefore(group.group().orElseThrow(), pattern, after, RetainedCopy.PAGE)
-          : List.of();
-    } catch (BlipException.InvalidRequest e) {
-      // An older broker does not know the operation.
-      LOG.info("event=bridge_retained_not_fetched bridge={} reason=\"{}\"", bridge, e.getMessage());
-      return List.of();
-    }
+    return remote.admin() instanceof RetainedSource<?> source
+        ? ((RetainedSource<Message>) source)
+            .retainedBefore(group.group().orElseThrow(), pattern, after, RetainedCopy.PAGE)
+        : List.of();
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * CRC also covers the TTL's milliseconds as decimal text.
  *
  * <p>The entry of such a value is followed by {@code expires-1:}, the time of its end in decimal
- * milliseconds since 1970, and a NUL. Releases up to 1.2.0 skip that, because it has no space.
+ * milliseconds since 1970, and a NUL.
  */
 final class RetainedDigests {
   /** The digest of a topic without a value. It is not stored. */

@@ -66,7 +66,7 @@ record UnusedGroups(BlipMQ broker, String group, boolean remote, Warnings warnin
         | BlipException.TopicNotFound
         | BlipException.NotPermitted
         | BlipException.InvalidRequest e) {
-      // Also if the key may not see the group any more, or the broker is too old to say.
+      // Also if the key may not see the group any more, or the broker refuses the pattern.
       return true;
     }
   }

@@ -69,8 +69,7 @@ final class ValueOrder {
     try {
       var page = values.retained(topic, "", 1);
       return RetainedDigests.of(page.isEmpty() ? null : (Message) page.getFirst().getValue());
-    } catch (BlipException.InvalidRequest | BlipException.NotPermitted e) {
-      // An older broker does not know the operation.
+    } catch (BlipException.NotPermitted e) {
       return RetainedDigests.UNKNOWN;
     }
   }

@@ -164,11 +164,6 @@ public final class Webhook implements AutoCloseable {
     int requests = endpoint.concurrency();
     SubscribeOptions options =
         group.withPrefetch(requests).withMaxProcessingTime(ConnectorGroups.FOREVER);
-    if (group.ackDeadline().isZero()) {
-      // An older broker does not extend the deadline. Allow for all messages having one key, and so
-      // being sent one after another.
-      options = options.withAckDeadline(endpoint.timeout().multipliedBy(requests + 1L));
-    }
     HttpExchange server;
     try {
       server = new HttpExchange(endpoint, PemTls.renewing(endpoint.tls()));

@@ -158,7 +158,7 @@ final class StoredNotesIT {
 
   @Test
   void onlyAnotherIdThanTheStoredOneIsAReplacement() throws Exception {
-    for (String id : List.of("0123456789abcdef", "", "other")) {
+    for (String id : List.of("0123456789abcdef", "other")) {
       loadSample(4);
       var warnings = new Warnings("b");
       new RemoteGroups("b", List.of(), SubscribeOptions.group("bridge-b"), state, warnings)

@@ -149,17 +149,6 @@ final class WebhookStateIT {
   }
 
   @Test
-  void theDefaultAckDeadlineAllowsForAllRequestsInARow() {
-    Endpoint endpoint = peer.endpoint().withConcurrency(3).withTimeout(Duration.ofSeconds(11));
-    Webhook.start(broker, "t", GROUP, endpoint).close();
-    Webhook.start(broker, "u", GROUP.withAckDeadline(Duration.ofSeconds(7)), endpoint).close();
-    assertThat(broker.topics().groupSettings("t", "hook").ackDeadline())
-        .contains(Duration.ofSeconds(44));
-    assertThat(broker.topics().groupSettings("u", "hook").ackDeadline())
-        .contains(Duration.ofSeconds(7));
-  }
-
-  @Test
   @Tag("slow")
   void aSuccessRestartsTheDoublingOfPauses() throws Exception {
     try (Webhook webhook = start(Message.of("a"))) {

@@ -130,8 +130,6 @@ final class FrameConnection extends StreamConnection {
         services.limits().maxMessageBytes(),
         FrameDescriptor.MAX_LENGTH,
         services.serverName(),
-        true,
-        true,
         true);
   }
 

@@ -99,7 +99,7 @@ final class KeyDraft {
     return writeStored(json, permissions).name("watch").value(permissions.mayWatch());
   }
 
-  /** Writes only the permissions that every release can read. */
+  /** Writes the permissions that the stored form of a key has in its JSON. */
   static JsonWriter writeStored(JsonWriter json, Permissions permissions) {
     json.name("publish").beginArray();
     permissions.publish().forEach(json::value);

@@ -1,7 +1,6 @@
 package io.blipmq.api.internal;
 
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Implemented by the client of a remote broker, for bridges. Thread-safe.
@@ -10,7 +9,7 @@ import java.util.Optional;
  * @param <C> the API's consumer
  */
 public interface BridgeClient<O, C> {
-  /** The retries that every release's bridges ask for. A broker recognizes their groups by it. */
+  /** The retries that bridges ask for. A broker recognizes their groups by it. */
   int MAX_RETRIES = 1_000_000;
 
   /** Separates several patterns in one SUBSCRIBE. No pattern contains it. */
@@ -22,11 +21,8 @@ public interface BridgeClient<O, C> {
   /** The operation of the native protocol behind {@link #brokerId}. */
   String BROKER_ID = "broker.id";
 
-  /**
-   * Returns a text that lasts as long as the broker's data, and is the same on every node; empty if
-   * the broker is too old to say.
-   */
-  Optional<String> brokerId();
+  /** Returns a text that lasts as long as the broker's data, and is the same on every node. */
+  String brokerId();
 
   /**
    * Opens one subscriber without a group for all patterns, so that their messages stay in order.
@@ -44,7 +40,7 @@ public interface BridgeClient<O, C> {
    *
    * @param instance a random text that lasts as long as the bridge runs
    * @param again whether this instance has been announced before
-   * @return whether another bridge has the same name; empty if the broker is too old to say
+   * @return whether another bridge has the same name
    */
-  Optional<Boolean> announce(String name, String instance, boolean again);
+  boolean announce(String name, String instance, boolean again);
 }

@@ -21,7 +21,7 @@ public interface RetainedSource<M> {
   /**
    * Like {@link #retained}, for a reader that consumes a group of the pattern afterwards. A topic
    * has an empty message in place of its value if the group's backlog holds a retained message of
-   * that topic. A broker of release 1.1.0 or earlier returns every value.
+   * that topic.
    */
   List<Map.Entry<String, M>> retainedBefore(String group, String pattern, String after, int max);
 }

@@ -30,10 +30,9 @@ public record TopicPatch(Map<String, String> values) {
     /**
      * Applies a patch to a topic's options in one step.
      *
-     * @return false if the broker is too old for that, and only takes all options at once
      * @throws BlipException.InvalidRequest if a value is wrong
      */
-    boolean patch(String topic, TopicPatch patch);
+    void patch(String topic, TopicPatch patch);
   }
 
   public TopicPatch {

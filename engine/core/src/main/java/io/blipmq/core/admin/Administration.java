@@ -157,9 +157,8 @@ public final class Administration
   }
 
   @Override
-  public boolean patch(String topic, TopicPatch patch) {
+  public void patch(String topic, TopicPatch patch) {
     change(topic, patch::over);
-    return true;
   }
 
   /** Computes a topic's options from its current ones, with no other change in between. */
