@@ -157,38 +157,26 @@ final class RemoteBroker
   }
 
   @Override
-  public Optional<Boolean> announce(String name, String instance, boolean again) {
+  public boolean announce(String name, String instance, boolean again) {
     Tags tags = Tags.NONE.with("name", name).with("instance", instance);
-    return callIfKnown(ANNOUNCE, again ? tags.with("again", "true") : tags, "shared")
-        .map(Boolean::valueOf);
+    return Boolean.parseBoolean(
+        call(ANNOUNCE, again ? tags.with("again", "true") : tags, "shared"));
   }
 
   @Override
-  public Optional<String> brokerId() {
-    return callIfKnown(BROKER_ID, Tags.NONE, "id");
+  public String brokerId() {
+    return call(BROKER_ID, Tags.NONE, "id");
   }
 
-  /** Returns one tag of the answer; empty if the broker does not know the operation. */
-  private Optional<String> callIfKnown(String operation, Tags arguments, String tag) {
-    // The oldest brokers end the connection at a CALL.
-    if (!admin.resolvesNonces()) {
-      return Optional.empty();
-    }
-    try {
-      return clientSession.call(operation, arguments).getFirst().text(tag);
-    } catch (BlipException.InvalidRequest | BlipException.NotPermitted e) {
-      return Optional.empty();
-    }
+  /** Returns one tag of the answer. */
+  private String call(String operation, Tags arguments, String tag) {
+    return clientSession.call(operation, arguments).getFirst().require(tag);
   }
 
   @Override
   public void claim(String token) {
     claim = ClientHandshake.claim(token, false);
-    try {
-      clientSession.ask(claim);
-    } catch (BlipException.InvalidRequest e) {
-      // An older broker does not know the operation.
-    }
+    clientSession.ask(claim);
   }
 
   @Override
