@@ -98,7 +98,7 @@ public final class Bridge implements AutoCloseable {
             .withAckDeadline(ACK_DEADLINE)
             .withMaxRetries(MANY_RETRIES);
     this.fetched = mirrors || session.isPresent() ? List.of() : inbound.subscribed();
-    this.remoteGroups = new RemoteGroups(options.name(), fetched, group, state, warnings);
+    this.remoteGroups = new RemoteGroups(fetched, group, state, warnings);
     this.nameWatch = new NameWatch(options.name(), warnings);
     this.flusher = new Flusher(local, options, group, sent, closed, warnings);
     this.loop = new ConnectionLoop(options.name(), MAX_RECONNECT_WAIT);

@@ -9,7 +9,6 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.internal.ConnectionClaims;
 import io.blipmq.api.internal.RetainedSource;
-import io.blipmq.api.spi.Logger;
 import io.blipmq.connectors.group.ConnectorGroups;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,9 +45,6 @@ final class RemoteGroups {
   /** A first connection within this time counts as immediate, and does not rely on the clocks. */
   private static final Duration PROMPT = Duration.ofSeconds(1);
 
-  private static final Logger LOG = Logger.of(Bridge.class);
-
-  private final String bridge;
   private final List<String> patterns;
   private final SubscribeOptions group;
   private final BridgeState state;
@@ -58,12 +54,7 @@ final class RemoteGroups {
   private volatile long startedNanos;
 
   RemoteGroups(
-      String bridge,
-      List<String> patterns,
-      SubscribeOptions group,
-      BridgeState state,
-      Warnings warnings) {
-    this.bridge = bridge;
+      List<String> patterns, SubscribeOptions group, BridgeState state, Warnings warnings) {
     this.patterns = patterns;
     this.group = group.withPrefetch(0);
     this.state = state;

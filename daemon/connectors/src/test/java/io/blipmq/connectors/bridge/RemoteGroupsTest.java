@@ -33,7 +33,7 @@ final class RemoteGroupsTest {
   }
 
   private RemoteGroups start(String... patterns) {
-    var groups = new RemoteGroups("b", List.of(patterns), GROUP, state, parts.warnings);
+    var groups = new RemoteGroups(List.of(patterns), GROUP, state, parts.warnings);
     groups.started();
     return groups;
   }

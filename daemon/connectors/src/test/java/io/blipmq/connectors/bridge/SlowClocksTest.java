@@ -42,7 +42,7 @@ final class SlowClocksTest {
 
   private RemoteGroups connectLate() {
     state.put("since-1 t/#", Long.toString(startMillis));
-    var groups = new RemoteGroups("b", List.of("t/#"), GROUP, state, warnings);
+    var groups = new RemoteGroups(List.of("t/#"), GROUP, state, warnings);
     groups.started();
     groups.create(hub);
     return groups;
@@ -51,7 +51,7 @@ final class SlowClocksTest {
   private RemoteGroups connectToReplacement() {
     state.put("received-1 t/#", Long.toString(startMillis));
     state.put("broker-1", "former");
-    var groups = new RemoteGroups("b", List.of("t/#"), GROUP, state, warnings);
+    var groups = new RemoteGroups(List.of("t/#"), GROUP, state, warnings);
     groups.recover(hub, "other");
     return groups;
   }

@@ -142,7 +142,7 @@ final class StoredNotesIT {
   void anUnfinishedGroupIsMovedToTheFirstStart() throws Exception {
     loadSample(5);
     var group = SubscribeOptions.group("bridge-b").from(StartPosition.earliest());
-    RemoteGroups groups = new RemoteGroups("b", List.of("down/#"), group, state, new Warnings("b"));
+    RemoteGroups groups = new RemoteGroups(List.of("down/#"), group, state, new Warnings("b"));
     groups.started();
     try (BlipMQ far = BlipMQ.open()) {
       far.topic("down/a").publish(Message.builder("before").createdMillis(1).build());
@@ -161,7 +161,7 @@ final class StoredNotesIT {
     for (String id : List.of("0123456789abcdef", "other")) {
       loadSample(4);
       var warnings = new Warnings("b");
-      new RemoteGroups("b", List.of(), SubscribeOptions.group("bridge-b"), state, warnings)
+      new RemoteGroups(List.of(), SubscribeOptions.group("bridge-b"), state, warnings)
           .recover(local, id);
       assertThat(warnings.current().containsKey("broker-replaced")).isEqualTo(id.equals("other"));
     }
@@ -171,7 +171,7 @@ final class StoredNotesIT {
   void theRemoteGroupStartsAtTheStoredTimeAndTheTokenStays() throws Exception {
     loadSample(1);
     var group = SubscribeOptions.group("bridge-b").from(new StartPosition.Latest());
-    RemoteGroups groups = new RemoteGroups("b", List.of("down/#"), group, state, new Warnings("b"));
+    RemoteGroups groups = new RemoteGroups(List.of("down/#"), group, state, new Warnings("b"));
     groups.started();
     try (BlipMQ far = BlipMQ.open()) {
       far.topic("down/a").publish(Message.builder("before").createdMillis(1).build());
