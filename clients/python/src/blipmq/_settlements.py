@@ -7,7 +7,7 @@ import threading
 import time
 from collections import defaultdict, deque
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ._api import member, path
@@ -50,10 +50,17 @@ class Outcome:
     refused_at: float | None = None
     # The job's topic and key. Acknowledgements that share them keep their order.
     key: tuple[str, str] | None = None
+    # The batch in which it is being sent, until it is settled or passed on.
+    batch: object = field(default=None, repr=False, compare=False)
+
+
+def _pass_on(outcomes: list[Outcome]) -> None:
+    for outcome in outcomes:
+        outcome.batch = None
 
 
 class _Lane:
-    """Passes outcomes to `send`, one batch at a time."""
+    """Passes outcomes to `send`, one batch at a time. If that raises, those that it has not passed on come again."""
 
     def __init__(self, pool: Pool, send: Callable[[list[Outcome]], None]) -> None:
         self._pool = pool
@@ -65,12 +72,14 @@ class _Lane:
     def add(self, outcomes: list[Outcome]) -> None:
         with self._lock:
             self._outcomes += outcomes
+            _pass_on(outcomes)
             if self._outcomes and not self._is_busy:
                 self._is_busy = True
                 self._pool.submit(self._run)
 
     def retry(self, outcomes: list[Outcome]) -> None:
         if outcomes:
+            _pass_on(outcomes)
             self._pool.later(RETRY_SECONDS, functools.partial(self.add, outcomes))
 
     def _run(self) -> None:
@@ -78,7 +87,12 @@ class _Lane:
             batch = self._outcomes[:MAX_RECEIPTS]
             del self._outcomes[:MAX_RECEIPTS]
         try:
+            for outcome in batch:
+                outcome.batch = batch
             self._send(batch)
+        except BaseException:
+            self.retry([outcome for outcome in batch if outcome.batch is batch])
+            raise
         finally:
             self._is_busy = False
             self.add([])
@@ -122,7 +136,7 @@ class Settlements:
         ready = []
         with self._lock:
             for outcome in outcomes:
-                outcome.reply = outcome.refused_at = None
+                outcome.reply = outcome.refused_at = outcome.batch = None
                 if outcome.key is None:
                     ready.append(outcome)
                 elif waiting := self._ordered.get(outcome.key):
@@ -202,6 +216,7 @@ class Settlements:
                 if outcomes:
                     log.error("cannot settle jobs of %s: %s", self._pattern, error)
             if outcomes:
+                _pass_on(outcomes)
                 self._on_settled([each.receipt for each in outcomes])
 
     def _others_fail(self, error: BlipError) -> bool:
