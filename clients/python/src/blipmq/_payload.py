@@ -23,8 +23,6 @@ BYTES_TYPE = "application/octet-stream"
 
 # Marks the deduplication ids that the packages generate. Each is valid for one message only.
 GENERATED_ID_PREFIX = "blip-auto-"
-# Asks for a job id that the Java workers of all releases compute. Only its topic tells it from others.
-SHORT_ID_PREFIX = GENERATED_ID_PREFIX + "short-"
 
 # The headers that ask something of the broker. It knows them only in lowercase.
 _BROKER_HEADERS = frozenset({"blip-retain", "blip-dedup-id", "blip-deliver-at", "blip-keep-result"})
@@ -67,7 +65,7 @@ def encode(data: object, headers: Mapping[str, str] | None = None, key: str | No
 
 
 def _checked(headers: Mapping[str, str]) -> Mapping[str, str]:
-    """Warns of a broker's header with capitals. It stays an ordinary header, as in release 1.0.0."""
+    """Warns of a broker's header with capitals. It stays an ordinary header."""
     checked = dict(headers)
     for name in checked:
         if name not in _BROKER_HEADERS and str(name).lower() in _BROKER_HEADERS:
@@ -143,7 +141,7 @@ class Message:
     def data(self) -> Any:  # noqa: ANN401 - JSON can hold any value
         """The payload by its content type: a JSON value, a str for text, or else bytes.
 
-        A payload without a content type is taken as the first of these three that fits.
+        Without a content type, only an object or an array is JSON. Anything else is a str if it is UTF-8.
         """
         kind = self.headers.get("content-type", "").partition(";")[0].strip().lower()
         raw = self.payload
@@ -156,15 +154,15 @@ class Message:
                 return raw.decode()
         except (ValueError, OSError, EOFError) as error:
             raise Reject(f"the payload is not valid {kind or 'gzip'}: {error}") from error
-        return raw if kind else _guess(raw)
+        return raw if kind else _untyped(raw)
 
 
-def _guess(raw: bytes) -> object:
+def _untyped(raw: bytes) -> object:
     try:
         text = raw.decode()
     except UnicodeDecodeError:
         return raw
     try:
-        return json.loads(text)
-    except ValueError:
+        return json.loads(text) if text.lstrip().startswith(("{", "[")) else text
+    except (ValueError, RecursionError):
         return text

@@ -33,7 +33,8 @@ final class ContractWorker {
                 job -> {
                   perform(job.text());
                   if (job.message().key().isEmpty()) {
-                    broker.reply(job, Message.of(job.text())).join();
+                    var echo = Message.builder(job.text()).header("content-type", "application/json");
+                    broker.reply(job, echo.build()).join();
                   }
                 });
     Runnable stop =

@@ -158,7 +158,7 @@ final class PackagesSystemTest extends PackageSuites {
     String program =
         """
         from blipmq import Queue
-        with Queue("doubled").work(lambda job: job.data * 2):
+        with Queue("doubled").work(lambda job: int(job.data) * 2):
             assert Queue("greeted").enqueue({"name": "Zoë"}, keep_result=True).result(60) == "hello"
         """;
     try (Daemon daemon = Daemon.in(folder).start();
