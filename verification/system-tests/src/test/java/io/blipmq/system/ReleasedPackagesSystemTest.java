@@ -128,6 +128,16 @@ final class ReleasedPackagesSystemTest extends PackageSuites {
     if (version == Version.CURRENT) {
       Files.move(target.resolve("src"), folder.resolve("released-src"));
       copy(CLIENTS.resolve(language).resolve("src"), target.resolve("src"));
+      takeUpgradeSteps(target.resolve(language.equals("node") ? "test" : "tests"));
+    }
+  }
+
+  private void takeUpgradeSteps(Path tests) throws IOException {
+    try (Stream<Path> files = Files.list(tests)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        String check = "packages.zip/" + clients.relativize(file);
+        Files.writeString(file, LastRelease.upgrade(check, Files.readString(file)));
+      }
     }
   }
 
