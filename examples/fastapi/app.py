@@ -5,24 +5,24 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-from blipmq import Client, Job, Queue, Topic
+from blipmq import Client, Job, Queue, aconnect
 from fastapi import FastAPI
 from fastapi.responses import FileResponse
 
 ADDRESS = os.environ.get("BLIPMQ_ADDR", "127.0.0.1:7878")
+broker = aconnect(ADDRESS)
 client = Client(ADDRESS)
 exports = Queue("exports", client=client)
 
 
 async def export(job: Job) -> None:
-    progress = Topic(f"progress/{job.data['customer']}", client)
     for percent in (0, 50, 100):
-        await progress.apublish({"percent": percent})
+        await broker.publish(f"progress/{job.data['customer']}", {"percent": percent})
 
 
 @asynccontextmanager
 async def lifespan(_: FastAPI) -> AsyncIterator[None]:
-    async with exports.awork(export, concurrency=4):
+    async with broker, exports.awork(export, concurrency=4):
         yield
 
 

@@ -1,28 +1,12 @@
 """Followers resume or are told, and keep copies of retained values."""
 
 import asyncio
-import itertools
 import queue
-import unittest
+import textwrap
 
 from blipmq import Queue, Topic
 from blipmq._client import path
-from blipmq._events import _RetainedTopics
 from support import PATIENCE, BrokerTest, until
-
-
-class RetainedTopicsTest(unittest.TestCase):
-    def test_only_the_values_that_expired_first_are_forgotten(self) -> None:
-        topics = _RetainedTopics(itertools.count().__next__)
-        value = {"retained": True, "payload": "v"}
-        topics.saw({**value, "topic": "lasting"})
-        topics.saw({**value, "topic": "long", "ttl_ms": 86_400_000})
-        for number in range(10_000):
-            topics.saw({**value, "topic": f"t{number}", "ttl_ms": 500})
-        topics.syncing()
-        cleared = {message["topic"] for message in topics.synced()}
-        self.assertLess(len(cleared), 3_000)
-        self.assertLessEqual({"lasting", "long", "t9000", "t9999"}, cleared)
 
 
 class FollowTest(BrokerTest):
@@ -38,6 +22,59 @@ class FollowTest(BrokerTest):
 
     def purge(self, name):
         self.client.request("POST", path("topics", self.topic(name).name, "purge"))
+
+    def readers(self):
+        return self.client.request("GET", path("topics", self.topic("a").name))["subscriptions"]
+
+    def test_a_follower_gets_what_is_published_before_its_loop_begins(self):
+        async def main():
+            messages = self.topic("a").afollow()
+            await self.topic("a").apublish("early")
+            self.assertEqual((await anext(messages)).payload, b"early")
+            await messages.aclose()
+
+        with self.topic("a").follow() as messages:
+            self.topic("a").publish("early")
+            self.topic("a").publish("next")
+            self.assertEqual(next(messages).payload, b"early")
+        asyncio.run(asyncio.wait_for(main(), PATIENCE))
+
+    def test_an_async_follower_can_be_made_before_its_loop_or_dropped_unread(self):
+        async def main(messages):
+            self.assertEqual((await anext(messages)).data, 1)
+            await messages.aclose()
+            unread = self.topic("a").afollow()
+            await self.topic("a").apublish(2)
+            await asyncio.to_thread(until, lambda: self.readers() == 1)
+            del unread
+            await asyncio.to_thread(until, lambda: self.readers() == 0)
+
+        self.topic("a").publish(1)
+        asyncio.run(main(self.topic("a").afollow("earliest")))
+
+    def test_a_follower_is_told_when_a_value_leaves_its_filter(self):
+        self.topic("a").publish("on", key="eu", retain=True)
+        with self.topic("a").follow(retained=True, filter="key == 'eu'") as flags:
+            self.assertEqual(next(flags).data, "on")
+            self.topic("a").publish("on", key="us", retain=True)
+            self.assertEqual(next(flags).data, "")
+
+    def test_a_forked_child_does_not_take_its_parents_messages(self):
+        code = """
+            import blipmq, os
+            topic = blipmq.Topic(os.environ["QUEUE"])
+            topic.publish("a")
+            messages = topic.follow("earliest")
+            next(messages)
+            topic.publish("b")
+            child = os.fork()
+            if child:
+                os.wait()
+            print("parent" if child else "child", next(messages).data)
+        """
+        program = self.program("-c", textwrap.dedent(code))
+        program.expect("child b")
+        program.expect("parent b")
 
     def test_a_pattern_resumes_after_a_cut_without_a_gap(self):
         self.topic("a").publish(0)

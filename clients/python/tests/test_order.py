@@ -1,15 +1,13 @@
 """The order of concurrent publishes, their limits, and their event loops."""
 
 import asyncio
-import re
 import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import blipmq
-from blipmq import Refused, Unavailable
-from blipmq._background import warn_once
+from blipmq import Refused, Topic, Unavailable
 from blipmq._client import path
 from http_proxy import HttpProxy
 from support import PATIENCE, BrokerTest
@@ -19,8 +17,6 @@ MANY = "POST /api/v1/messages "
 
 class OrderTest(BrokerTest):
     def run_async(self, body, proxy=None, **options):
-        options.setdefault("publication_order", True)
-
         async def main():
             async with blipmq.aconnect((proxy or self.broker).address, **options) as blip:
                 return await body(blip)
@@ -53,18 +49,26 @@ class OrderTest(BrokerTest):
         self.run_async(self.burst, HttpProxy(self, lambda line, body: len(body) > 2000 and 413))
         self.expect_burst(news)
 
-    def test_a_refused_route_is_tried_once_and_the_ids_stay(self):
-        async def twice(blip):
-            await self.burst(blip)
-            await self.burst(blip)
-
-        news = self.subscribe("1")
-        for status in 200, 403, 404, 405, 503:
+    def test_a_refused_route_fails_the_publish_and_is_named(self):
+        for status in 403, 404, 405:
             proxy = HttpProxy(self, lambda line, body, status=status: MANY in line and status)
-            self.run_async(twice, proxy)
-            self.assertEqual(self.take(news, 20), [*range(1, 60, 6)] * 2)
-            refused, passed = (set(re.findall(r"blip-auto-\w+", str(each))) for each in (proxy.refused, proxy.passed))
-            self.assertEqual((len(refused), len(passed), refused - passed), (60, 120, set()))
+            with self.assertRaisesRegex(Refused, "allows POST /api/v1/messages"):
+                self.run_async(self.burst, proxy)
+            self.assertEqual(proxy.passed, [])
+
+    def test_the_option_for_the_order_is_accepted(self):
+        news = self.subscribe()
+        self.run_async(self.burst, publication_order=True)
+        self.expect_burst(news)
+
+    def test_topic_objects_keep_the_order_of_their_calls(self):
+        async def publish():
+            topics = [Topic(f"{self.name}/{n % 6}", blipmq.Client(proxy.address)) for n in range(60)]
+            await asyncio.gather(*(topic.apublish(n) for n, topic in enumerate(topics)))
+
+        news, proxy = self.subscribe(), HttpProxy(self)
+        asyncio.run(publish())
+        self.assertEqual((self.take(news, 60), len(proxy.passed)), (list(range(60)), 1))
 
     def test_a_full_topic_holds_up_no_other_and_keeps_its_order(self):
         async def publish(blip):
@@ -106,10 +110,9 @@ class OrderTest(BrokerTest):
             calls = (blip.publish(self.name, letter * 600_000) for letter in "abcdef")
             return asyncio.gather(*calls, return_exceptions=True)
 
-        for order in False, True:
-            errors, _ = self.run_slowly(publish, lambda lines: len(lines) % 3 and 429, publication_order=order)
-            self.assertEqual(errors, [None] * 6)
-        errors, lines = self.run_slowly(publish, lambda lines: 429, publication_order=False)
+        errors, _ = self.run_slowly(publish, lambda lines: len(lines) % 3 and 429)
+        self.assertEqual(errors, [None] * 6)
+        errors, lines = self.run_slowly(publish, lambda lines: 429)
         self.assertEqual(([each.code for each in errors], len(lines)), ([429] * 6, 6))
 
     def test_the_order_outlasts_a_proxy_whose_broker_is_not_up_yet(self):
@@ -136,27 +139,6 @@ class OrderTest(BrokerTest):
         statuses = iter([502])
         self.run_async(publish, HttpProxy(self, lambda line, body: next(statuses, 0)))
         self.assertEqual(self.take(news, 60), list(range(60)))
-
-    def test_a_busy_topic_tries_a_refused_route_again_each_minute_with_one_warning(self):
-        def publish(blip):
-            # Each change of the QoS takes another request.
-            return asyncio.gather(*(blip.publish(self.name, n, qos=n % 2) for n in range(29)))
-
-        statuses = iter([404, 503])
-        warn_once.cache_clear()
-        with self.assertLogs("blipmq", "WARNING") as logs:
-            _, lines = self.run_slowly(publish, lambda lines: MANY in lines[-1] and next(statuses, 0))
-            self.assertEqual([index for index, line in enumerate(lines) if MANY in line], [0, 14, 28, 29, 30])
-        self.assertEqual(str(logs.output).count("publication_order"), 1)
-
-    def test_another_try_of_a_route_that_answered_502_risks_no_message_at_qos_0(self):
-        def publish(blip):
-            return asyncio.gather(*(blip.publish(f"{self.name}/a", n, qos=1 - n % 2) for n in range(44)))
-
-        news, statuses = self.subscribe(), iter([502] * 3)
-        _, lines = self.run_slowly(publish, lambda lines: MANY in lines[-1] and next(statuses, 0))
-        self.assertEqual(self.take(news, 44), list(range(44)))
-        self.assertIn(MANY, lines[-1])
 
     def test_a_publish_waits_only_for_a_matching_subscription(self):
         may_subscribe = threading.Event()
@@ -250,23 +232,6 @@ class OrderTest(BrokerTest):
             await bulk
 
         self.run_async(ask, HttpProxy(self, lambda line, body: b"/bulk" in body and not may_pass.wait()))
-
-    def test_by_default_a_publish_does_not_wait_for_other_topics(self):
-        may_pass = threading.Event()
-        proxy = HttpProxy(self, lambda line, body: "bulk" in f"{line}{body}" and not may_pass.wait())
-
-        async def publish():
-            async with blipmq.aconnect(proxy.address) as blip:
-                bulk = asyncio.create_task(blip.publish(f"{self.name}/bulk", "upload"))
-                await asyncio.sleep(0)
-                try:
-                    await blip.publish(self.name, "alarm", timeout=PATIENCE)
-                    self.assertFalse(bulk.done())
-                finally:
-                    may_pass.set()
-
-        asyncio.run(publish())
-        self.assertNotIn(MANY, str(proxy.passed))
 
     def test_a_wrong_address_fails_at_once(self):
         async def fail(blip):

@@ -6,6 +6,7 @@ import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from datetime import datetime, timedelta
 from unittest import mock
 
 import blipmq
@@ -198,7 +199,7 @@ class PubSubTest(BrokerTest):
 
     def test_a_handler_outlasts_its_errors_and_can_close_its_broker(self):
         with self.assertLogs("blipmq", "ERROR") as logs:
-            news = self.blip.subscribe(self.name, lambda message: 1 / message.data and self.blip.close())
+            news = self.blip.subscribe(self.name, lambda message: 1 / int(message.text) and self.blip.close())
             self.store([0, 1])
             news.wait()
         self.assertIn("ZeroDivisionError", logs.output[0])
@@ -239,9 +240,9 @@ class PubSubTest(BrokerTest):
         done, failures = queue.Queue(), [30]
 
         def handle(message):
-            if message.data in failures:
+            if int(message.text) in failures:
                 raise ValueError(failures.pop())
-            done.put(message.data)
+            done.put(int(message.text))
 
         self.group()
         self.store(range(60), key="k")
@@ -267,8 +268,7 @@ class PubSubTest(BrokerTest):
 
     def test_consumers_followers_and_workers_can_filter(self):
         self.group(filter=CRITICAL)
-        with self.assertLogs("blipmq", "WARNING"):
-            consumers = [self.blip.subscribe(self.name, "g")]
+        consumers = [self.blip.subscribe(self.name, "g")]
         consumers += [self.blip.subscribe(self.name, group, filter=CRITICAL) for group in (None, "other")]
         self.alert("info", "critical")
         self.assertEqual([next(each).text for each in consumers], ["critical"] * 3)
@@ -284,6 +284,28 @@ class PubSubTest(BrokerTest):
             next(self.blip.subscribe(self.name, "g", filter="key == 'eu'"))
         self.alert("critical")
         self.assertEqual(next(self.blip.subscribe(self.name, "g", filter=CRITICAL)).text, "critical")
+
+    def test_a_consumer_without_a_filter_follows_a_change_of_its_groups(self):
+        self.group(filter=CRITICAL)
+        alerts = self.blip.subscribe(self.name, "g")
+        self.group(filter="header.severity == 'info'")
+        self.alert("critical", "info")
+        self.assertEqual(self.texts(alerts, 1), ["info"])
+
+    def test_without_a_content_type_only_an_object_or_an_array_is_json(self):
+        news = self.blip.subscribe(self.name)
+        texts = ["1.10", "12e3456", "9007199254740993", "true", "null", '"a"', "{a", "[" * 100_000]
+        self.store([*texts, ' {"a": 1}', "[1]"])
+        self.assertEqual([next(news).data for _ in range(10)], [*texts, {"a": 1}, [1]])
+
+    def test_a_received_messages_headers_make_no_duplicate_and_no_delay(self):
+        news = self.blip.subscribe(self.name)
+        self.blip.publish(self.name, "order", headers={"trace": "7"}, delay=datetime.now() + timedelta(seconds=0.05))
+        headers = next(news).headers
+        for line in "a", "b", "b":
+            self.blip.publish(self.name, line, headers=headers)
+        self.assertEqual(self.texts(news, 3), ["a", "b", "b"])
+        self.assertEqual(set(headers), {"trace", "content-type", "blip-dedup-id"})
 
     def test_a_running_consumer_logs_that_its_group_had_vanished(self):
         leases = Leases(self.client, self.name, "g")
@@ -361,7 +383,7 @@ class PubSubTest(BrokerTest):
             news = await blip.subscribe(self.name, handle)
             self.store("abc")
             await news.wait()
-            self.assertEqual(seen, ["a", "b"] if hasattr(asyncio.Task, "cancelling") else ["a"])
+            self.assertEqual(seen, [*"aaaab"] if hasattr(asyncio.Task, "cancelling") else ["a"])
 
         with self.assertLogs("blipmq"):
             self.run_async(listen)

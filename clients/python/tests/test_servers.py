@@ -65,7 +65,7 @@ class ServersTest(BrokerTest):
     def test_a_child_hears_of_a_gap_and_of_a_value_that_was_cleared_before_it_subscribed(self):
         program = self.script("""
             broker.publish(name, "on", retain=True)
-            flags = broker.subscribe(name, retained=True, across_forks=True, on_gap=print)
+            flags = broker.subscribe(name, retained=True, on_gap=print)
             next(flags)
             broker.publish(name, "", retain=True)
             if os.fork():
@@ -75,6 +75,49 @@ class ServersTest(BrokerTest):
         """)
         program.expect("the process was forked")
         program.expect("values ['']")
+
+    def test_a_cache_follows_a_fork_that_comes_while_its_handler_holds_a_lock(self):
+        program = self.script("""
+            blipmq._inheritance.FORK_WAIT_SECONDS = 60
+            lock, parent = threading.Lock(), os.getpid()
+            locked, forking, cleared, evicted = (threading.Event() for _ in range(4))
+            os.register_at_fork(before=forking.set)
+
+            def evict(change):
+                with lock:
+                    locked.set()
+                    forking.wait()
+                if change.text == "later":
+                    evicted.set()
+
+            broker.subscribe(name, evict, on_gap=lambda gap: cleared.set())
+            broker.publish(name, "first")
+            locked.wait()
+            if os.fork():
+                os.wait()
+            else:
+                print("locked", lock.locked())
+                cleared.wait()
+                broker.publish(name, "later")
+                print("evicted", evicted.wait())
+        """)
+        self.assertEqual(program.expect("locked"), "locked False")
+        program.expect("evicted True")
+
+    def test_a_handlers_child_follows_the_other_copies_but_not_its_own(self):
+        program = self.script("""
+            def fork(message):
+                if not os.fork():
+                    broker.publish(name + "/flag", "on", retain=True)
+                    print("flag", next(flags).text, "handlers", [each.name for each in threading.enumerate()])
+                    os._exit(0)
+
+            flags = broker.subscribe(name + "/flag", retained=True)
+            forking = broker.subscribe(name, fork, retained=True)
+            broker.publish(name, "go", retain=True)
+            forking.wait()
+        """)
+        self.assertEqual(program.expect("flag on").count("blipmq-handler"), 1)
 
     def test_a_child_can_join_its_parents_group(self):
         program = self.script("""
@@ -106,7 +149,6 @@ class ServersTest(BrokerTest):
             broker.publish(name, "hello")
             handled.wait()
         """)
-        program.expect("forked children do not run the handler")
         print(file=program.process.stdin, flush=True)
         for text in "cannot settle", *["belongs to the parent process"] * 3:
             program.expect(text)
@@ -117,7 +159,7 @@ class ServersTest(BrokerTest):
     def test_a_child_reads_what_its_parent_had_fetched(self):
         program = self.script("""
             broker.publish(name, "on", retain=True)
-            flags = broker.subscribe(name, retained=True)
+            flags = broker.subscribe(name, retained=True, across_forks=False)
             with flags._feed.lock:
                 flags._feed.changed.wait_for(lambda: flags._feed.events)
             if os.fork():

@@ -27,7 +27,7 @@ BODY = "x" * 256
 
 
 async def measure_asyncio(address: str, rounds: int) -> list[list[float]]:
-    async with blipmq.aconnect(address, publication_order=True) as broker:
+    async with blipmq.aconnect(address) as broker:
         await broker.subscribe("ask", lambda question: broker.reply(question, BODY), group="g")
         loads = (
             lambda: [broker.publish("all", BODY) for _ in range(500)],

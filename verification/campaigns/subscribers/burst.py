@@ -8,7 +8,7 @@ import blipmq
 
 
 async def main(topics: int) -> None:
-    broker, stop, sent = blipmq.aconnect(timeout=100, publication_order=True), asyncio.Event(), 0
+    broker, stop, sent = blipmq.aconnect(timeout=100), asyncio.Event(), 0
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stop.set)
     while not stop.is_set():
         calls = []

@@ -7,13 +7,15 @@ import concurrent.futures
 import math
 import ssl
 import time
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from datetime import datetime
 from typing import Generic, NamedTuple, TypeVar
 
 from ._background import PerProcess
+from ._base_consumer import OnMessage, check_handler
 from ._client import Client, transport_of
-from ._consumer import AsyncConsumer, Consumer, OnMessage, Subscribing, check_handler
+from ._consumer import AsyncConsumer, Consumer, Subscribing
 from ._delivery import Delivery
 from ._errors import Closed
 from ._events import EventStream, Gap, OnGap, warning_for
@@ -50,9 +52,9 @@ def aconnect(
     inbox: str = "replies",
     publication_order: bool = False,
 ) -> AsyncBroker:
-    """Like `connect`, for asyncio. With `publication_order`, publishes to all topics share requests, in order."""
+    """Like `connect`, for asyncio. Publishes always keep their order, so `publication_order` has no effect."""
     client = Client(address, api_key=api_key, tls=tls, cert=cert, timeout=seconds_of(timeout), keeper=False)
-    return AsyncBroker(client, inbox, publication_order=publication_order)
+    return AsyncBroker(client, inbox)
 
 
 def _with_qos(line: Json, qos: int) -> Json:
@@ -73,7 +75,6 @@ class _Options(NamedTuple):
     group: str | None
     filter: str | None
     retained: bool
-    removals: bool
     start: str | None
     on_gap: OnGap | None
 
@@ -96,7 +97,7 @@ class _BaseBroker(Generic[C]):
 
     def _start(self, kind: type[C], topic: str, options: _Options) -> C:
         """Returns a consumer that has begun to subscribe."""
-        second, group, filter, retained, _, start, on_gap = options.with_group()
+        second, group, filter, retained, start, on_gap = options.with_group()
         is_async = issubclass(kind, AsyncConsumer)
         if not isinstance(topic, str):
             raise TypeError(f"the topic is {topic!r}; pass one name, or a pattern such as 'orders/#'")
@@ -122,14 +123,18 @@ class _BaseBroker(Generic[C]):
 
     def _stream(self, topic: str, options: _Options) -> EventStream:
         source = transport_of(self._client), topic, options.start or "latest", options.filter
-        return EventStream.of_topic(*source, retained=options.retained, removals=options.retained and options.removals)
+        return EventStream.of_topic(*source, retained=options.retained)
 
-    def _stop_consumers(self) -> list[C]:
+    @contextmanager
+    def _closing(self) -> Iterator[list[C]]:
+        """Yields the consumers, oldest first, and then stops them all. Until then, one can answer another."""
         self._is_closed = True
-        consumers = list(self._consumers.get())
-        for consumer in consumers:
-            consumer._feed.stop()
-        return consumers
+        consumers = sorted(self._consumers.get().copy(), key=lambda consumer: consumer._serial)
+        try:
+            yield consumers
+        finally:
+            for consumer in consumers:
+                consumer._feed.stop()
 
 
 class Broker(_BaseBroker[Consumer]):
@@ -174,19 +179,22 @@ class Broker(_BaseBroker[Consumer]):
     ) -> Consumer:
         """Subscribes to a topic or pattern, and returns once the broker has the subscription.
 
-        The consumers of a `group` share its messages. With `retained`, the current values come first,
-        and with `removals` an empty message follows when one expires or leaves the filter. `on_gap` is
-        called before the next message if some may be missing. Raises Unavailable after `timeout`.
-        With `across_forks`, each forked child subscribes again and runs the handler too.
+        The consumers of a `group` share its messages. With `retained`, the current values come first, and
+        an empty message follows when one expires or leaves the filter; `removals` has no effect. `on_gap`
+        is called before the next message if some may be missing. Raises Unavailable after `timeout`.
+
+        A consumer with `retained` or `on_gap` keeps a copy, so each forked child subscribes again and runs
+        its handler too. Any other stays with the parent. `across_forks` overrides that choice.
         """
-        options = _Options(group_or_handler, group, filter, retained, removals, start, on_gap)
+        options = _Options(group_or_handler, group, filter, retained, start, on_gap)
         consumer = self._start(Consumer, topic, options)
         try:
             consumer._wait(consumer._until_subscribed(self._client.timeout if timeout is None else timeout))
         except BaseException:
             consumer.close()
             raise
-        consumer._prepare_for_forks(across_forks, removals, lambda: self._feed_in_child(consumer, options.with_group()))
+        follows = bool(retained or on_gap) if across_forks is None else across_forks
+        consumer._prepare_for_forks(follows, lambda: self._feed_in_child(consumer, options.with_group()))
         return consumer.on_message(group_or_handler) if callable(group_or_handler) else consumer
 
     def _feed_in_child(self, consumer: Consumer, options: _Options) -> Feed:
@@ -220,7 +228,10 @@ class Broker(_BaseBroker[Consumer]):
 
     def close(self) -> None:
         """Closes all consumers, and fails the requests that wait for a reply."""
-        for consumer in self._stop_consumers():
+        with self._closing() as consumers:
+            for consumer in consumers:
+                consumer._finish_backlog()
+        for consumer in consumers:
             consumer.close()
         self._requester.get().close()
         self._client.close()
@@ -245,7 +256,7 @@ class AsyncBroker(_BaseBroker[AsyncConsumer]):
 
     def __init__(self, client: Client, inbox: str = "replies", *, publication_order: bool = False) -> None:
         super().__init__(client, inbox)
-        self._batching = AsyncPublisher(self._publisher, publication_order=publication_order)
+        self._batching = AsyncPublisher(self._publisher)
 
     async def publish(
         self,
@@ -261,7 +272,7 @@ class AsyncBroker(_BaseBroker[AsyncConsumer]):
         dedup_id: str | None = None,
         timeout: Duration | None = None,
     ) -> None:
-        """Like `Broker.publish`. A topic's concurrent calls share requests. A cancelled call may still publish."""
+        """Like `Broker.publish`. Concurrent calls share requests, in order. A cancelled call may still publish."""
         line = _with_qos(with_options(encode_plain(data, headers, key), delay, ttl, dedup_id, retain), qos)
         await self._batching.publish(topic, line, _limit(timeout))
 
@@ -282,7 +293,7 @@ class AsyncBroker(_BaseBroker[AsyncConsumer]):
         ticket = self._batching.ticket()
 
         async def subscribe() -> AsyncConsumer:
-            options = _Options(group_or_handler, group, filter, retained, removals, start, on_gap)
+            options = _Options(group_or_handler, group, filter, retained, start, on_gap)
             consumer = self._start(AsyncConsumer, topic, options)
             try:
                 deadline = time.monotonic() + seconds_of(self._client.timeout if timeout is None else timeout)
@@ -322,7 +333,10 @@ class AsyncBroker(_BaseBroker[AsyncConsumer]):
 
     async def close(self) -> None:
         """Like `Broker.close`. It also waits for the publishes that this event loop has under way."""
-        for consumer in self._stop_consumers():
+        with self._closing() as consumers:
+            for consumer in consumers:
+                await consumer._finish_backlog()
+        for consumer in consumers:
             await consumer.close()
         self._requester.get().close()
         await self._batching.flush()

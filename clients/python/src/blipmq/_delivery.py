@@ -24,6 +24,8 @@ class Delivery(Message):
     def __init__(self, fields: Json, settle: Callable[[Json, Verdict], None] | None = None) -> None:
         super().__init__(fields)
         self._settle = settle
+        # Without a group: how the handler has settled it, while a call is running.
+        self._verdicts: list[Verdict] | None = None
 
     @property
     def text(self) -> str:
@@ -33,7 +35,7 @@ class Delivery(Message):
 
     @property
     def attempt(self) -> int:
-        """Counts a group's deliveries of this message from 1."""
+        """Counts the deliveries of this message to its group or its handler, from 1."""
         return int(self._fields.get("attempt", 1))
 
     def ack(self) -> Queued:
@@ -41,18 +43,20 @@ class Delivery(Message):
         return self._finish(None)
 
     def nack(self, reason: str = "") -> Queued:
-        """Has the group retry the message after a backoff."""
+        """Retries the message after a backoff. Without a group, only a running handler can do that."""
         return self._finish(str(reason))
 
     def reject(self, reason: str = "") -> Queued:
-        """Makes the message a dead letter of the group."""
+        """Makes the message a dead letter of the group. In a handler without a group, it skips the message."""
         return self._finish(Reject(reason))
 
     def _finish(self, verdict: Verdict) -> Queued:
         if self._settle:
             self._settle(self._fields, verdict)
+        elif (verdicts := self._verdicts) is not None:
+            verdicts.append(verdict)
         elif verdict is not None:
-            raise BlipError("only a group can retry or reject a message; subscribe with a group")
+            raise BlipError("only a group or a running handler can retry or reject a message; subscribe with a group")
         return Queued()
 
     def __repr__(self) -> str:

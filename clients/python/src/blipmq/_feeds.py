@@ -16,7 +16,7 @@ from ._background import PerProcess, log, reactor, warn_once
 from ._client import NO_GROUP, Client, transport_of
 from ._delivery import Delivery, Verdict
 from ._errors import BlipError, Closed, Refused, Reject, RetryLater
-from ._events import Event, EventStream, Mark
+from ._events import Event, EventStream, Gap, Mark
 from ._job import describe, text_of
 from ._leases import TICK_SECONDS, Leases, may_pass
 from ._payload import Json
@@ -27,6 +27,10 @@ OTHER_FILTER = 409
 
 # How many messages are watched for a missing `ack`. Some of them return to other consumers.
 MAX_WATCHED = 32
+
+
+def has_expired(event: Event) -> bool:
+    return isinstance(event, dict) and "expires" in event and event["expires"] <= time.monotonic()
 
 
 class Feed:
@@ -63,6 +67,16 @@ class Feed:
     def deliver(self, fields: Json, *, to_handler: bool) -> Delivery:
         return Delivery(fields)
 
+    def expire(self, fields: Json) -> Gap | None:
+        """Drops a message whose time to live has ended here. The caller holds the lock."""
+        while self.events and has_expired(self.events[0]):
+            self.events.popleft()
+        return Gap(True, "a message expired while it waited for the program")
+
+    def finish(self) -> bool:
+        """Ends the feed after the messages that stopping it would lose. Returns False if it has no such backlog."""
+        return False
+
     def notify(self) -> None:
         with self.lock:
             self.changed.notify_all()
@@ -98,6 +112,11 @@ class _StreamFeed(Feed):
     @property
     def failure(self) -> Exception | None:
         return self._stream.failure
+
+    def finish(self) -> bool:
+        if self._stream.starts_at_latest:
+            self._stream.finish()
+        return self._stream.starts_at_latest
 
     def stop(self) -> None:
         super().stop()
@@ -218,10 +237,6 @@ class GroupFeed(Feed):
             # A PUT replaces the filter for all consumers; a receive with another one is refused.
             declared = None if self._filter and self._exists(target) else self._filter
             self._client.request("PUT", target, {"from": self._start, "filter": declared}, timeout=0)
-            filter = self._filter
-            # A request without the stored filter would turn it off on an older broker.
-            if filter is None and (filter := self._client.request("GET", target, timeout=0).get("filter")):
-                warn_once(f'the group {self._group} keeps its filter {filter}; pass it as filter, or "" to remove it')
         except Exception as error:  # noqa: BLE001 - the consumer raises it
             if isinstance(error, BlipError) and is_temporary(error):
                 self._failure, self.is_late = error, True
@@ -231,7 +246,7 @@ class GroupFeed(Feed):
                 self.fail(error)
             return
         source = self._client, self._pattern, self._group
-        self._leases = Leases(*source, on_settled=self.notify, filter=filter, preset=None)
+        self._leases = Leases(*source, on_settled=self.notify, filter=self._filter, preset=None)
         self._leases.has_succeeded = True
         self.is_subscribed, self._failure = True, None
         _joined.get().add(self)
@@ -291,6 +306,9 @@ class GroupFeed(Feed):
             self._leases.stop_extending(fields.get("receipt", ""))
             self._check_for_missing_ack(fields)
         return Delivery(fields, self._settle)
+
+    def expire(self, fields: Json) -> None:
+        self._leases.release(fields["receipt"])
 
     def _check_for_missing_ack(self, fields: Json) -> None:
         """Only the repeat of its own message counts, because another consumer may have failed."""

@@ -1,9 +1,7 @@
 """Publishes the messages of an event loop in the order of the calls.
 
-A lane is a queue with one request under way. By default, each topic has its own lane and route.
-With `publication_order`, all topics share the main lane, whose route never waits
-for room. A topic moves to a lane of its own if it is full, or if the server refuses that route, and
-returns once that lane is empty or the route is due for another try.
+A lane is a queue with one request under way. All topics share the main lane, whose route never waits
+for room. A topic that is full moves to a lane of its own, and returns once that lane is empty.
 All of a topic's waiting messages are in one lane, which keeps their order.
 A reply also starts a lane of its own, so that its request does not time out behind other topics.
 """
@@ -11,7 +9,6 @@ A reply also starts a lane of its own, so that its request does not time out beh
 from __future__ import annotations
 
 import asyncio
-import math
 import time
 from collections import Counter, deque
 from collections.abc import Iterator
@@ -19,21 +16,14 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from ._background import warn_once
 from ._client import MAX_BATCH_LINES, line_text, transport_of
-from ._errors import Refused, Unavailable, WrongAnswer
+from ._errors import Refused, Unavailable
 from ._patterns import matches
 from ._payload import Json
 from ._publisher import Publisher, check_topic, for_many, may_be_stored, unconfirmed
 from ._transport import is_temporary, pause_seconds
 
 MAX_BATCH_BYTES = 1 << 20
-# How long to do without the route for many topics after it has been refused.
-REFUSED_ROUTE_SECONDS = 60.0
-REFUSED_ROUTE_WARNING = (
-    "publication_order holds only within each topic while POST /api/v1/messages is refused,"
-    " which is tried again each minute; allow it in the proxy, or upgrade the broker"
-)
 
 
 @dataclass(slots=True)
@@ -80,10 +70,6 @@ class _Lane:
         #: The most lines for the next request.
         self.window = MAX_BATCH_LINES
         self.failures = 0
-        #: Whether it uses only its topic's own route.
-        self.is_fallback = False
-        #: Whether the route for many topics has just failed, so that a topic's own must show if the broker is there.
-        self.is_probing = False
         #: When the broker last took one of its messages. An unsent message's time runs only from then.
         self.moved_at = time.monotonic()
         #: The end of its last request, which goes on even if its callers are cancelled.
@@ -94,11 +80,10 @@ class _Lane:
 
         New messages do not join a repeated batch, which would start their time.
         """
-        window = 1 if self.is_probing and not self.is_fallback else self.window
         batch: list[_Entry] = []
         kinds: dict[str, bool] = {}
         size = 0
-        for _ in range(min(count, window, len(self.queue))):
+        for _ in range(min(count, self.window, len(self.queue))):
             if not (entry := self.queue[0]).confirmed.done():
                 size += len(entry.text) + len(entry.topic)
                 differs = kinds.setdefault(entry.topic, entry.at_most_once) != entry.at_most_once
@@ -136,30 +121,12 @@ class _Lane:
         self.put_back(entries)
 
 
-@dataclass
-class _Route:
-    """What is known of the route for many topics."""
-
-    has_worked: bool = False
-    #: Infinite if the program has not asked for it.
-    refused_until: float = 0.0
-    #: Whether its last refusal left open if the broker had the messages, which fails those at QoS 0.
-    is_risky: bool = False
-
-    def may_be_missing(self, error: Exception) -> bool:
-        if isinstance(error, Unavailable):
-            # Some proxies answer 503 for a path that they have no server for.
-            return error._from_proxy and not self.has_worked
-        return isinstance(error, WrongAnswer) or (isinstance(error, Refused) and error.code not in (413, 429))
-
-
 class _Lanes:
     """The lanes of one event loop, which alone uses them."""
 
-    def __init__(self, publisher: Publisher, route: _Route) -> None:
+    def __init__(self, publisher: Publisher) -> None:
         self._publisher = publisher
         self._transport = transport_of(publisher.client)
-        self._route = route
         self._lanes: dict[str | None, _Lane] = {}
         # The confirmations that callers wait for, of each topic that has any.
         self._unfinished: dict[str, set[asyncio.Future[None]]] = {}
@@ -167,7 +134,7 @@ class _Lanes:
 
     async def publish(self, entry: _Entry, *, may_overtake: bool) -> None:
         unfinished = self._unfinished.setdefault(entry.topic, set())
-        if self._route.refused_until == math.inf or (may_overtake and not unfinished):
+        if may_overtake and not unfinished:
             self._lane(entry.topic)
         unfinished.add(entry.confirmed)
         try:
@@ -205,11 +172,6 @@ class _Lanes:
                 count = len(lane.queue)
                 # A task that subscribes, and was created before these messages, gets to start.
                 await asyncio.sleep(0)
-                if time.monotonic() < self._route.refused_until:
-                    self._fall_back(lane, is_probing=False)
-                elif lane.is_fallback and not lane.is_probing:
-                    self._lane(None).queue.extend(lane.queue)
-                    return
                 if batch := lane.take(count, self.holds):
                     await self._attempt(lane, batch)
                 elif lane.queue and (holds := [hold for hold in self.holds if hold.applies_to(lane.queue[0])]):
@@ -238,22 +200,12 @@ class _Lanes:
     async def _send(self, lane: _Lane, batch: list[_Entry]) -> Exception | None:
         """Sends a batch once, and puts back what must be sent again. Returns a failure that calls for a pause."""
         # A full topic's first message waits in the broker. It goes alone, so that no other can pass it there.
-        is_alone = lane.topic is not None and len(batch) == 1
-        own = batch[0].topic if lane.is_fallback or lane.is_probing or is_alone else None
-        if own is None and self._route.is_risky and (doubt := await self._try_route()):
-            lane.put_back(batch)
-            return self._failed(lane, [], doubt, is_for_many=True)
+        own = lane.topic if len(batch) == 1 else None
         try:
-            errors = await self._request(own, batch, waits=lane.topic is not None)
+            errors = await self._request(own, batch)
         except Exception as error:  # noqa: BLE001 - the callers raise it
             lane.put_back(batch)
-            return self._failed(lane, batch, error, is_for_many=own is None)
-        if own is None:
-            self._route.has_worked, self._route.is_risky = True, False
-        elif lane.is_probing and not lane.failures:
-            self._route.refused_until = time.monotonic() + REFUSED_ROUTE_SECONDS
-            warn_once(REFUSED_ROUTE_WARNING)
-        lane.is_probing = False
+            return self._failed(lane, batch, error)
         if None in errors:
             lane.moved_at = time.monotonic()
         full, failure = set(), None
@@ -272,60 +224,31 @@ class _Lanes:
             self._divert(lane)
         return failure
 
-    async def _try_route(self) -> Exception | None:
-        """Sends no message on the route for many topics. Returns the failure if the route is still risky."""
-        try:
-            await self._request(None, [], waits=False)
-        except Exception as error:  # noqa: BLE001 - the batch's own request meets any other
-            if may_be_stored(error) and self._route.may_be_missing(error):
-                return error
-        return None
-
-    async def _request(self, own: str | None, batch: list[_Entry], *, waits: bool) -> list[Exception | None]:
+    async def _request(self, own: str | None, batch: list[_Entry]) -> list[Exception | None]:
         texts = [for_many(entry.topic, entry.text) if own is None else entry.text for entry in batch]
         at_most_once, link = any(entry.at_most_once for entry in batch), self._transport.link
         return await self._transport.in_thread(
-            lambda: self._publisher.attempt(own, texts, at_most_once, waits=waits),
+            lambda: self._publisher.attempt(own, texts, at_most_once),
             self._publisher.client.timeout,
             link.publishing if own is None else link.calling,
         )
 
-    def _failed(self, lane: _Lane, batch: list[_Entry], error: Exception, *, is_for_many: bool) -> Exception | None:
+    def _failed(self, lane: _Lane, batch: list[_Entry], error: Exception) -> Exception | None:
         """Handles the failure of a whole request, whose batch is back in its lane."""
         code = error.code if isinstance(error, Refused) else 0
         if may_be_stored(error):
             for entry in batch:
                 if entry.at_most_once:
                     entry.finish(unconfirmed(error))
-        if len(batch) > 1 and (code == 413 or (code == 400 and not is_for_many)):
+        if len(batch) > 1 and code in (400, 413):
             # One line may be at fault, and must fail only its own caller.
             lane.window = len(batch) // 2
-        elif is_for_many and self._route.may_be_missing(error):
-            self._route.is_risky = may_be_stored(error)
-            if isinstance(error, Unavailable) and not self._route.refused_until:
-                # The broker may only be down. One message finds that out, while the others keep their order.
-                lane.is_probing = True
-            else:
-                self._fall_back(lane, is_probing=True)
-        elif code == 429 and lane.topic is None and lane.is_probing:
-            # The probe's topic is full, and must not hold up the others.
-            lane.is_probing = False
-            self._lane(batch[0].topic).window = 1
-            self._divert(lane)
         elif is_temporary(error):
             return error
         else:
-            lane.is_probing = False
             for entry in batch:
                 entry.finish(error)
         return None
-
-    def _fall_back(self, lane: _Lane, *, is_probing: bool) -> None:
-        if not lane.is_fallback:
-            for entry in lane.queue:
-                own = self._lane(entry.topic)
-                own.is_fallback, own.is_probing = True, is_probing
-            self._divert(lane)
 
     def _divert(self, lane: _Lane) -> None:
         """Moves the messages of topics that have a lane of their own to that lane."""
@@ -338,9 +261,8 @@ class _Lanes:
 class AsyncPublisher:
     """Any event loop can use it, and gets lanes of its own."""
 
-    def __init__(self, publisher: Publisher, *, publication_order: bool) -> None:
+    def __init__(self, publisher: Publisher) -> None:
         self._publisher = publisher
-        self._route = _Route(refused_until=0 if publication_order else math.inf)
         self._loops: dict[asyncio.AbstractEventLoop, _Lanes] = {}
         self._tickets = 0
 
@@ -379,5 +301,5 @@ class AsyncPublisher:
             for other in self._loops.copy():
                 if other.is_closed():
                     self._loops.pop(other, None)
-            self._loops[loop] = _Lanes(self._publisher, self._route)
+            self._loops[loop] = _Lanes(self._publisher)
         return self._loops[loop]

@@ -101,14 +101,13 @@ class Publisher:
             raise failure
 
     def attempt(
-        self, topic: str | None, texts: list[bytes], at_most_once: bool, seconds: float = math.inf, waits: bool = True
+        self, topic: str | None, texts: list[bytes], at_most_once: bool, seconds: float = math.inf
     ) -> list[Exception | None]:
         """Sends lines once, and returns each one's error. Without a topic, it uses the route for many topics."""
         transport = transport_of(self.client)
         seconds = min(seconds, transport.answer_seconds)
         target = "/messages" if topic is None else path("topics", topic, "messages", ids="true")
-        for_room = seconds / 2 if waits else 0
-        request = Request("POST", target, b"\n".join(texts), batch_headers(None if topic is None else for_room))
+        request = Request("POST", target, b"\n".join(texts), batch_headers(None if topic is None else seconds / 2))
         sent = transport.send_request(request, seconds, at_most_once=at_most_once)
         try:
             answer = transport.read(sent)
@@ -117,6 +116,8 @@ class Publisher:
             raise
         except Refused as refusal:
             _explain(refusal)
+            if topic is None and refusal._from_proxy and refusal.code in (403, 404, 405):
+                refusal.detail += "; check the address, and that its proxy allows POST /api/v1/messages"
             raise
         errors: list[Exception | None] = []
         for run in member(answer, "results"):

@@ -1,18 +1,31 @@
-"""Plain topics."""
+"""`Topic`, a thin layer over `connect` and `aconnect`."""
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Mapping
-from contextlib import aclosing
+import asyncio
+import math
+import weakref
+from collections.abc import AsyncGenerator, Hashable, Mapping
+from contextlib import suppress
 from datetime import datetime
 
-from ._client import Client, in_thread, transport_of
-from ._events import EventStream, Follower, OnGap, follow_async, warning_for
-from ._payload import Duration, Message, encode, with_options
+from ._broker import AsyncBroker, Broker
+from ._client import Client, transport_of
+from ._consumer import AsyncConsumer
+from ._events import EventStream, Follower, OnGap, warning_for
+from ._payload import Duration, Message
+
+# Topics with equal clients share a broker while any of them uses it, which keeps the order of their calls.
+_brokers: weakref.WeakValueDictionary[Hashable, AsyncBroker] = weakref.WeakValueDictionary()
+
+
+def _broker_of(client: Client) -> AsyncBroker:
+    key = transport_of(client).identity, client.timeout
+    return _brokers.get(key) or _brokers.setdefault(key, AsyncBroker(client))
 
 
 class Topic:
-    """A plain topic, or a pattern to follow. Creating one performs no I/O."""
+    """A topic to publish to, or a pattern to follow. Creating one performs no I/O."""
 
     def __init__(self, name: str, client: Client | None = None) -> None:
         self.name = name
@@ -28,12 +41,8 @@ class Topic:
         headers: Mapping[str, str] | None = None,
         retain: bool = False,
     ) -> None:
-        """Publishes bytes or a JSON value, and returns once the broker has stored it.
-
-        With `retain`, it also becomes the topic's current value. Empty bytes clear that value.
-        """
-        line = with_options(encode(data, headers, key), delay, ttl, None, retain)
-        self.client.publish(self.name, [line])
+        """Like `Broker.publish`."""
+        Broker(self.client).publish(self.name, data, key=key, delay=delay, ttl=ttl, headers=headers, retain=retain)
 
     async def apublish(
         self,
@@ -45,33 +54,49 @@ class Topic:
         headers: Mapping[str, str] | None = None,
         retain: bool = False,
     ) -> None:
-        """Like `publish`, for async code."""
-        line = with_options(encode(data, headers, key), delay, ttl, None, retain)
-        await in_thread(self.client, lambda: self.client.publish(self.name, [line]))
+        """Like `AsyncBroker.publish`."""
+        broker = _broker_of(self.client)
+        await broker.publish(self.name, data, key=key, delay=delay, ttl=ttl, headers=headers, retain=retain)
 
     def follow(
         self, start: str = "latest", *, retained: bool = False, on_gap: OnGap | None = None, filter: str | None = None
     ) -> Follower:
-        """Yields messages from `latest`, `earliest`, `offset:N` or `time:T` on, and acknowledges nothing.
+        """Like `Broker.subscribe`, but if the broker is down, it returns anyway and later reports a gap."""
+        stream = EventStream.of_topic(transport_of(self.client), self.name, start, filter, retained=retained)
+        return Follower(stream, on_gap or warning_for(self.name))
 
-        It connects when the iteration begins, and resumes after a reconnect. If messages may be
-        missing, it calls `on_gap` before it yields the next one, or else logs a warning. With
-        `retained`, the current values come first, and again after each gap. Any thread can end the
-        iteration with `close`.
-        """
-        return Follower(self._stream(start, retained, filter), on_gap or warning_for(self.name))
-
-    async def afollow(
+    def afollow(
         self, start: str = "latest", *, retained: bool = False, on_gap: OnGap | None = None, filter: str | None = None
     ) -> AsyncGenerator[Message, None]:
-        """Like `follow`, for `async for`. It uses no thread, and cancelling the task closes its connection.
+        """Like `follow`, for `async for`. It subscribes in a task, for which later calls of `apublish` wait."""
 
-        `on_gap` may be an async function.
-        """
-        stream = self._stream(start, retained, filter)
-        async with aclosing(follow_async(stream, on_gap or warning_for(self.name))) as messages:
-            async for message in messages:
-                yield message
+        def subscribe() -> asyncio.Task[AsyncConsumer]:
+            return asyncio.create_task(
+                _broker_of(self.client).subscribe(
+                    self.name, start=start, retained=retained, on_gap=on_gap, filter=filter, timeout=math.inf
+                )
+            )
 
-    def _stream(self, start: str, retained: bool, filter: str | None) -> EventStream:
-        return EventStream.of_topic(transport_of(self.client), self.name, start, filter, retained=retained)
+        async def follow(subscribing: asyncio.Task[AsyncConsumer] | None) -> AsyncGenerator[Message, None]:
+            async with await (subscribing or subscribe()) as consumer:
+                async for message in consumer:
+                    yield message
+
+        try:
+            loop = asyncio.get_running_loop()
+        except RuntimeError:
+            return follow(None)
+        messages = follow(subscribing := subscribe())
+        # A generator that never starts cannot close its consumer.
+        weakref.finalize(messages, _abandon_from_any_thread, loop, subscribing)
+        return messages
+
+
+def _abandon_from_any_thread(loop: asyncio.AbstractEventLoop, subscribing: asyncio.Task[AsyncConsumer]) -> None:
+    def abandon() -> None:
+        if not (subscribing.cancel() or subscribing.cancelled() or subscribing.exception()):
+            subscribing.result()._unsubscribe()
+
+    # The loop may have been closed.
+    with suppress(RuntimeError):
+        loop.call_soon_threadsafe(abandon)
