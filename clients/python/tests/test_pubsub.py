@@ -6,7 +6,7 @@ import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import datetime, timedelta, timezone
 from unittest import mock
 
 import blipmq
@@ -300,7 +300,8 @@ class PubSubTest(BrokerTest):
 
     def test_a_received_messages_headers_make_no_duplicate_and_no_delay(self):
         news = self.blip.subscribe(self.name)
-        self.blip.publish(self.name, "order", headers={"trace": "7"}, delay=datetime.now() + timedelta(seconds=0.05))
+        soon = datetime.now(timezone.utc) + timedelta(seconds=0.05)
+        self.blip.publish(self.name, "order", headers={"trace": "7"}, delay=soon)
         headers = next(news).headers
         for line in "a", "b", "b":
             self.blip.publish(self.name, line, headers=headers)

@@ -33,7 +33,8 @@ final class ContractWorker {
                 job -> {
                   perform(job.text());
                   if (job.message().key().isEmpty()) {
-                    var echo = Message.builder(job.text()).header("content-type", "application/json");
+                    var echo =
+                        Message.builder(job.text()).header("content-type", "application/json");
                     broker.reply(job, echo.build()).join();
                   }
                 });
