@@ -50,6 +50,7 @@ import io.blipmq.core.topic.ArrivalClock;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.HistoryPagePool;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.LogRoom;
 import io.blipmq.core.topic.MemoryBudget;
 import io.blipmq.core.topic.PageBudget;
@@ -118,14 +119,17 @@ public final class Broker implements AutoCloseable {
     this.timers = new TimerThread(environment.nanos(), environment.manual());
     this.state = log.map(one -> new RetryingLog(one, timers.wheel(), environment.nanos()));
     var budget = new MemoryBudget(config.memoryLimitBytes(), config.retainedAllowanceBytes());
+    var pages = new PageBudget(budget, timers.wheel(), environment);
+    Optional<MessageLog> retrying = state.map(one -> one);
     this.services =
         new EngineServices(
             environment,
             new EngineClock(environment.nanos(), environment.wall(), environment.inStep()),
             timers.wheel(),
-            state.map(one -> one),
+            retrying,
             budget,
-            new PageBudget(budget, timers.wheel(), environment),
+            pages,
+            new LogReads(retrying, budget, pages, timers.wheel(), environment.nanos()),
             new AtomicReference<>(List.of()),
             new TrafficCounters(0, environment.nanos().getAsLong()),
             new ArrivalClock(environment.wall().millis()),
@@ -192,7 +196,7 @@ public final class Broker implements AutoCloseable {
 
     @Override
     public void makeRoom(long bytes) {
-      services.pages().shared().giveWay();
+      services.reads().shared().giveWay();
       explainer.finder().reclaim();
       registry.reclaimer().makeRoom(bytes);
     }

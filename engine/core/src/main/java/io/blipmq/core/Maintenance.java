@@ -14,7 +14,6 @@ import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.HistoryPacker;
 import io.blipmq.core.topic.MemoryPressure;
-import io.blipmq.core.topic.StretchScans;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +37,6 @@ final class Maintenance extends Timeout {
   private final AtomicBoolean started = new AtomicBoolean();
   private final Supervisor supervisor = new Supervisor("event=maintenance_failed");
   private final TopicRounds rounds = new TopicRounds();
-  private final StretchScans scans = new StretchScans();
   private final BusyLog busyLog = new BusyLog();
   private volatile @Nullable HistoryPacker packer;
   private volatile long startedNanos;
@@ -90,13 +88,12 @@ final class Maintenance extends Timeout {
       attempt(registry.reclaimer()::round);
       MemoryPressure pressure = registry.services().budget().pressure();
       rounds.next(registry.topics(), hurried, topic -> attempt(() -> maintain(topic, pressure)));
-      attempt(scans::round);
       attemptWriting(jumps::storeSweep);
       HistoryPacker packing = packer;
       if (packing != null) {
         packing.endRound();
       }
-      attemptWriting(registry.services().pages().paced()::round);
+      attemptWriting(registry.services().reads().paced()::round);
       attemptWriting(registry.expiry()::round);
       attempt(registry.deadLetters()::round);
       attempt(() -> registry.services().unwritten().round(registry.services().nanos()));
@@ -184,8 +181,8 @@ final class Maintenance extends Timeout {
     topic.maintain(pressure);
     if (mayWrite()) {
       topic.evictOlderThan(historyAgeMillis);
+      topic.partitions().forEach(partition -> partition.scanIfDue(historyAgeMillis));
     }
-    scans.visit(topic, mayWrite() ? historyAgeMillis : 0);
     topic.note();
     topic.partitions().forEach(partition -> partition.unloggedTail().round());
     HistoryPacker packing = packer;

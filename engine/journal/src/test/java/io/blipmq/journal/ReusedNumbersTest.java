@@ -2,7 +2,6 @@ package io.blipmq.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.FsyncPolicy;
 import io.blipmq.api.Message;
 import io.blipmq.api.SubscribeOptions;
@@ -14,12 +13,11 @@ import io.blipmq.core.access.Receipts;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.delivery.Disposition;
 import io.blipmq.core.port.LogNeeds;
-import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.Serials;
 import io.blipmq.core.registry.Numbering;
 import io.blipmq.core.registry.SerialCounter;
 import io.blipmq.core.registry.recovery.EngineNeeds;
+import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -162,29 +160,12 @@ final class ReusedNumbersTest {
     on.subscribe("new", GROUP);
     on.publish("new", "own");
     Partition partition = on.broker().topic("new").partitions().getFirst();
-    List<String> read = new ArrayList<>();
-
-    partition.read(
-        0,
-        partition.visible(),
-        0,
-        Integer.MAX_VALUE,
-        new MessageLog.PageListener() {
-          @Override
-          public void read(LogPage page) {
-            for (int i = 0; i < page.size(); i++) {
-              read.add(page.message(i).text());
-            }
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            read.add(reason.toString());
-          }
-        });
+    var all = new PageRequest(partition, 0, partition.visible(), 0, Integer.MAX_VALUE, false);
+    var read = partition.services().reads().readLog(all);
     on.pump();
 
-    assertThat(read).containsExactly("own");
+    assertThat(read.resultNow().size()).isOne();
+    assertThat(read.resultNow().message(0).text()).isEqualTo("own");
     assertThat(partition.need(0, 0)).isEqualTo(LogNeeds.Need.NONE);
   }
 }

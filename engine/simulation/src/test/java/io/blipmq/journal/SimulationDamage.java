@@ -2,14 +2,13 @@ package io.blipmq.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.core.Broker;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogSnapshot;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.journal.disk.SegmentFile;
 import io.blipmq.journal.recovery.RecoveryPolicy;
@@ -117,26 +116,14 @@ record SimulationDamage(SimulationPlan plan, SimulationTime time, Random random)
   private static Map<Place, String> read(
       Journal journal, Partition partition, long from, long end) {
     Map<Place, String> messages = new HashMap<>();
-    partition.read(
-        from,
-        end,
-        0,
-        Integer.MAX_VALUE,
-        new MessageLog.PageListener() {
-          @Override
-          public void read(LogPage page) {
-            for (int i = 0; i < page.size(); i++) {
-              var place = new Place(partition.topic().serial(), partition.index(), page.offset(i));
-              messages.put(place, page.message(i).text());
-            }
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            throw new AssertionError(reason);
-          }
-        });
+    var request = new PageRequest(partition, from, end, 0, Integer.MAX_VALUE, false);
+    var read = partition.services().reads().readLog(request);
     while (journal.stepReading()) {}
+    LogPage page = read.resultNow();
+    for (int i = 0; i < page.size(); i++) {
+      var place = new Place(partition.topic().serial(), partition.index(), page.offset(i));
+      messages.put(place, page.message(i).text());
+    }
     return messages;
   }
 }

@@ -12,9 +12,9 @@ import io.blipmq.core.access.BrokerAccess;
 import io.blipmq.core.admin.LocalCaller;
 import io.blipmq.core.keyspace.Keyspace;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.registry.RecordedFuture;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -245,24 +245,8 @@ public interface SimulationWorld {
 
   /** Returns the messages of a partition that the journal has, whatever is in memory. */
   default LogPage readJournal(Partition partition) {
-    var read = new CompletableFuture<LogPage>();
-
-    partition.read(
-        0,
-        partition.visible(),
-        0,
-        Integer.MAX_VALUE,
-        new MessageLog.PageListener() {
-          @Override
-          public void read(LogPage page) {
-            read.complete(page);
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            read.completeExceptionally(reason);
-          }
-        });
+    var all = new PageRequest(partition, 0, partition.visible(), 0, Integer.MAX_VALUE, false);
+    var read = partition.services().reads().readLog(all);
     await(read);
     return read.resultNow();
   }

@@ -15,9 +15,9 @@ import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.delivery.WorkerProcesses;
 import io.blipmq.core.delivery.attempt.Failure;
-import io.blipmq.core.port.Blocking;
 import io.blipmq.core.registry.Registry;
 import io.blipmq.core.search.MessageFinder;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.delay.DelayedMessages;
 import java.time.Duration;
@@ -157,7 +157,7 @@ final class JobListing {
             .map(one -> JobId.of(one, partition.index(), entry.offset()).text())
             .orElse(partition.index() + "-" + entry.offset());
     JobStatus status =
-        await(failure)
+        LogReads.await(failure)
             .map(last ->
                 entry
                     .status()
@@ -242,17 +242,13 @@ final class JobListing {
             .map(entry -> lastFailure(entry).thenApply(last -> last.map(one -> error(entry, one))))
             .toList();
     Map<String, Integer> counts = new TreeMap<>();
-    reads.forEach(read -> await(read).ifPresent(error -> counts.merge(error, 1, Integer::sum)));
+    reads.forEach(
+        read -> LogReads.await(read).ifPresent(error -> counts.merge(error, 1, Integer::sum)));
     return largest(counts, MAX_ERROR_SAMPLES);
   }
 
   private CompletableFuture<Optional<Failure>> lastFailure(ActiveJobs.Entry entry) {
     return new SubscriptionReport(group).lastFailure(entry.partition(), entry.offset());
-  }
-
-  private static <T> T await(CompletableFuture<T> read) {
-    Blocking.beforeWaiting(read);
-    return read.join();
   }
 
   /** A worker's error can quote the payload. */

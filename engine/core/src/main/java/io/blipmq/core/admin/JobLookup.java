@@ -14,7 +14,6 @@ import io.blipmq.core.delivery.JobControl;
 import io.blipmq.core.delivery.MessageStatus;
 import io.blipmq.core.delivery.Subscription;
 import io.blipmq.core.delivery.SubscriptionReport;
-import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogThread;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.registry.Registry;
@@ -23,6 +22,7 @@ import io.blipmq.core.search.MessageFinder;
 import io.blipmq.core.search.MessageFinder.Found;
 import io.blipmq.core.search.MessageFinder.Kind;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
 import java.time.Instant;
 import java.util.Comparator;
@@ -263,13 +263,7 @@ record JobLookup(
     if (status.state().hasEnded()) {
       return status;
     }
-    var failure =
-        new SubscriptionReport(group)
-            .lastFailure(partition, offset)
-            .exceptionally(unreadable -> Optional.empty());
-    Blocking.beforeWaiting(failure);
-    return failure
-        .join()
+    return LogReads.await(new SubscriptionReport(group).lastFailure(partition, offset))
         .map(last ->
             status.withLastError(
                 seesError(group) && !last.detail().isEmpty() ? last.detail() : last.cause(),

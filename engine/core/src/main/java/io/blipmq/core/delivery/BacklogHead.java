@@ -4,8 +4,9 @@ import io.blipmq.core.port.LogPage;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.EngineServices;
 import io.blipmq.core.topic.PacedReads;
+import io.blipmq.core.topic.PacedReads.Kind;
+import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
-import io.blipmq.core.topic.SharedPages;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -107,19 +108,19 @@ final class BacklogHead implements PacedReads.Task {
   }
 
   private void queue(boolean urgent) {
-    services().pages().paced().add(this, urgent);
+    services().reads().paced().add(this, urgent ? Kind.URGENT_BACKLOG : Kind.OTHER_BACKLOG);
     queued = true;
   }
 
   @Override
-  public SharedPages.@Nullable Request request(int maxBytes) {
+  public @Nullable PageRequest request(int maxBytes) {
     return cursor.subscription.lock.call(() -> {
       queued = false;
       return cursor.hasEnded() ? null : cursor.inspect(awake -> prepare(maxBytes));
     });
   }
 
-  private SharedPages.@Nullable Request prepare(int maxBytes) {
+  private @Nullable PageRequest prepare(int maxBytes) {
     if (!cursor.backlog().isWatchedBy(this) || !needsRead()) {
       return null;
     }
@@ -132,7 +133,7 @@ final class BacklogHead implements PacedReads.Task {
     }
     pageBytes = Math.min(pageBytes, services().environment().limit(maxBytes));
     queued = true;
-    return new SharedPages.Request(cursor.partition, from, to, 0, pageBytes);
+    return new PageRequest(cursor.partition, from, to, 0, pageBytes, true);
   }
 
   @Override

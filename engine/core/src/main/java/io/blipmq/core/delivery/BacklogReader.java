@@ -3,11 +3,12 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.PageBudget;
+import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.ReadPosition;
 import io.blipmq.core.topic.SharedPages;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * of its next message. It starts again with small pages, which grow only as it uses them up, so the
  * work that is thrown away stays in proportion to the messages delivered.
  */
-final class BacklogReader extends Timeout implements MessageLog.PageListener, PageBudget.Waiter {
+final class BacklogReader extends Timeout implements PageBudget.Waiter {
 
   private static final int SMALLEST_PAGE = 16 << 10;
   private static final int SMALLEST_MERGED_PAGE = 1 << 10;
@@ -241,12 +242,16 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
     }
     int bytes = Math.min(windowBytes, shareOf(pages.freeBytes()));
     bytes = Math.min(bytes, services.environment().limit(LARGEST_PAGE));
-    var request = new SharedPages.Request(partition, next, end, place, bytes);
-    LogPage shared = pages.shared().find(request);
+    var request = new PageRequest(partition, next, end, place, bytes, true);
+    LogReads reads = services.reads();
+    LogPage shared = reads.shared().find(request);
     if (shared == null) {
       asked = bytes + largestBytes;
       charge(asked);
-      pages.shared().read(request, this);
+      reads.whenDone(
+          reads.read(request),
+          page -> scheduler.whenFree(() -> arrived(page)),
+          reason -> scheduler.whenFree(() -> refused(reason)));
     } else {
       failing = false;
       unannounced = true;
@@ -294,16 +299,6 @@ final class BacklogReader extends Timeout implements MessageLog.PageListener, Pa
   @Override
   public void admitted() {
     scheduler.lock.run(() -> ask(true));
-  }
-
-  @Override
-  public void read(LogPage page) {
-    scheduler.whenFree(() -> arrived(page));
-  }
-
-  @Override
-  public void failed(BlipException reason) {
-    scheduler.whenFree(() -> refused(reason));
   }
 
   private void refused(BlipException reason) {

@@ -1,17 +1,15 @@
 package io.blipmq.core.delivery;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.delivery.ConsumerState.Running;
 import io.blipmq.core.delivery.attempt.AttemptStore;
 import io.blipmq.core.delivery.attempt.Attempts;
 import io.blipmq.core.delivery.attempt.Holder;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.runtime.Timeout;
-import io.blipmq.core.topic.Chunk;
+import io.blipmq.core.topic.LogReads;
+import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
-import io.blipmq.core.topic.ReadPosition;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -169,9 +168,9 @@ public final class KeptLeases {
   private void readNext(Queue<Place> places) {
     for (Place next = places.poll(); next != null; next = places.poll()) {
       Place place = next;
-      CompletableFuture<@Nullable Message> message =
+      var message =
           // If the read fails, the cursor reaches the message later, or reports it as lost.
-          read(place.cursor().partition(), place.offset()).exceptionally(failure -> null);
+          read(place.cursor().partition(), place.offset()).exceptionally(why -> Optional.empty());
       if (!message.isDone()) {
         var ignored =
             message.thenAccept(read ->
@@ -187,9 +186,9 @@ public final class KeptLeases {
     subscription.lock.later(() -> done.complete(null));
   }
 
-  private void enter(Place place, @Nullable Message message) {
-    if (message != null && isLive(place.cursor())) {
-      place.cursor().outOfTurn().restoreAhead(place.offset(), message);
+  private void enter(Place place, Optional<Message> message) {
+    if (message.isPresent() && isLive(place.cursor())) {
+      place.cursor().outOfTurn().restoreAhead(place.offset(), message.get());
     }
   }
 
@@ -245,11 +244,11 @@ public final class KeptLeases {
         .thenAccept(message ->
             subscription.lock.run(() -> {
               Cursor cursor = subscription.cursor(partition);
-              if (message != null
+              if (message.isPresent()
                   && cursor != null
-                  && claim.holds(cursor, message)
+                  && claim.holds(cursor, message.get())
                   && isFree(cursor, claim)) {
-                leases.returningOwner(claim.owner()).takeAt(cursor, claim.offset(), message);
+                leases.returningOwner(claim.owner()).takeAt(cursor, claim.offset(), message.get());
               }
             }));
   }
@@ -275,37 +274,11 @@ public final class KeptLeases {
         && (last == null || !last.name().equals(claim.owner()));
   }
 
-  /** Reads one message from memory or from the journal; null if there is none at that offset. */
-  private CompletableFuture<@Nullable Message> read(Partition partition, long offset) {
-    // The journal keeps a purged message while it has a recorded lease.
-    ReadPosition place =
-        offset < partition.purged() && subscription.services().journaled()
-            ? new ReadPosition(null, offset, 0)
-            : partition.resume(offset);
-    Chunk chunk = place.chunk();
-    if (place.offset() != offset || offset >= partition.visible()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    if (chunk != null) {
-      return CompletableFuture.completedFuture(chunk.message(offset));
-    }
-    CompletableFuture<@Nullable Message> message = new CompletableFuture<>();
-    partition.read(
-        offset,
-        offset + 1,
-        0,
-        1,
-        new MessageLog.PageListener() {
-          @Override
-          public void read(LogPage page) {
-            message.complete(page.size() == 0 ? null : page.message(0));
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            message.completeExceptionally(reason);
-          }
-        });
-    return message;
+  /** Also finds a purged message, which the journal keeps while it has a recorded lease. */
+  private CompletableFuture<Optional<Message>> read(Partition partition, long offset) {
+    LogReads reads = subscription.services().reads();
+    return offset < partition.purged() && subscription.services().journaled()
+        ? reads.readLog(PageRequest.one(partition, offset)).thenApply(LogPage::first)
+        : reads.message(partition, offset);
   }
 }

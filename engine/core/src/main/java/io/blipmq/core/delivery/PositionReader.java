@@ -3,10 +3,11 @@ package io.blipmq.core.delivery;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.Chunk;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.LogReads;
+import io.blipmq.core.topic.PageRequest;
 import io.blipmq.core.topic.Partition;
 
 /**
@@ -83,22 +84,11 @@ final class PositionReader extends Timeout {
       finish();
       return;
     }
-    partition.read(
-        from,
-        to,
-        0,
-        PAGE_BYTES,
-        new MessageLog.PageListener() {
-          @Override
-          public void read(LogPage page) {
-            run(() -> arrived(page, from, to));
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            run(() -> retryLater(from, reason));
-          }
-        });
+    LogReads reads = services.reads();
+    reads.whenDone(
+        reads.read(new PageRequest(partition, from, to, 0, PAGE_BYTES, false)),
+        page -> run(() -> arrived(page, from, to)),
+        reason -> run(() -> retryLater(from, reason)));
   }
 
   private long endOfBatch(long from) {

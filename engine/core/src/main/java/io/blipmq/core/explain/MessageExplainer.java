@@ -10,6 +10,7 @@ import io.blipmq.core.delivery.SubscriptionReport;
 import io.blipmq.core.port.Outcome;
 import io.blipmq.core.search.MessageFinder;
 import io.blipmq.core.topic.BrokerTopic;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ record MessageExplainer(
       return List.of(notYet(topic));
     }
     Optional<Message> message =
-        StoredMessage.find(partition, offset, engine.services().journaled());
+        LogReads.await(engine.services().reads().message(partition, offset));
     if (message.isEmpty() && partition.isInMemory(offset)) {
       return List.of(
           finding(

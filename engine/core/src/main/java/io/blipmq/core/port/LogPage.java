@@ -3,6 +3,7 @@ package io.blipmq.core.port;
 import io.blipmq.api.Message;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Messages of one partition that were read from a log, in offset order, with gaps where the log has
@@ -116,6 +117,11 @@ public final class LogPage {
 
   public Message message(int index) {
     return messages[index];
+  }
+
+  /** Returns the first message; empty if the page has none. */
+  public Optional<Message> first() {
+    return size == 0 ? Optional.empty() : Optional.of(messages[0]);
   }
 
   public long arrival(int index) {

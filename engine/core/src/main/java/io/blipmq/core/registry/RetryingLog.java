@@ -56,7 +56,6 @@ public final class RetryingLog extends Timeout implements MessageLog {
   private final LoneStart loneStart;
   private final TimerWheel timers;
   private final LongSupplier nanos;
-  private final SharedReads sharedReads = new SharedReads();
 
   /** The latest change of each topic and group, until it is stored. Guarded by this. */
   @GuardedBy("this")
@@ -369,7 +368,7 @@ public final class RetryingLog extends Timeout implements MessageLog {
 
   @Override
   public void read(ReadRequest request, PageListener listener) {
-    log.read(request, sharedReads.around(request, listener));
+    log.read(request, listener);
   }
 
   @Override

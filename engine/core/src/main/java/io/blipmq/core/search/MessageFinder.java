@@ -6,7 +6,7 @@ import io.blipmq.api.Message;
 import io.blipmq.core.delivery.DeadLetters;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.EngineServices;
-import io.blipmq.core.topic.MessageScan;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import java.util.Comparator;
@@ -14,7 +14,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /** Finds messages by a hash of their contents. For any thread that may wait for the log. */
 public final class MessageFinder {
@@ -80,17 +79,8 @@ public final class MessageFinder {
 
   /** Returns the message at an offset, if it is still stored. */
   public static Optional<Found> at(Partition partition, long offset) {
-    @Nullable Found[] found = new Found[1];
-    var ignored =
-        MessageScan.run(
-            partition,
-            offset,
-            offset + 1,
-            (at, message) -> {
-              found[0] = at == offset ? new Found(partition, at, message) : null;
-              return false;
-            });
-    return Optional.ofNullable(found[0]);
+    return LogReads.await(partition.services().reads().message(partition, offset))
+        .map(message -> new Found(partition, offset, message));
   }
 
   /** Returns the newest message from an offset on that has this hash and passes a test. */

@@ -185,7 +185,7 @@ final class Backpressure {
     long mark = budget.limitBytes() / 8 * 7;
     if (!topicHoldsBack()
         || budget.usedBytes() <= mark
-        || budget.usedBytes() - services.pages().shared().usedBytes() <= mark) {
+        || budget.usedBytes() - services.reads().shared().usedBytes() <= mark) {
       return false;
     }
     long held = heldInMemoryFrom(visible, services);

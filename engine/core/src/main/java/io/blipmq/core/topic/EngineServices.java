@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param clock the wall clock, and the ages of stored times
  * @param log the log that stores QoS 1 messages before they are visible, if there is one
  * @param pages the memory for pages read from the log, which is part of the budget
+ * @param reads reads stored messages
  * @param pins the partitions that keep segments of the log from being deleted
  * @param tally the broker's delivery and drop counters
  * @param arrivals orders publications across partitions
@@ -31,6 +32,7 @@ public record EngineServices(
     Optional<MessageLog> log,
     MemoryBudget budget,
     PageBudget pages,
+    LogReads reads,
     AtomicReference<List<LogNeeds.Pin>> pins,
     TrafficCounters tally,
     ArrivalClock arrivals,

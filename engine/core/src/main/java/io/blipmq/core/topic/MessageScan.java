@@ -2,13 +2,7 @@ package io.blipmq.core.topic;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
-import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * Reads a partition's messages without being one of its readers, so nothing is consumed or held
@@ -17,7 +11,6 @@ import java.util.concurrent.TimeoutException;
  */
 public final class MessageScan {
   private static final int PAGE_BYTES = 256 << 10;
-  private static final int PATIENCE_SECONDS = 30;
 
   private final Partition partition;
   private final Visitor visitor;
@@ -26,7 +19,6 @@ public final class MessageScan {
   private long at;
 
   private boolean stopped;
-  private boolean metDamage;
 
   /** Receives messages in the order of their offsets. */
   @FunctionalInterface
@@ -50,16 +42,6 @@ public final class MessageScan {
    * @throws BlipException.QueueFull if there is no memory for a page
    */
   public static long run(Partition partition, long from, long to, Visitor visitor) {
-    return finish(partition, from, to, visitor).at;
-  }
-
-  /** Returns whether damage keeps the log from reading an offset. Fails like {@link #run}. */
-  public static boolean isDamaged(Partition partition, long offset) {
-    return partition.countLost(offset, offset + 1) > 0
-        || finish(partition, offset, offset + 1, (at, message) -> false).metDamage;
-  }
-
-  private static MessageScan finish(Partition partition, long from, long to, Visitor visitor) {
     MessageScan scan = new MessageScan(partition, visitor, from);
     long end = Math.min(to, partition.visible());
     while (scan.at < end && !scan.stopped) {
@@ -72,7 +54,19 @@ public final class MessageScan {
         scan.memory(chunk, Math.min(end, chunk.end));
       }
     }
-    return scan;
+    return scan.at;
+  }
+
+  /** Returns whether damage keeps the log from reading an offset. Fails like {@link #run}. */
+  public static boolean isDamaged(Partition partition, long offset) {
+    if (partition.countLost(offset, offset + 1) > 0) {
+      return true;
+    }
+    ReadPosition place = partition.resume(offset);
+    LogReads reads = partition.services().reads();
+    return place.offset() == offset
+        && place.chunk() == null
+        && !LogReads.await(reads.readLog(PageRequest.one(partition, offset))).lost().isEmpty();
   }
 
   /** Like {@link #run}, but never waits. Returns false at an offset that is only in the log. */
@@ -107,8 +101,8 @@ public final class MessageScan {
     try {
       long place = 0;
       while (at < end && !stopped) {
-        LogPage page = read(end, place);
-        metDamage |= !page.lost().isEmpty();
+        var request = new PageRequest(partition, at, end, place, PAGE_BYTES, false);
+        LogPage page = LogReads.await(services.reads().read(request));
         for (int i = 0; i < page.size() && !stopped; i++) {
           at = page.offset(i) + 1;
           stopped = !visitor.see(page.offset(i), page.message(i));
@@ -118,46 +112,6 @@ public final class MessageScan {
       }
     } finally {
       services.budget().release(PAGE_BYTES);
-    }
-  }
-
-  private LogPage read(long end, long place) {
-    Answer answer = new Answer();
-    partition.read(at, end, place, PAGE_BYTES, answer);
-    Blocking.beforeWaiting(answer);
-    try {
-      return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw late();
-    } catch (TimeoutException e) {
-      throw late();
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof BlipException reason
-          ? BlipException.of(reason.code(), String.valueOf(reason.getMessage()))
-          : new IllegalStateException(e.getCause());
-    }
-  }
-
-  private BlipException late() {
-    return new BlipException.TimedOut(
-        "messages of topic "
-            + partition.topic().name()
-            + " could not be read from the journal within "
-            + PATIENCE_SECONDS
-            + " s; see the log and try again");
-  }
-
-  private static final class Answer extends CompletableFuture<LogPage>
-      implements MessageLog.PageListener {
-    @Override
-    public void read(LogPage page) {
-      complete(page);
-    }
-
-    @Override
-    public void failed(BlipException reason) {
-      completeExceptionally(reason);
     }
   }
 }

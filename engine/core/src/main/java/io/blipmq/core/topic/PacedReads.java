@@ -1,13 +1,13 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog.PageListener;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.runtime.TimerWheel;
 import java.util.ArrayDeque;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.LinkedHashMap;
+import java.util.Queue;
+import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * is followed by a pause as long as it took, within limits. So a consumer's page waits for one
  * batch at most. No timer runs while no task is queued.
  *
- * <p>Urgent tasks and the others take turns. A start can queue a task for every cursor, and those
- * must not hold up the few that keep the log from filling.
+ * <p>The kinds of tasks take turns. A start can queue a task for every cursor, and those must not
+ * hold up the few that keep the log from filling.
  */
 public final class PacedReads extends Timeout {
   private static final int MAX_BATCH_TASKS = 16;
@@ -32,10 +32,18 @@ public final class PacedReads extends Timeout {
   /** A batch may take this fraction of the memory for pages. */
   private static final int BUDGET_DIVISOR = 4;
 
+  /** The tasks of one kind wait in their own queue. */
+  public enum Kind {
+    /** The first messages of a backlog that is long, or whose deadline has passed. */
+    URGENT_BACKLOG,
+    RETENTION,
+    OTHER_BACKLOG
+  }
+
   /** One read. It must not keep the page. */
   public interface Task {
     /** Returns what to read now, in at most this many bytes; null if that is no longer needed. */
-    SharedPages.@Nullable Request request(int maxBytes);
+    @Nullable PageRequest request(int maxBytes);
 
     /** Receives the page that begins at an offset. */
     void read(long from, LogPage page);
@@ -44,18 +52,14 @@ public final class PacedReads extends Timeout {
     void failed();
   }
 
+  private final LogReads reads;
   private final PageBudget pages;
   private final TimerWheel timers;
   private final LongSupplier nanos;
 
+  /** The queues that have tasks. The first has the next turn. */
   @GuardedBy("this")
-  private ArrayDeque<Task> urgent = new ArrayDeque<>(0);
-
-  @GuardedBy("this")
-  private ArrayDeque<Task> others = new ArrayDeque<>(0);
-
-  @GuardedBy("this")
-  private boolean urgentsTurn;
+  private final SequencedMap<Kind, Queue<Task>> queues = new LinkedHashMap<>();
 
   /** Whether a batch is under way or scheduled. */
   @GuardedBy("this")
@@ -68,15 +72,21 @@ public final class PacedReads extends Timeout {
   @GuardedBy("this")
   private long batchBeganNanos;
 
-  PacedReads(PageBudget pages, TimerWheel timers, LongSupplier nanos) {
+  PacedReads(LogReads reads, PageBudget pages, TimerWheel timers, LongSupplier nanos) {
+    this.reads = reads;
     this.pages = pages;
     this.timers = timers;
     this.nanos = nanos;
   }
 
   /** Queues a task, which must not be queued already. */
-  public synchronized void add(Task task, boolean isUrgent) {
-    (isUrgent ? urgent : others).addLast(task);
+  public synchronized void add(Task task, Kind kind) {
+    queues.computeIfAbsent(kind, absent -> new ArrayDeque<>()).add(task);
+  }
+
+  synchronized int queued(Kind kind) {
+    Queue<Task> queue = queues.get(kind);
+    return queue == null ? 0 : queue.size();
   }
 
   /** Starts the queued tasks, unless they are running. Call it on the timer's thread. */
@@ -87,7 +97,7 @@ public final class PacedReads extends Timeout {
   }
 
   private synchronized boolean start() {
-    if (running || (urgent.isEmpty() && others.isEmpty())) {
+    if (running || queues.isEmpty()) {
       return false;
     }
     running = true;
@@ -105,10 +115,10 @@ public final class PacedReads extends Timeout {
         if (task == null) {
           break;
         }
-        SharedPages.Request request = task.request(max);
+        PageRequest request = task.request(max);
         if (request != null) {
           bytes += request.maxBytes();
-          new Read(task, request).begin();
+          begin(task, request);
         }
       }
     } finally {
@@ -122,8 +132,18 @@ public final class PacedReads extends Timeout {
   }
 
   private synchronized @Nullable Task next() {
-    urgentsTurn = others.isEmpty() || (!urgentsTurn && !urgent.isEmpty());
-    return (urgentsTurn ? urgent : others).pollFirst();
+    if (queues.isEmpty()) {
+      return null;
+    }
+    Kind kind = queues.firstEntry().getKey();
+    Queue<Task> queue = queues.firstEntry().getValue();
+    Task task = queue.poll();
+    if (queue.isEmpty()) {
+      queues.remove(kind);
+    } else {
+      queues.putLast(kind, queue);
+    }
+    return task;
   }
 
   private synchronized void asked() {
@@ -135,11 +155,7 @@ public final class PacedReads extends Timeout {
       return;
     }
     running = false;
-    if (urgent.isEmpty() && others.isEmpty()) {
-      // A deque never shrinks its array.
-      urgent = new ArrayDeque<>(0);
-      others = new ArrayDeque<>(0);
-    } else {
+    if (!queues.isEmpty()) {
       long now = nanos.getAsLong();
       timers.schedule(
           this, now + Math.clamp(now - batchBeganNanos, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS));
@@ -147,53 +163,27 @@ public final class PacedReads extends Timeout {
     }
   }
 
-  private final class Read implements PageListener {
-    private final Task task;
-    private final SharedPages.Request request;
-    private final AtomicBoolean ended = new AtomicBoolean();
-
-    Read(Task task, SharedPages.Request request) {
-      this.task = task;
-      this.request = request;
+  private void begin(Task task, PageRequest request) {
+    asked();
+    pages.take(request.maxBytes());
+    try {
+      reads.whenDone(
+          reads.read(request),
+          page -> end(request, () -> task.read(request.from(), page)),
+          reason -> end(request, task::failed));
+    } catch (RuntimeException | Error e) {
+      // The next batch waits for every answer.
+      end(request, task::failed);
+      throw e;
     }
+  }
 
-    void begin() {
-      asked();
-      pages.take(request.maxBytes());
-      try {
-        LogPage shared = pages.shared().find(request);
-        if (shared == null) {
-          pages.shared().read(request, this);
-        } else {
-          read(shared);
-        }
-      } catch (RuntimeException | Error e) {
-        // The next batch waits for every answer.
-        end(task::failed);
-        throw e;
-      }
-    }
-
-    @Override
-    public void read(LogPage page) {
-      end(() -> task.read(request.from(), page));
-    }
-
-    @Override
-    public void failed(BlipException reason) {
-      end(task::failed);
-    }
-
-    private void end(Runnable answer) {
-      if (ended.getAndSet(true)) {
-        return;
-      }
-      try {
-        answer.run();
-      } finally {
-        pages.take(-request.maxBytes());
-        answered();
-      }
+  private void end(PageRequest request, Runnable answer) {
+    try {
+      answer.run();
+    } finally {
+      pages.take(-request.maxBytes());
+      answered();
     }
   }
 }

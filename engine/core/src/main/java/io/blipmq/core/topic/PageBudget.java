@@ -93,8 +93,6 @@ public final class PageBudget extends Timeout {
   private final TimerWheel timers;
   private final LongSupplier nanos;
   private final long heapBytes;
-  private final SharedPages shared;
-  private final PacedReads paced;
   private final LongAdder consumers = new LongAdder();
   private final AtomicLong used = new AtomicLong();
   private final LongAdder minimums = new LongAdder();
@@ -122,18 +120,6 @@ public final class PageBudget extends Timeout {
     this.timers = timers;
     this.nanos = environment.nanos();
     this.heapBytes = environment.heapBytes();
-    this.shared = new SharedPages(budget, timers, nanos);
-    this.paced = new PacedReads(this, timers, nanos);
-  }
-
-  /** Returns the queue for reads that no client waits for. */
-  public PacedReads paced() {
-    return paced;
-  }
-
-  /** Returns the pages that are kept for further readers. They are no part of this budget. */
-  public SharedPages shared() {
-    return shared;
   }
 
   public long limitBytes() {

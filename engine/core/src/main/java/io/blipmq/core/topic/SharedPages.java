@@ -4,8 +4,6 @@ import io.blipmq.api.BlipException;
 import io.blipmq.api.internal.GuardedBy;
 import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog.PageListener;
-import io.blipmq.core.runtime.DeferringLock;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.runtime.TimerWheel;
 import java.util.ArrayList;
@@ -13,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,27 +50,18 @@ public final class SharedPages extends Timeout {
     PAGES_GAVE_WAY
   }
 
-  /** The arguments of {@link Partition#read}. */
-  public record Request(Partition partition, long from, long to, long place, int maxBytes) {
-    private Key key() {
-      return new Key(partition.topic().id(), partition.topic().lap(), partition.index());
-    }
-
-    private void read(PageListener listener) {
-      partition.read(from, to, place, maxBytes, listener);
-    }
-
-    private LogPage partOf(LogPage page) {
-      return page.slice(from, to, place, maxBytes);
+  /** Names a partition without keeping a deleted one in memory. */
+  private record Key(int topic, long lap, int partition) {
+    Key(Partition partition) {
+      this(partition.topic().id(), partition.topic().lap(), partition.index());
     }
   }
 
-  /** Names a partition without keeping a deleted one in memory. */
-  private record Key(int topic, long lap, int partition) {}
-
-  private record Start(Key key, long offset) {}
-
-  private record Reader(Request request, PageListener listener) {}
+  private record Start(Key key, long offset) {
+    Start(PageRequest request) {
+      this(new Key(request.partition()), request.from());
+    }
+  }
 
   private static final class Kept {
     final long from;
@@ -94,7 +84,7 @@ public final class SharedPages extends Timeout {
   private Map<Key, List<Kept>> kept = new HashMap<>();
 
   @GuardedBy("this")
-  private final Map<Start, List<Reader>> reading = new HashMap<>();
+  private final Map<Start, List<CompletableFuture<LogPage>>> reading = new HashMap<>();
 
   @GuardedBy("this")
   private long usedBytes;
@@ -110,9 +100,9 @@ public final class SharedPages extends Timeout {
   }
 
   /** Returns the answer to a request if it needs no read; otherwise null. */
-  public @Nullable LogPage find(Request request) {
-    LogPage page = pageWith(request.key(), request.from);
-    if (page == null || !request.partition.sharesPagesFrom(request.from)) {
+  public @Nullable LogPage find(PageRequest request) {
+    LogPage page = pageWith(new Key(request.partition()), request.from());
+    if (page == null || !request.partition().sharesPagesFrom(request.from())) {
       return null;
     }
     Blocking.reached(Path.FOUND_PAGE);
@@ -129,55 +119,40 @@ public final class SharedPages extends Timeout {
     return null;
   }
 
-  /** Like {@link Partition#read}, but joins a read from the same offset, and keeps the page. */
-  public void read(Request request, PageListener listener) {
-    var start = new Start(request.key(), request.from);
-    if (!request.partition.hasSeveralReaders()
-        || !request.partition.sharesPagesFrom(request.from)) {
-      request.read(listener);
-    } else if (join(start, new Reader(request, listener)) == 1) {
-      request.read(new JointRead(start));
-    } else {
+  boolean isWorthSharing(PageRequest request) {
+    return request.shared()
+        && request.partition().hasSeveralReaders()
+        && request.partition().sharesPagesFrom(request.from());
+  }
+
+  /**
+   * Adds a reader to those that wait for the page at an offset. Returns true for the first one,
+   * which must read it and then call {@link #arrived} or {@link #failed}.
+   */
+  synchronized boolean join(PageRequest request, CompletableFuture<LogPage> reader) {
+    var readers = reading.computeIfAbsent(new Start(request), ignored -> new ArrayList<>(1));
+    readers.add(reader);
+    if (readers.size() > 1) {
       Blocking.reached(Path.JOINED_READ);
     }
+    return readers.size() == 1;
   }
 
-  /** Returns how many readers now wait for the page. */
-  private synchronized int join(Start start, Reader reader) {
-    List<Reader> readers = reading.computeIfAbsent(start, ignored -> new ArrayList<>(1));
-    readers.add(reader);
-    return readers.size();
+  void arrived(PageRequest request, LogPage page) {
+    keep(new Key(request.partition()), new Kept(request.from(), page));
+    end(request).forEach(reader -> reader.complete(page));
   }
 
-  private synchronized List<Reader> end(Start start) {
-    return Objects.requireNonNull(reading.remove(start));
+  void failed(PageRequest request, BlipException reason) {
+    var readers = end(request);
+    if (readers.size() > 1) {
+      Blocking.reached(Path.FAILED_TOGETHER);
+    }
+    readers.forEach(reader -> reader.completeExceptionally(reason));
   }
 
-  private final class JointRead implements PageListener {
-    private final Start start;
-
-    JointRead(Start start) {
-      this.start = start;
-    }
-
-    @Override
-    public void read(LogPage page) {
-      keep(start.key, new Kept(start.offset, page));
-      DeferringLock.runAll(
-          end(start).stream()
-              .<Runnable>map(one -> () -> one.listener.read(one.request.partOf(page)))
-              .toList());
-    }
-
-    @Override
-    public void failed(BlipException reason) {
-      List<Reader> readers = end(start);
-      if (readers.size() > 1) {
-        Blocking.reached(Path.FAILED_TOGETHER);
-      }
-      DeferringLock.runAll(
-          readers.stream().<Runnable>map(one -> () -> one.listener.failed(reason)).toList());
-    }
+  private synchronized List<CompletableFuture<LogPage>> end(PageRequest request) {
+    return Objects.requireNonNull(reading.remove(new Start(request)));
   }
 
   private synchronized void keep(Key key, Kept page) {

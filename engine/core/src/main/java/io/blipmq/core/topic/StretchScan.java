@@ -3,9 +3,8 @@ package io.blipmq.core.topic;
 import io.blipmq.api.Message;
 import io.blipmq.api.Retention;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
+import io.blipmq.core.topic.PacedReads.Kind;
 import java.util.function.LongPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces a retention, or the history's age, within the oldest {@link Stretch} by reading it from
@@ -15,8 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The scan removes only messages that it has read, and the offsets before them. For a retention
  * by bytes, it first <em>measures</em> the stretch, because the index also counts messages that the
  * log lacks. Counting forward from the index would therefore keep too little.
+ *
+ * <p>A scan that fails is dropped, and a later maintenance round begins it again.
  */
-final class StretchScan {
+final class StretchScan implements PacedReads.Task {
   /** A retention may keep this fraction more than requested. */
   private static final int STEP_DIVISOR = 16;
 
@@ -28,6 +29,9 @@ final class StretchScan {
 
   private static final int FIRST_PAGE_BYTES = 16 << 10;
   private static final int MAX_PAGE_BYTES = 512 << 10;
+
+  /** Further partitions are found again in a later round. */
+  private static final int MAX_QUEUED = 2_048;
 
   private final Partition partition;
   private final ChunkChain chain;
@@ -74,15 +78,15 @@ final class StretchScan {
     this.cutBytes = measuring ? stretch.toBytes() : stretch.fromBytes();
   }
 
-  /**
-   * Returns a scan if the partition may keep more than a step too much, and otherwise null.
-   * Requires the partition's lock.
-   */
-  static @Nullable StretchScan ifDue(
+  /** Queues a scan if the partition may keep more than a step too much. Requires its lock. */
+  static void queueIfDue(
       Partition partition, ChunkChain chain, History history, long historyAgeMillis) {
     Stretch first = history.firstStretch();
-    if (first == null || first.from() >= first.to() || partition.eviction().isEvicting()) {
-      return null;
+    if (first == null
+        || first.from() >= first.to()
+        || partition.scanning
+        || partition.eviction().isEvicting()) {
+      return;
     }
     BrokerTopic topic = partition.topic();
     long age = history.exact() ? topic.retention().age().toMillis() : historyAgeMillis;
@@ -96,9 +100,12 @@ final class StretchScan {
     boolean tooLarge =
         most > 0
             && chain.bytes() - first.fromBytes() - first.firstBytes() - most > stepBytes(topic);
-    return tooOld || tooLarge
-        ? new StretchScan(partition, chain, history, first, age, tooLarge ? most : 0)
-        : null;
+    PacedReads paced = partition.services().reads().paced();
+    if ((tooOld || tooLarge) && paced.queued(Kind.RETENTION) < MAX_QUEUED) {
+      var scan = new StretchScan(partition, chain, history, first, age, tooLarge ? most : 0);
+      paced.add(scan, Kind.RETENTION);
+      partition.scanning = true;
+    }
   }
 
   /** Returns how many bytes a partition of a topic may keep beyond its retention. */
@@ -107,19 +114,37 @@ final class StretchScan {
     return Math.max(topic.retention().bytes() / STEP_DIVISOR, least);
   }
 
-  Partition partition() {
-    return partition;
-  }
-
-  /** Asks the log for the next page. */
-  void read(MessageLog.PageListener listener) {
-    int bytes = pageBytes;
+  @Override
+  public PageRequest request(int mostBytes) {
+    int bytes = Math.min(pageBytes, mostBytes);
     pageBytes = Math.min(MAX_PAGE_BYTES, 4 * bytes);
-    partition.read(next, stretch.to(), place, bytes, listener);
+    return new PageRequest(partition, next, stretch.to(), place, bytes, false);
   }
 
-  /** Takes the page that {@link #read} has asked for; returns whether it needs another. */
-  boolean take(LogPage page) {
+  @Override
+  public void read(long from, LogPage page) {
+    boolean queued = false;
+    try {
+      if (take(page)) {
+        partition.services().reads().paced().add(this, Kind.RETENTION);
+        queued = true;
+      } else if (!exact && cut > stretch.from()) {
+        partition.evict(cut);
+      }
+    } finally {
+      if (!queued) {
+        partition.scanning = false;
+      }
+    }
+  }
+
+  @Override
+  public void failed() {
+    partition.scanning = false;
+  }
+
+  /** Returns whether the scan needs another page. */
+  private boolean take(LogPage page) {
     next = page.nextOffset();
     place = page.place();
     if (measuring) {
@@ -179,12 +204,5 @@ final class StretchScan {
     }
     history.beginsWith(cut, cutBytes, firstMillis, firstBytes);
     return false;
-  }
-
-  /** Evicts the default history that the scan has found to be old. Takes the partition's lock. */
-  void finish() {
-    if (!exact && cut > stretch.from()) {
-      partition.evict(cut);
-    }
   }
 }

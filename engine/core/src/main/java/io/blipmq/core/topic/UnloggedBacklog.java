@@ -1,9 +1,7 @@
 package io.blipmq.core.topic;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -217,22 +215,8 @@ final class UnloggedBacklog {
     budget.releaseMessages(run.bytes);
   }
 
-  /** Returns a listener that adds the missing messages to a page. */
-  MessageLog.PageListener around(ReadRequest request, MessageLog.PageListener listener) {
-    return new MessageLog.PageListener() {
-      @Override
-      public void read(LogPage page) {
-        listener.read(complete(request, page));
-      }
-
-      @Override
-      public void failed(BlipException reason) {
-        listener.failed(reason);
-      }
-    };
-  }
-
-  private LogPage complete(ReadRequest request, LogPage page) {
+  /** Adds the missing messages to a page. */
+  LogPage complete(ReadRequest request, LogPage page) {
     List<Entry> all = entries(request, page.nextOffset());
     if (all.isEmpty()) {
       return page;

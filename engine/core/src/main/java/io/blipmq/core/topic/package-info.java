@@ -17,6 +17,12 @@
  *                  ├─▶ DelayStore                    messages that become visible later
  *                  ├─▶ IdDeduplication ─▶ DedupWindow   duplicates by the application's id
  *                  └─▶ ProducerDeduplication         duplicates by the client's sequence number
+ *
+ *   read ─▶ LogReads ─▶ Chunk, or SharedPages, or MessageLog (+ SharedMessages, UnloggedBacklog)
+ *              ▲
+ *              ├── cursors       wait for the PageBudget
+ *              ├── MessageScan   for callers that may wait
+ *              └── PacedReads    for upkeep, such as a StretchScan
  * </pre>
  *
  * <p>A publisher does the topic's work on its own thread, and the log's thread makes QoS 1 messages

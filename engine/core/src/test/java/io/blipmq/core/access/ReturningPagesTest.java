@@ -130,7 +130,7 @@ final class ReturningPagesTest {
   @Test
   void sharedPagesAreCountedAndGiveWayToAPublisher() {
     away(1).getFirst().connect(engine).read();
-    SharedPages shared = engine.services().pages().shared();
+    SharedPages shared = engine.services().reads().shared();
     MemoryBudget memory = engine.broker.budget();
     long bytes = shared.usedBytes();
     assertThat(bytes).isGreaterThan(TOPICS * 400L);
@@ -144,9 +144,9 @@ final class ReturningPagesTest {
   void sharedPagesLeaveFiveSecondsAfterTheirLastUse() {
     away(1).getFirst().connect(engine).read();
     for (int i = 0; i < 5; i++) {
-      assertThat(engine.services().pages().shared().usedBytes()).isPositive();
+      assertThat(engine.services().reads().shared().usedBytes()).isPositive();
       engine.advance(Duration.ofSeconds(1));
     }
-    assertThat(engine.services().pages().shared().usedBytes()).isZero();
+    assertThat(engine.services().reads().shared().usedBytes()).isZero();
   }
 }

@@ -1,7 +1,6 @@
 package io.blipmq.core.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
@@ -11,6 +10,7 @@ import io.blipmq.api.StartPosition;
 import io.blipmq.api.SubscribeOptions;
 import io.blipmq.api.TopicOptions;
 import io.blipmq.api.WhenFull;
+import io.blipmq.api.internal.Supervisor;
 import io.blipmq.core.BacklogFixture;
 import io.blipmq.core.Engine;
 import io.blipmq.core.Engine.Got;
@@ -22,6 +22,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Expiry and age of a backlog that is only in the log, while its reader is absent or stalled. */
@@ -340,6 +341,7 @@ class BacklogHeadTest extends BacklogFixture {
   }
 
   @Test
+  @Tag("expects:journal_listener_failed")
   void aReadThatThrowsDoesNotEndTheReads() {
     absentGroup();
     publish(0, 10, TTL);
@@ -350,7 +352,9 @@ class BacklogHeadTest extends BacklogFixture {
         });
     Cursor cursor = absentCursor();
     cursor.enforce(MemoryPressure.NONE);
-    assertThatThrownBy(engine.services().pages().paced()::round).hasMessage("no reading thread");
+    long failures = Supervisor.taskFailures();
+    engine.services().reads().paced().round();
+    assertThat(Supervisor.taskFailures()).isEqualTo(failures + 1);
     log().readOn(Runnable::run);
     pass(TTL);
     assertThat(stats("t").expired()).isEqualTo(10);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blipmq.core.MemoryFixture;
 import io.blipmq.core.port.LogPage;
+import io.blipmq.core.topic.PacedReads.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** No kind of upkeep waits until another kind has finished. */
 final class PacedReadsTest extends MemoryFixture {
-  private final PacedReads paced = engine.services().pages().paced();
+  private final PacedReads paced = engine.services().reads().paced();
   private final List<String> asked = new ArrayList<>();
 
   private final class Named implements PacedReads.Task {
@@ -22,7 +23,7 @@ final class PacedReadsTest extends MemoryFixture {
     }
 
     @Override
-    public SharedPages.@Nullable Request request(int maxBytes) {
+    public @Nullable PageRequest request(int maxBytes) {
       asked.add(name);
       return null;
     }
@@ -35,14 +36,17 @@ final class PacedReadsTest extends MemoryFixture {
   }
 
   @Test
-  void urgentTasksAndTheOthersTakeTurns() {
+  void theKindsOfTasksTakeTurns() {
     for (int i = 1; i <= 3; i++) {
-      paced.add(new Named("urgent " + i), true);
+      paced.add(new Named("urgent " + i), Kind.URGENT_BACKLOG);
     }
     for (int i = 1; i <= 2; i++) {
-      paced.add(new Named("other " + i), false);
+      paced.add(new Named("scan " + i), Kind.RETENTION);
+      paced.add(new Named("other " + i), Kind.OTHER_BACKLOG);
     }
     paced.round();
-    assertThat(asked).containsExactly("urgent 1", "other 1", "urgent 2", "other 2", "urgent 3");
+    assertThat(asked)
+        .containsExactly(
+            "urgent 1", "scan 1", "other 1", "urgent 2", "scan 2", "other 2", "urgent 3");
   }
 }

@@ -62,9 +62,10 @@ final class RetentionStepTest extends BacklogFixture {
     engine.topics().require(TOPIC).maintain(MemoryPressure.OUT);
   }
 
+  /** Lets three seconds pass, in steps as short as the pauses between paced reads. */
   private void rounds() {
-    for (int i = 0; i < 3; i++) {
-      engine.advance(Duration.ofSeconds(1));
+    for (int i = 0; i < 300; i++) {
+      engine.advance(Duration.ofMillis(10));
     }
   }
 
@@ -349,7 +350,7 @@ final class RetentionStepTest extends BacklogFixture {
       engine.topics().require("t" + i).maintain(MemoryPressure.OUT);
     }
     engine.advance(Duration.ofMinutes(20));
-    assertThat(log().reads()).isEqualTo(128);
+    assertThat(log().reads()).isEqualTo(16);
     rounds();
     assertThat(log().reads()).isEqualTo(200);
     assertThat(engine.topics().all())

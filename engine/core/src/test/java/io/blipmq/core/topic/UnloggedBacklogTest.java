@@ -110,7 +110,7 @@ final class UnloggedBacklogTest {
       reader.ackAll(reader.poll());
       small.advance(Duration.ofMillis(1));
     }
-    SharedPages pages = small.services().pages().shared();
+    SharedPages pages = small.services().reads().shared();
     assertThat(pages.usedBytes()).isGreaterThan(300_000);
     if (pagesGone) {
       pages.giveWay();

@@ -89,7 +89,7 @@ public final class AttemptStore {
 
   public ErrorLog errors() {
     if (errors == null) {
-      errors = new ErrorLog(group, log, services.budget());
+      errors = new ErrorLog(group, services);
     }
     return errors;
   }

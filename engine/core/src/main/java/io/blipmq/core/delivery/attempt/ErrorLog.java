@@ -3,11 +3,12 @@ package io.blipmq.core.delivery.attempt;
 import io.blipmq.api.BlipException;
 import io.blipmq.api.Durability;
 import io.blipmq.api.Message;
-import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.port.Serials;
+import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.MemoryBudget;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ public final class ErrorLog {
 
   private final int group;
   private final MessageLog log;
+  private final LogReads reads;
   private final MemoryBudget budget;
 
   /** How many errors of each block are in use. */
@@ -44,11 +46,12 @@ public final class ErrorLog {
 
   private long next;
 
-  ErrorLog(long serial, MessageLog log, MemoryBudget budget) {
+  ErrorLog(long serial, EngineServices services) {
     this.group = Serials.number(serial);
     this.next = ((long) Serials.lap(serial) << LAP_SHIFT) + 1;
-    this.log = log;
-    this.budget = budget;
+    this.log = services.log().orElseThrow();
+    this.reads = services.reads();
+    this.budget = services.budget();
   }
 
   /** Returns the lap of the group that wrote the error at an offset. */
@@ -117,29 +120,17 @@ public final class ErrorLog {
     }
   }
 
-  /** Reads an error; empty if the journal refused it or cannot read it. Completes on any thread. */
+  /** Reads an error; empty if the journal refused it. Completes on any thread. */
   CompletableFuture<Optional<Failure>> read(long offset, String key) {
     Failure recent = unwritten.get(offset);
     if (recent != null || offset == 0) {
       return CompletableFuture.completedFuture(Optional.ofNullable(recent));
     }
-    var found = new CompletableFuture<Optional<Failure>>();
-    log.read(
-        new ReadRequest(LogRecord.Publish.ERRORS, group, offset, offset + 1, 0, 1),
-        new MessageLog.PageListener() {
-          @Override
-          public void read(LogPage page) {
-            // A repaired journal can give an offset out twice, so compare the key.
-            boolean there = page.size() > 0 && key.equals(page.message(0).keyOrNull());
-            found.complete(there ? Optional.of(decode(page.message(0))) : Optional.empty());
-          }
-
-          @Override
-          public void failed(BlipException reason) {
-            found.complete(Optional.empty());
-          }
-        });
-    return found;
+    return reads
+        .readHidden(new ReadRequest(LogRecord.Publish.ERRORS, group, offset, offset + 1, 0, 1))
+        // A repaired journal can give an offset out twice, so compare the key.
+        .thenApply(
+            page -> page.first().filter(one -> key.equals(one.keyOrNull())).map(ErrorLog::decode));
   }
 
   private static Failure decode(Message message) {

@@ -8,13 +8,16 @@ import io.blipmq.api.JobId;
 import io.blipmq.api.Message;
 import io.blipmq.api.Routing;
 import io.blipmq.api.Units;
+import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.LogRecord.DelayedPositions.Position;
 import io.blipmq.core.port.MessageLog.AppendListener;
+import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.runtime.SortedBlocks;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DelayStore;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.Partition;
 import io.blipmq.core.topic.Publication;
 import io.blipmq.core.topic.PublishListener;
@@ -322,7 +325,7 @@ public final class DelayedMessages implements DelayStore {
                 withHash(index.byAlias, one -> one.aliasHash, hash).stream())
             .filter(one -> one.topic() == topic.id())
             .limit(MAX_NAMESAKES)
-            .forEach(one -> reads.add(PayloadRead.of(services, one)));
+            .forEach(one -> reads.add(payloadOf(one)));
       }
     }
     var found = CompletableFuture.completedFuture(List.<Message>of());
@@ -332,6 +335,20 @@ public final class DelayedMessages implements DelayStore {
               read.get(), (all, next) -> Stream.concat(all.stream(), next.stream()).toList());
     }
     return found;
+  }
+
+  /**
+   * Prepares to get a delayed message, which is empty if the log has lost it. Requires the index's
+   * monitor; the supplier must be called without it.
+   */
+  private Supplier<CompletableFuture<Optional<Message>>> payloadOf(Delayed one) {
+    Message held = one.message;
+    var request =
+        new ReadRequest(one.topic(), LogRecord.Delay.PARTITION, one.offset, one.offset + 1, 0, 1);
+    return () ->
+        held != null
+            ? CompletableFuture.completedFuture(Optional.of(held))
+            : services.reads().readHidden(request).thenApply(LogPage::first);
   }
 
   private static List<Delayed> withHash(
@@ -394,18 +411,16 @@ public final class DelayedMessages implements DelayStore {
   }
 
   private Optional<Waiting> load(Delayed one) {
-    Optional<Message> held;
+    Supplier<CompletableFuture<Optional<Message>>> payload;
     Position position;
     synchronized (index) {
       if (one.removed) {
         return Optional.empty();
       }
-      held = Optional.ofNullable(one.message);
+      payload = payloadOf(one);
       position = one.position();
     }
-    return held.or(() ->
-            PayloadRead.begin(services, one.topic(), position.offset(), position.offset())
-                .awaitFirst())
+    return LogReads.await(payload.get())
         .map(message -> new Waiting(one.id, one.lane.topic.name(), position.dueMillis(), message));
   }
 

@@ -10,10 +10,12 @@ import io.blipmq.core.port.Blocking;
 import io.blipmq.core.port.LogPage;
 import io.blipmq.core.port.LogRecord;
 import io.blipmq.core.port.MessageLog.AppendListener;
+import io.blipmq.core.port.ReadRequest;
 import io.blipmq.core.runtime.Timeout;
 import io.blipmq.core.topic.BrokerTopic;
 import io.blipmq.core.topic.DropReason;
 import io.blipmq.core.topic.EngineServices;
+import io.blipmq.core.topic.LogReads;
 import io.blipmq.core.topic.PublishListener;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class Releases extends Timeout {
   private static final Logger LOG = Logger.of(Releases.class);
   private static final long RETRY_NANOS = 1_000_000_000;
+  private static final int PAGE_BYTES = 256 << 10;
   private static final int MAX_BATCH = 1_024;
   private static final long MAX_UNCONFIRMED_BYTES = 4 << 20;
 
@@ -139,17 +142,22 @@ final class Releases extends Timeout {
 
   private void read(Lane lane, List<Delayed> batch) {
     try {
-      if (!services.budget().tryTake(PayloadRead.PAGE_BYTES)) {
+      if (!services.budget().tryTake(PAGE_BYTES)) {
         try {
-          services.reclaimer().makeRoom(PayloadRead.PAGE_BYTES);
+          services.reclaimer().makeRoom(PAGE_BYTES);
         } finally {
-          services.budget().take(PayloadRead.PAGE_BYTES);
+          services.budget().take(PAGE_BYTES);
         }
       }
-      var ignored =
-          PayloadRead.begin(
-                  services, lane.topic.id(), batch.getFirst().offset, batch.getLast().offset)
-              .whenComplete((page, failure) -> arrived(lane, batch, page));
+      long from = batch.getFirst().offset;
+      long to = batch.getLast().offset + 1;
+      var request =
+          new ReadRequest(lane.topic.id(), LogRecord.Delay.PARTITION, from, to, 0, PAGE_BYTES);
+      LogReads reads = services.reads();
+      reads.whenDone(
+          reads.readHidden(request),
+          page -> arrived(lane, batch, page),
+          reason -> arrived(lane, batch, null));
     } catch (RuntimeException | Error e) {
       arrived(lane, batch, null);
       throw e;
@@ -163,7 +171,7 @@ final class Releases extends Timeout {
       synchronized (index) {
         reading = false;
         ready.add(lane);
-        services.budget().release(PayloadRead.PAGE_BYTES);
+        services.budget().release(PAGE_BYTES);
         lost = new ArrayList<>();
         if (page == null) {
           pause(lane);

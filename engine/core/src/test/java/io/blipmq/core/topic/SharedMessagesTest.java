@@ -1,40 +1,24 @@
-package io.blipmq.core.registry;
+package io.blipmq.core.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Readers of the log share large messages. */
-final class SharedReadsTest {
-  private final SharedReads shared = new SharedReads();
+final class SharedMessagesTest {
+  private final SharedMessages shared = new SharedMessages();
 
   /** Hands a new copy of a message through, as a log that decodes it does. */
   private Message read(int topic, int partition, long offset) {
     Message copy = Message.builder(new byte[100_000]).createdMillis(1).build();
-    List<Message> got = new ArrayList<>();
-    shared
-        .around(
-            new ReadRequest(topic, partition, offset, offset + 1, 0, 1),
-            new MessageLog.PageListener() {
-              @Override
-              public void read(LogPage page) {
-                got.add(page.message(0));
-              }
-
-              @Override
-              public void failed(BlipException reason) {
-                throw reason;
-              }
-            })
-        .read(new LogPage(new long[] {offset}, new Message[] {copy}, 1, offset + 1, 0, List.of()));
-    return got.getFirst();
+    var page = new LogPage(new long[] {offset}, new Message[] {copy}, 1, offset + 1, 0, List.of());
+    return shared
+        .share(new ReadRequest(topic, partition, offset, offset + 1, 0, 1), page)
+        .message(0);
   }
 
   @Test

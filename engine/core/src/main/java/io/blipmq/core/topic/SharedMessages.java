@@ -1,9 +1,7 @@
-package io.blipmq.core.registry;
+package io.blipmq.core.topic;
 
-import io.blipmq.api.BlipException;
 import io.blipmq.api.Message;
 import io.blipmq.core.port.LogPage;
-import io.blipmq.core.port.MessageLog;
 import io.blipmq.core.port.ReadRequest;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -16,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The table is direct-mapped, and its references are weak: it keeps no message alive.
  */
-final class SharedReads {
+final class SharedMessages {
   /** Smaller messages fit into the smallest page, which is charged before it is read. */
   private static final int MIN_BYTES = 16 << 10;
 
@@ -28,19 +26,9 @@ final class SharedReads {
 
   private record Entry(Place place, WeakReference<Message> message) {}
 
-  /** Returns a listener that replaces a page's large messages with the shared copies. */
-  MessageLog.PageListener around(ReadRequest request, MessageLog.PageListener listener) {
-    return new MessageLog.PageListener() {
-      @Override
-      public void read(LogPage page) {
-        listener.read(page.replacing((offset, message) -> shared(request, offset, message)));
-      }
-
-      @Override
-      public void failed(BlipException reason) {
-        listener.failed(reason);
-      }
-    };
+  /** Replaces a page's large messages with the shared copies. */
+  LogPage share(ReadRequest request, LogPage page) {
+    return page.replacing((offset, message) -> shared(request, offset, message));
   }
 
   private Message shared(ReadRequest request, long offset, Message message) {
