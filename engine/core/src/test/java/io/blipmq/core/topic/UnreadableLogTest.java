@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** A log that cannot be read never looks like a log that lacks the message. */
 final class UnreadableLogTest extends BacklogFixture {
-  private static final BlipException BAD_SECTOR = new BlipException.StorageFailed("a bad sector");
+  private final BlipException badSector = new BlipException.StorageFailed("a bad sector");
 
   private void restart() {
     engine.checkpoint().begin(true);
@@ -30,7 +30,7 @@ final class UnreadableLogTest extends BacklogFixture {
     publish("t", 0, 10);
     restart();
     Administration admin = engine.broker.admin();
-    log().failReadsWith(BAD_SECTOR);
+    log().failReadsWith(badSector);
     assertThatThrownBy(() -> admin.explainMessage("t", 0, 3))
         .isInstanceOf(BlipException.StorageFailed.class)
         .hasMessageContaining("a bad sector");
@@ -47,7 +47,7 @@ final class UnreadableLogTest extends BacklogFixture {
     engine.settle();
     Administration admin = engine.broker.admin();
     String id = admin.jobs("t", "g", JobQuery.all()).jobs().getFirst().id();
-    log().failReadsWith(BAD_SECTOR);
+    log().failReadsWith(badSector);
     assertThatThrownBy(() -> admin.jobStatus("t", id, "g"))
         .isInstanceOf(BlipException.StorageFailed.class);
     assertThatThrownBy(() -> admin.jobs("t", "g", JobQuery.all()))
