@@ -18,7 +18,10 @@ const RETRY_MILLIS = [100, 200, 400];
 /** Closing gives up on a backlog if the handler finishes no message for this long. */
 const STALL_MILLIS = 30_000;
 
-/** The consumer whose handler has made the current call. A handler must not wait for itself. */
+/**
+ * The consumer whose handler has made the current call, because a handler must not wait for itself.
+ * Its first use slows every promise of the process before Node.js 24, so synchronous handlers do without it.
+ */
 const handling = new AsyncLocalStorage<Consumer>();
 
 export type OnMessage<Data = unknown> = (message: Delivery<Data>) => unknown;
@@ -53,7 +56,9 @@ export class Consumer<Data = unknown> {
   /** Whether the first complete set of current values has been taken. */
   #isSynced = false;
   #missingValue: BlipError | undefined;
+  /** Whether the handler has a message or a gap, and whether it is in its synchronous part. */
   #isHandling = false;
+  #isInCall = false;
   #lastFinished = 0;
 
   /** @internal */
@@ -88,8 +93,7 @@ export class Consumer<Data = unknown> {
     checkHandler(handler);
     this.#checkNoHandler();
     // The handler may use variables that its caller has yet to assign.
-    const listen = () => this.#listen(handler);
-    this.#listening = nextTurn().then(() => (this.#losesBacklog() ? handling.run(this, listen) : listen()));
+    this.#listening = nextTurn().then(() => this.#listen(this.#losesBacklog() ? this.#tracked(handler) : handler));
     return this;
   }
 
@@ -130,7 +134,7 @@ export class Consumer<Data = unknown> {
    * @internal
    */
   beginClosing(): boolean {
-    if (this.#listening && this.#losesBacklog() && handling.getStore() !== this) return true;
+    if (this.#listening && this.#losesBacklog() && !this.#isInCall && handling.getStore() !== this) return true;
     void this.unsubscribe();
     return false;
   }
@@ -149,10 +153,25 @@ export class Consumer<Data = unknown> {
       if (left > 0) {
         await feed.change(left);
       } else {
-        this.#settings.onError(new Timeout(`the handler of ${this.topic} makes no progress, so closing leaves messages unhandled`));
+        this.#settings.onError(new Timeout(`the handler of ${this.topic} makes no progress, so closing leaves messages unhandled; in a handler, call unsubscribe`));
         await this.unsubscribe();
       }
     }
+  }
+
+  /** Returns a handler whose calls `beginClosing` can recognize. */
+  #tracked<Event>(handler: (event: Event) => unknown): (event: Event) => unknown {
+    let isAsync = types.isAsyncFunction(handler);
+    return (event) => {
+      this.#isInCall = true;
+      try {
+        const result = isAsync ? handling.run(this, handler, event) : handler(event);
+        isAsync ||= types.isPromise(result);
+        return result;
+      } finally {
+        this.#isInCall = false;
+      }
+    };
   }
 
   #losesBacklog(): boolean {
@@ -211,7 +230,7 @@ export class Consumer<Data = unknown> {
 
   async #report(gap: Gap): Promise<void> {
     try {
-      await this.#settings.onGap(gap);
+      await (this.#listening ? this.#tracked(this.#settings.onGap) : this.#settings.onGap)(gap);
     } catch (error) {
       if (!this.#listening) throw error;
       this.#settings.onError(error);

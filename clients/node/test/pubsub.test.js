@@ -218,6 +218,18 @@ describe('connect', { concurrency: 4 }, () => {
     assert.deepEqual(errors, Array(4).fill(['zero', 0]));
   });
 
+  brokerTest('an async handler that closes its consumer gets no more messages', async ({ broker, topic, store }) => {
+    const [seen, errors, stored] = [[], [], gate()];
+    const news = await broker.subscribe(topic, { onError: (error) => errors.push(error) }, async ({ data }) => {
+      seen.push(data);
+      await stored;
+      await news.close();
+    });
+    await store([0, 1]).then(stored.open);
+    await news.wait();
+    assert.deepEqual([seen, errors], [[0], []]);
+  });
+
   brokerTest('a handler without a group retries in place', async ({ broker, topic, store }) => {
     const calls = [];
     const errors = { forced: [new Error('busy')], later: range(5).map(() => new RetryLater(0)), bad: [new Reject('never')] };
